@@ -12,9 +12,9 @@ import grpc
 
 from quorate_common.data_format import DataFormat
 from quorate_counting.rules import Presence
-from quorate_node.application import audience
-from quorate_node.application.audience import INSIDER, Reader, not_found
 from quorate_node.application.erasure import erased_among
+from quorate_node.auth import audience
+from quorate_node.auth.audience import INSIDER, Reader, not_found
 from quorate_node.auth.tokens import Bearer, TokenIssuer
 from quorate_node.errors import Refusal, election_deleted, invalid_token
 from quorate_proto.internal import command_pb2 as commands

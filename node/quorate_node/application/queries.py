@@ -31,7 +31,7 @@ from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_counting.rules import Headcount, Presence
-from quorate_node.application.audience import ANYBODY, INSIDER, Reader, is_hidden_from, not_found
+from quorate_node.auth.audience import ANYBODY, INSIDER, Reader, is_hidden_from, not_found
 from quorate_node.auth.tokens import Bearer
 from quorate_node.counting.cache import ResultCache
 from quorate_node.counting.child import encode_result, result_of

@@ -5,7 +5,7 @@ from collections.abc import Callable
 import grpc
 
 from quorate_common.data_format import DataFormat
-from quorate_node.application.audience import relayed_read_token
+from quorate_node.auth.audience import relayed_read_token
 from quorate_node.errors import Refusal, invalid
 from quorate_proto.internal import command_pb2 as pb
 from quorate_record.formats.definition import Definition

@@ -4,9 +4,9 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
-from quorate_node.application.audience import is_hidden_from
 from quorate_node.application.erasure import plan_erasure
 from quorate_node.application.queries import fit_page, format_time
+from quorate_node.auth.audience import is_hidden_from
 from quorate_node.auth.officers import OfficerKey
 from quorate_node.auth.tokens import TokenIssuer
 from quorate_node.errors import invalid_field, invalid_token

@@ -21,7 +21,7 @@ import grpc
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
-from quorate_node.application.audience import INSIDER, Reader
+from quorate_node.auth.audience import INSIDER, Reader
 from quorate_node.errors import FieldViolation, Refusal
 from quorate_proto.signing.confusables import find_confusable_pair, legibility_error, visual_form
 from quorate_proto.signing.ed25519 import is_voter_key

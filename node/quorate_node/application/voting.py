@@ -9,9 +9,8 @@ from typing import NamedTuple
 
 from quorate_common.messages import Message
 from quorate_counting.questions import Question
-from quorate_node.application import audience, feed, queries, validation
+from quorate_node.application import feed, queries, validation
 from quorate_node.application.admin import AdminApplication, reports_outcome
-from quorate_node.application.audience import INSIDER, Applicant, Reader
 from quorate_node.application.erasure import erased_among
 from quorate_node.application.meetings import MeetingApplication
 from quorate_node.application.office_store import StoreApplication
@@ -26,6 +25,8 @@ from quorate_node.application.queries import (
 from quorate_node.application.relay import RelayApplication
 from quorate_node.application.signed_roll import SignedRollApplication
 from quorate_node.application.withholding import withholding_warnings
+from quorate_node.auth import audience
+from quorate_node.auth.audience import INSIDER, Applicant, Reader
 from quorate_node.auth.login import Authenticator
 from quorate_node.auth.tokens import Bearer, TokenIssuer
 from quorate_node.errors import invalid_token

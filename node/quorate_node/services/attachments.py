@@ -1,6 +1,6 @@
 """`quorate.v1.AttachmentService`: candidates' photos and long statements."""
 
-from quorate_node.application.audience import not_found
+from quorate_node.auth.audience import not_found
 from quorate_node.auth.officers import REGISTRAR
 from quorate_node.errors import invalid_field
 from quorate_node.sealed.record.attachments import AttachmentStore

@@ -2,8 +2,8 @@
 
 import grpc
 
-from quorate_node.application.audience import Applicant
 from quorate_node.application.voting import Application
+from quorate_node.auth.audience import Applicant
 from quorate_node.auth.officers import OPERATOR, REGISTRAR
 from quorate_node.errors import Refusal, invalid_field
 from quorate_node.services.common import (

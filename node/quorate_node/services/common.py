@@ -12,7 +12,7 @@ from google.protobuf.timestamp_pb2 import Timestamp
 from quorate_common.messages import Message
 from quorate_node import errors
 from quorate_node.admission.limits import MAX_BATCH_BALLOTS
-from quorate_node.application.audience import Reader
+from quorate_node.auth.audience import Reader
 from quorate_node.auth.officers import (
     OPERATOR,
     REGISTRAR,

@@ -9,9 +9,9 @@ from google.protobuf.duration_pb2 import Duration
 
 from quorate_counting.rules import Headcount
 from quorate_node.admission.concurrency import StreamLimiter
-from quorate_node.application.audience import Reader, not_found
 from quorate_node.application.queries import ElectionView, Stage, VotersElection
 from quorate_node.application.voting import Application
+from quorate_node.auth.audience import Reader, not_found
 from quorate_node.auth.officers import OPERATOR, REGISTRAR
 from quorate_node.errors import invalid_field
 from quorate_node.services.common import (

@@ -12,7 +12,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import closing, suppress
 
 from quorate_node.admission.concurrency import StreamLimiter
-from quorate_node.application.audience import not_found
+from quorate_node.auth.audience import not_found
 from quorate_node.errors import Refusal
 from quorate_node.sealed.record.archive import announcement_of
 from quorate_node.sealed.record.blobs import Blob, StoreError

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 import grpc
 
-from quorate_node.application.audience import ANYBODY, Reader
+from quorate_node.auth.audience import ANYBODY, Reader
 from quorate_node.errors import election_deleted
 from quorate_node.sealed.record.blob_sync import CaArchive
 from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError

@@ -26,7 +26,7 @@ from quorate_common.attachments import (
 from quorate_counting.definition import MEMBERS
 from quorate_counting.display import quoted
 from quorate_counting.questions import Question, attachments_of
-from quorate_node.application.audience import Reader
+from quorate_node.auth.audience import Reader
 from quorate_node.errors import invalid_field
 from quorate_node.sealed.record.blob_sync import BlobSync
 from quorate_node.sealed.record.blobs import BlobStore, StoreError

@@ -21,7 +21,7 @@ from functools import partial
 from pathlib import Path
 from time import monotonic
 
-from quorate_node.application.audience import ANYBODY, Reader
+from quorate_node.auth.audience import ANYBODY, Reader
 from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.errors import setup_errors
 from quorate_node.sealed.record.adoption import RecordAdopter

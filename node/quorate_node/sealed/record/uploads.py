@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import grpc
 
-from quorate_node.application.audience import ANYBODY, Reader, names_unknown_election, not_found
+from quorate_node.auth.audience import ANYBODY, Reader, names_unknown_election, not_found
 from quorate_node.errors import Refusal, election_deleted, invalid
 from quorate_node.sealed.record.archive import RecordBuilder, RecordSource, record_source
 from quorate_node.sealed.record.blob_sync import BlobSync

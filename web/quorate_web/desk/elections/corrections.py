@@ -22,7 +22,7 @@ from quorate_web.desk.elections.elections import ask_to_confirm, show_error, sub
 from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import sender_of
-from quorate_web.desk.members.new_codes import elections_with, unreplaced_texts
+from quorate_web.desk.mail.new_codes import elections_with, unreplaced_texts
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page

@@ -15,7 +15,7 @@ from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_web.desk.fields import FieldError, FormError, read_number
-from quorate_web.desk.members.new_codes import elections_with, send_new_codes, unreplaced_texts
+from quorate_web.desk.mail.new_codes import elections_with, send_new_codes, unreplaced_texts
 from quorate_web.desk.members.roll import frozen_until
 from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error

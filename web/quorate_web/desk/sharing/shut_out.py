@@ -3,7 +3,7 @@
 from starlette.responses import Response
 
 from quorate_office.roll.renewal import replace_unused_codes
-from quorate_web.desk.members.new_codes import send_new_codes
+from quorate_web.desk.mail.new_codes import send_new_codes
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.request import redirect
 
