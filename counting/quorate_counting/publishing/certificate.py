@@ -20,9 +20,8 @@ class Certificate:
     Attributes:
         facts: labels with their values. An empty value is a line to fill in by hand.
         corrections: what officers have changed since the announcement.
-        remarks: on a sealed election's ballots that did not count, and on whether it is final.
         hashes: labels with the values by which anybody can check the result. They are small print
-            below the signatures, as is `about_sealed`: the fingerprint, and who held the keys.
+            below the signatures, as are the first two sentences of `about_sealed`.
         signers: the roles of those who sign.
         blanks: what each signer fills in.
     """
@@ -31,9 +30,8 @@ class Certificate:
     title: str
     facts: Sequence[tuple[str, str]]
     sections: Sequence[Section]
-    corrections: Sequence[str]
-    remarks: Sequence[str]
-    small_print: str
+    corrections: Sequence[str] = ()
+    small_print: str = ""
     hashes: Sequence[tuple[str, str]]
     about_sealed: Sequence[str]
     declaration: str
@@ -60,9 +58,8 @@ def certificate(
         sections=sections(publication, gettext),
         hashes=[(label, value) for label, value in hashes if value],
         corrections=describe_corrections(publication, gettext, format_time),
-        remarks=publication.about_sealed[2:],
         small_print=gettext("For anybody who wants to check the count"),
-        about_sealed=publication.about_sealed[:2],
+        about_sealed=publication.about_sealed,
         declaration=gettext("We certify that this is the result of the vote."),
         signers=(gettext("Election officer"), gettext("Chair or witness")),
         blanks=(gettext("Name"), gettext("Place and date"), gettext("Signature")),
