@@ -118,7 +118,7 @@ def members(scene):
     invite(scene.world, CHOOSE, election)
     moved = _changed(bert, email="bert@elsewhere.test")
     scene.does(officer.edit, bert, moved, replace_code=False, told=["code exposed"])
-    correct(bert, moved)
+    correct(scene.world, bert, moved)
     young = _changed(cleo, group=GROUPS[1])
     scene.does(officer.edit, cleo, young, replace_code=False, told=["changes a vote"])
     cleo.group = young.group
