@@ -159,6 +159,18 @@ def correct_links(chromium, council, desk, server):
     assert not barriers(page, "secret ballot/a used code", "phone")
     desk.press("button:has-text('disputes this ballot')")
     sees(desk, "The dispute is noted")
+    sees(desk, "If that is wrong, correct the address")
+
+
+def remove_a_member_who_has_not_voted(desk):
+    kept = f"They keep their vote in these elections, whose voters are already fixed: {TITLE}"
+    page = desk.open("/voter?name=Eli")
+    page.click("summary:has-text('Remove member')")
+    sees(desk, kept)
+    page.check("form[action='/voter/strike'] [name=sure]")
+    desk.press("form[action='/voter/strike'] button")
+    sees(desk, "Member removed")
+    sees(desk, kept)
 
 
 def tell_the_voters(chromium, council, desk, server):
@@ -167,7 +179,7 @@ def tell_the_voters(chromium, council, desk, server):
     page.fill("#notice", "Ann is spelt <Anne>.")
     desk.press("button:has-text('Show the notice')")
     sees(desk, "The notice is on the ballot")
-    desk.open("/settings")  # the election's page would reload itself
+    remove_a_member_who_has_not_voted(desk)  # and leave the page, which would reload itself
     vote(chromium, council, mailed_link(server, "cyn"), "Ann", "Ann is spelt <Anne>.")
     vote(chromium, council, mailed_link(server, "eli"), "Ann")
     unfold(desk, "Give more time")

@@ -336,6 +336,8 @@ def remove(
 ) -> None:
     """Remove voters from the signed roll. Their ballots still count.
 
+    They keep their vote in a running election that has its own list of voters.
+
     Example: quorate roll remove "Ada Lovelace"
     """
     with settings.client() as client, interrupt_hint(["roll", "export", *settings.flags()]):

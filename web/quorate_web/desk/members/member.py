@@ -14,6 +14,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
+from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.new_codes import elections_with, send_new_codes, unreplaced_texts
 from quorate_web.desk.members.roll import frozen_until
@@ -37,6 +38,14 @@ async def _get(ctx: DeskContext, login: str) -> Member:
     return await _with_codes(ctx, lambda client, codes: members.get_member(client, codes, login))
 
 
+async def _kept_votes(ctx: DeskContext, login: str) -> list[Election]:
+    """Return the current elections whose own list has this member, even after a removal."""
+    fixed = [each for each in await current_elections(ctx) if each.electorate and not each.meeting]
+    return await ctx.desk.run(
+        lambda client: [e for e in fixed if list(client.list_entries(e.electorate, names=[login]))]
+    )
+
+
 async def _form(
     ctx: DeskContext, member: Member | None, *errors: FieldError, asks_namesake: bool = False
 ) -> Response:
@@ -58,6 +67,7 @@ async def _form(
         filled=ctx.filled,
         frozen_until=await frozen_until(ctx),
         groups=list(groups),
+        kept_in=await _kept_votes(ctx, member.login_id) if member else [],
         latecomers=late,
         member=member,
         outcome=ctx.query("done"),
@@ -167,8 +177,9 @@ async def remove(ctx: DeskContext) -> Response:
     member = await _get(ctx, form_value(ctx.filled, "name"))
     if not confirmed(ctx):
         return await _form(ctx, member)
+    kept = await _kept_votes(ctx, member.login_id)
     try:
         await ctx.desk.run(lambda client: members.remove_member(client, member.login_id))
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
-    return ctx.render_desk("members/removed.html", member=member)
+    return ctx.render_desk("members/removed.html", member=member, kept_in=kept)
