@@ -76,7 +76,7 @@ def letters(  # noqa: PLR0913 - what letters differ in
             "--election",
             metavar="NAME",
             help="An election's or meeting's name, FILE.toml or FILE.definition.json. Without "
-            "it, the letters are for all future elections.",
+            "it, the letters have the lasting codes.",
         ),
     ] = None,
     only: Annotated[
@@ -133,7 +133,9 @@ def letters(  # noqa: PLR0913 - what letters differ in
     if not site and (default := stored.with_hosted_site(codes.parent).site):
         site = [default]
     if not site:
-        raise typer.BadParameter("--site is missing")
+        raise typer.BadParameter(
+            "--site is missing; `quorate organisation set --url` stores the voting site's address"
+        )
     if not (listed := open_codes(codes)).exists:
         raise LocalError(f"{codes}: no such file; `quorate roll import --codes {codes}` writes it")
     with as_option_error():

@@ -336,7 +336,7 @@ def _read_election(file: Path) -> LetterElection:
     if definition is None:
         raise LocalError(
             f"{file}: letters need the election fingerprint, which `quorate election freeze` "
-            "creates. To write letters for all future elections now, leave --election out"
+            "creates. To write letters with the lasting codes now, leave --election out"
         )
     return replace(LetterElection.of_sealed(definition), name=written.name)
 

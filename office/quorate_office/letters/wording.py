@@ -29,7 +29,8 @@ TEXTS: Mapping[str, str] = {
     "letter.period": "You can vote from {opens} until {ends}.",
     "letter.until": "You can vote until {ends}.",
     "letter.ahead": (
-        "This letter is valid for all future elections. We will tell you when there is one."
+        "Keep this letter for future elections. We will tell you when there is one. If its "
+        "invitation has its own code, use that instead."
     ),
     "letter.scan": "Scan the QR code with your phone. Or open this address, and enter your code:",
     "letter.scan_several": (

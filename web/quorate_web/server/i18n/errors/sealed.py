@@ -53,8 +53,9 @@ TEXTS = {
     ),
     "record-invalid": lazy("Nothing was published, because the check failed: %(reason)s"),
     "weights-unconfirmed": lazy(
-        "Members have different weights. Tick “Count each ballot with its voter's weight”, or "
-        "choose “one vote each” for every question."
+        "Members have different weights. Edit the draft: under “More settings”, tick “Count each "
+        "ballot with its voter's weight”, or under “More about this question”, choose “one vote "
+        "each” for every question."
     ),
     "too-many-weights": lazy(
         "The members have %(count)s different weights, and at most %(most)s are allowed. Group"
