@@ -225,7 +225,8 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
     passphrase = start_secret_ballot(desk, TITLE, tmp_path / "backup.secret")
     election = page.url
 
-    links = links_of_letters(desk, TITLE).values()
+    letters = links_of_letters(desk, TITLE)  # also for the tour's voters, who have key files
+    links = [letters[name] for name in ("Zoe Adler", "Tom Berg", "Mia Cole")]
     for personal, victim in zip(links, ("w1", project.leader(), "w2"), strict=True):
         voter = Visitor(chromium, SITE)
         voter.page.goto(personal)
