@@ -10,6 +10,7 @@ from typing import Literal, Protocol
 from quorate_client import AsyncClient, Node, NotDone, Profile, QuorateError, event_loop
 from quorate_operations.processes.spawn import running
 from quorate_operations.supervisor.events import leader_of
+from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
 
 Pair = tuple[str, str]
 """Two node names, in the cluster's order."""
@@ -136,7 +137,16 @@ async def _ask_leader(profile: Profile, node: Node, timeout_s: float) -> str | N
     try:
         only = replace(profile, nodes=(node,))
         async with AsyncClient(only, timeout_s=timeout_s) as client:
-            leader = leader_of(await client.cluster_status())
+            return followed_leader(await client.cluster_status())
     except QuorateError:
         return None
-    return None if leader is None else leader.name
+
+
+def followed_leader(status: GetClusterStatusResponse) -> str | None:
+    """Return the ready leader in a node's status, if that node follows it.
+
+    For a moment after an election, the status may still show the former leader as ready.
+    """
+    leader = leader_of(status)
+    followed = [each.leader_name for each in status.nodes if each.name == status.answered_by]
+    return leader.name if leader is not None and followed == [leader.name] else None
