@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate_office.electorate import secret
+from quorate_office.roll.electorates import secret
 from quorate_record.audit.audit import audit
 from quorate_record.audit.report import Corrections, as_text
 from quorate_record.audit_request import AuditRequest, run_audit
