@@ -389,7 +389,7 @@ class Application(AdminApplication):
     async def why_sealed_annulled(self, e: bytes, key: bytes, timeout_s: float) -> str | None:
         """Return why a sealed election is annulled, or "" if it is not.
 
-        Returns None if it is unknown, or hidden from whoever has signed a ballot with `key`.
+        Returns None if it is unknown, or hidden from the voter with the ballot key `key`.
         """
 
         def query(state: Elections) -> str | None:

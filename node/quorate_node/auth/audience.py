@@ -100,7 +100,7 @@ def disguise(
 
 
 def is_hidden_from_key(state: Elections, election: Election[SealedBox], key: bytes) -> bool:
-    """Like `is_hidden_from`, for whoever has signed a ballot with this key; b"" for nobody."""
+    """Like `is_hidden_from`, for the voter with this ballot key; b"" for nobody."""
     if not state.access(election.name).members_only:
         return False
     return not key or key not in state.roll_of(election.electorate_id).voters.keys

@@ -69,7 +69,7 @@ def codes_(
 ) -> None:
     """Write the members' codes for one election or meeting, for a mail merge or a script.
 
-    For the registrar. Whoever has the file can vote for everybody, so delete it after use.
+    For the registrar. Anyone with the file can vote for everybody, so delete it after use.
     `quorate mail` and `quorate letters` do not need it.
 
     Example: quorate election codes board --output board-codes.csv
