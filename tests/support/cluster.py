@@ -174,11 +174,8 @@ class LocalCluster:
         self.processes[name].send_signal(number)
 
     def kill(self, name: str) -> None:
-        """SIGKILL a node and wait until it is gone."""
-        process = self.processes.pop(name)
-        with suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)  # also what a prefix started
-        process.wait()
+        """SIGKILL a node, with what its prefix started, and wait until it is gone."""
+        programs.kill_group(self.processes.pop(name))
 
     def stop(self, name: str, number: int = SIGTERM) -> int:
         """Ask a node to stop; return its exit status."""

@@ -50,12 +50,12 @@ def serve(requests: socket.socket) -> dict[str, Any]:
                     os.close(pidfd)
                     os.close(other_pipe)
                 return _become(json.loads(message), pipe, streams)
-            children[_pidfd_open(pid)] = (pid, pipe)
+            children[pidfd_open(pid)] = (pid, pipe)
             for stream in streams:
                 os.close(stream)
 
 
-def _pidfd_open(pid: int) -> int:
+def pidfd_open(pid: int) -> int:
     """Do as `os.pidfd_open`, which conda-forge's Pythons lack."""
     pidfd = ctypes.CDLL(None, use_errno=True).syscall(_SYS_PIDFD_OPEN, pid, 0)
     if pidfd < 0:

@@ -87,6 +87,27 @@ def start(program: str, *arguments: str | Path, log: Path) -> Process:
         return _spawn(program, arguments, (nothing, output, output), Path.cwd(), os.environ)
 
 
+def kill_group(process: Process) -> None:
+    """SIGKILL the leader of a process group and its members, and wait until all are gone.
+
+    The leader may end first, while a child still holds its locks and ports.
+    """
+    with ExitStack() as stack:
+        members = []
+        for entry in Path("/proc").glob("[0-9]*"):
+            with suppress(ProcessLookupError):
+                if os.getpgid(pid := int(entry.name)) == process.pid:
+                    members.append(fork_server.pidfd_open(pid))
+                    stack.callback(os.close, members[-1])
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        for member in members:
+            poller = select.poll()
+            poller.register(member, select.POLLIN)
+            poller.poll()
+    process.wait()
+
+
 def run(
     program: str,
     *arguments: str | Path,

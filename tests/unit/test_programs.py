@@ -1,0 +1,28 @@
+"""The suite's own control of processes."""
+
+import fcntl
+import subprocess
+import sys
+
+from support import programs
+
+# Linux frees a dying process's memory before it closes its files.
+HOLDER = """
+import fcntl, signal
+memory = b"x" * 200_000_000
+fcntl.flock(lock := open("lock", "w"), fcntl.LOCK_EX)
+print(flush=True)
+signal.pause()
+"""
+
+
+def test_a_killed_group_has_released_the_locks_of_a_wrapped_program(tmp_path):
+    command = ["sh", "-c", '"$@"; exit', "sh", sys.executable, "-c", HOLDER]
+    with subprocess.Popen(
+        command, cwd=tmp_path, stdout=subprocess.PIPE, start_new_session=True
+    ) as wrapper:
+        assert wrapper.stdout.readline() == b"\n"
+        programs.kill_group(wrapper)
+        with (tmp_path / "lock").open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    assert wrapper.returncode < 0
