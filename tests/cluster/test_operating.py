@@ -18,15 +18,17 @@ import pytest
 from support import public_ca
 from support.cluster import eventually
 from support.machines import network
-from support.mail_server import MailServer
+from support.mail_server import MailServer, text_of
 from support.servers import (
     DESK,
     DESK_NODES,
     PATIENCE_S,
+    PORTAL,
     SITE,
     HostedOfficer,
     Servers,
     Voters,
+    ask_for_link,
     commands,
     why_not,
 )
@@ -94,8 +96,14 @@ def officer(servers: Servers, codes: list[str]) -> Generator[HostedOfficer]:
         assert saved.status_code == 200, saved.text
         olga.open("/meetings")
         olga.follow("New meeting")
-        olga.press("Create the meeting", {"title": "AGM", "codes": "lasting", "audience": "public"})
+        olga.press("Create the meeting", {"title": "AGM"})
         yield olga
+
+
+@pytest.fixture(scope="module")
+def invited() -> list[str]:
+    """The members' codes for the meeting. The test of the mailing reads them from the mails."""
+    return []
 
 
 @pytest.fixture(scope="module")
@@ -117,6 +125,11 @@ def go_on(officer: HostedOfficer, since: float) -> None:
     officer.sign_in()
     assert "AGM" in officer.open(CHAIR)
     report("the officer goes on", since)
+
+
+def codes_mailed(address: str, *mail_servers: MailServer) -> set[str]:
+    mails = (mail for server in mail_servers for mail in server.to(address))
+    return {re.findall(r"code=([\w-]+)", text_of(mail))[0] for mail in mails}
 
 
 def report(what: str, since: float) -> None:
@@ -214,6 +227,16 @@ def test_voters_are_passed_on_when_a_web_server_stops(servers: Servers, voters: 
     servers["n2"].run("systemctl start quorate-web")
 
 
+def test_the_portal_is_added_while_members_vote(servers: Servers, voters: Voters) -> None:
+    servers.type(f"echo '    quorate_portal_domain: {PORTAL}' >>hosts.yml")
+    with voters.undisturbed():
+        assert f"https://{PORTAL}" in servers.type(f"{PLAYBOOK}install.yml")
+    for at in servers.addresses:
+        curl = f"{CURL} --connect-to ::{at} -L"
+        assert f"https://{PORTAL}/" in servers.type(f"{curl} https://{SITE}/")
+        assert 'name="email"' in servers.type(f"{curl} http://{PORTAL}/")
+
+
 @pytest.fixture(scope="module")
 def receipt_key(servers: Servers) -> str:
     """That of n1, before it is lost."""
@@ -222,7 +245,7 @@ def receipt_key(servers: Servers) -> str:
 
 @pytest.mark.usefixtures("receipt_key")
 def test_a_mailing_goes_on_when_the_desks_server_dies(
-    servers: Servers, officer: HostedOfficer
+    servers: Servers, officer: HostedOfficer, invited: list[str]
 ) -> None:
     """Either desk may have the jobs, so the second is stopped until the first one sends."""
     midway, dead = Event(), Event()
@@ -251,7 +274,12 @@ def test_a_mailing_goes_on_when_the_desks_server_dies(
             "all is sent",
             PATIENCE_S,
         )
-    sent = Counter(first.recipients + second.recipients)
+        sent, lost = Counter(first.recipients + second.recipients), first.recipients[0]
+        assert "Look in your inbox" in ask_for_link(servers, lost)
+        eventually(lambda: second.to(lost), "the link is sent again", PATIENCE_S)
+    for address in MEMBERS.values():
+        [code] = codes_mailed(address, first, second)
+        invited.append(code)
     assert sent.keys() == set(MEMBERS.values())
     assert sent.total() - len(sent) <= 20
     assert officer.desk == "n2"
@@ -291,7 +319,7 @@ def test_every_acknowledged_ballot_is_counted_once(voters: Voters) -> None:
 
 
 def test_a_secret_vote_is_counted_when_the_desks_server_dies(
-    servers: Servers, officer: HostedOfficer, codes: list[str]
+    servers: Servers, officer: HostedOfficer, codes: list[str], invited: list[str]
 ) -> None:
     """She has stayed at n2, although n1 is back. Her browser is connected to n2 as well."""
     officer.way.node = "n2"
@@ -316,10 +344,10 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
         command = f"quorate vote {motion} Yes --fingerprint {fingerprint} --code-from -"
         servers.type("".join(f"{command} <<<{code}\nrm {motion}.ballot\n" for code in own))
 
-    vote(*codes[:3])
+    vote(*invited[:3])
     servers.network.destroy(servers.hosts["n2"])
     go_on(officer, since := time.monotonic())
-    vote(*codes[3:5])
+    vote(*invited[3:5])
     officer.open(CHAIR)
     officer.press("Close the vote")
     restored = officer.browser.post(
@@ -335,8 +363,11 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     assert codes[-1] in (servers["n2"].files / FILES / "letters.csv").read_text()
 
 
-def test_no_nodes_folder_has_a_code_or_an_address(servers: Servers, codes: list[str]) -> None:
-    secrets = [*codes, *(code.replace("-", "") for code in codes), "club.example"]
+def test_no_nodes_folder_has_a_code_or_an_address(
+    servers: Servers, codes: list[str], invited: list[str]
+) -> None:
+    every = [*codes, *invited]
+    secrets = [*every, *(code.replace("-", "") for code in every), "club.example"]
     for node in servers.hosts:
         files = [it for it in (servers[node].files / "var/lib/quorate").rglob("*") if it.is_file()]
         content = b"".join(file.read_bytes() for file in files)

@@ -19,7 +19,8 @@ from support.passkeys import OFFICERS, SoftPasskey
 
 ROOT = Path(__file__).parents[2]
 GUIDES = ROOT / "docs" / "operations"
-SITE, DESK = "vote.example.org", "desk.example.org"
+SITE, DESK, PORTAL = "vote.example.org", "desk.example.org", "members.example.org"
+DOMAINS = (SITE, DESK, PORTAL)
 DESK_NODES = ("n1", "n2")
 TOOLS = ("ansible-playbook", "ar", "caddy", "curl", "dpkg-deb", "make", *public_ca.TOOLS)
 PATIENCE_S = 300
@@ -101,8 +102,8 @@ class Servers:
         return ""
 
     def update_dns(self) -> None:
-        """Point the site and the desk at all servers, and the CA's challenges at n1."""
-        for domain in (SITE, DESK):
+        """Point the public names at all servers, and the CA's challenges at n1."""
+        for domain in DOMAINS:
             self.network.point(domain, *self.addresses)
             public_ca.direct(self.network, domain, self.hosts["n1"])
 
@@ -121,7 +122,7 @@ class Servers:
         self.hosts[node] = new
         self.network.add(new)
         self.update_dns()
-        for domain in (SITE, DESK):
+        for domain in DOMAINS:
             public_ca.direct(self.network, domain, self.hosts["n3"])
         self.type(f"sed -i s/{old}/{new}/ hosts.yml")
         return self.type(commands("Replace a lost machine").replace("node=n3", f"node={node}"))
@@ -178,21 +179,29 @@ class _AnyAddress(httpx2.HTTPTransport):
         raise AssertionError("no address answers")
 
 
+def _browser(domain: str, way: _AnyAddress) -> httpx2.Client:
+    return httpx2.Client(
+        base_url=f"https://{domain}",
+        headers={"Origin": f"https://{domain}"},
+        follow_redirects=True,
+        timeout=httpx2.Timeout(60, connect=2),
+        transport=way,
+    )
+
+
+def ask_for_link(servers: Servers, address: str) -> str:
+    """Send the portal's form as a member would, and return the page that answers."""
+    with _browser(PORTAL, _AnyAddress(servers)) as browser:
+        return browser.post("/", data={"email": address}).raise_for_status().text
+
+
 class HostedOfficer(Officer):
     """The first officer, in a browser on the operator's desk. `way.node` is her way in."""
 
     def __init__(self, servers: Servers) -> None:
-        origin, self.way = f"https://{DESK}", _AnyAddress(servers)
-        super().__init__(
-            httpx2.Client(
-                base_url=origin,
-                headers={"Origin": origin},
-                follow_redirects=True,
-                timeout=httpx2.Timeout(60, connect=2),
-                transport=self.way,
-            )
-        )
-        self.passkey = SoftPasskey(origin)
+        self.way = _AnyAddress(servers)
+        super().__init__(_browser(DESK, self.way))
+        self.passkey = SoftPasskey(f"https://{DESK}")
 
     def enrol(self, token: str) -> None:
         """Accept an invitation."""
