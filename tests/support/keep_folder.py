@@ -13,12 +13,18 @@ from pathlib import Path
 from shutil import copyfile
 
 from conformance.course_client import CourseClient, Student
-from support.cluster import LocalCluster
+from quorate_client import CastBallotOutcome, Client
+from quorate_common.data_format import DataFormat
+from quorate_office import sharing
+from quorate_office.elections import corrections
+from quorate_office.roll.members import remove_members
+from support.cluster import LocalCluster, eventually
+from support.electorates import announce, import_members
 from support.former_program import FormerProgram
 
 VOTERS, CHOICES = 5, ("yes", "no")
 END_S = 4_102_444_800  # 2100
-SNAPSHOT_ENTRIES = 14  # so that there is one, and a log behind it
+SNAPSHOT_ENTRIES = 12  # so that there is one, and a log behind it
 
 
 def vote(cluster: LocalCluster) -> dict[str, dict[str, int]]:
@@ -39,6 +45,23 @@ def vote(cluster: LocalCluster) -> dict[str, dict[str, int]]:
     return results
 
 
+def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]:
+    """Share an office, and hold an election with an electorate and corrections. Needs format 6."""
+    office.mkdir()
+    eventually(lambda: cluster.status("n1").format >= DataFormat.SEALED_V4, "it is enabled")
+    sharing.share(office, cluster.folder)
+    with Client(cluster.folder) as client:
+        members = import_members(client, office, ("Ada Adler", "Ben Berg", "Cyn Cole"))
+        codes = announce(client, office, "chair")
+        corrections.replace_code(client, members, "chair", "Ben Berg")
+        corrections.post_notice(client, "chair", "Ben is spelt Benn.")
+        cast = client.cast_vote("chair", [[0]], by=client.voter_by_code(code=codes["Ada Adler"]))
+        assert cast.outcome == CastBallotOutcome.COUNTED
+        corrections.record_dispute(client, members, "chair", "Ada Adler")
+        remove_members(client, codes)  # so that they can be erased
+    return {"chair": {"Ann": 1, "Ben": 0}}
+
+
 def keep(commit: str, target: Path) -> None:
     """Run a cluster of that commit, and keep what one node has when it is stopped."""
     os.environ["QUORATE_NODE_RAFT__SNAPSHOT_ENTRIES"] = str(SNAPSHOT_ENTRIES)
@@ -50,6 +73,8 @@ def keep(commit: str, target: Path) -> None:
                 cluster.start(name, prefix=former.prefix)
             cluster.wait_ready()
             results = vote(cluster)
+            if cluster.status("n1").reads_format >= DataFormat.SEALED_V4:
+                results |= use_office(cluster, Path(scratch) / "office")
             digest = cluster.same_digest().hex()
             follower = next(name for name in cluster.names if name != cluster.leader())
             assert cluster.stop(follower) == 0

@@ -8,6 +8,7 @@ from shutil import copytree
 import pytest
 
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
+from quorate_counting.answers import pack
 from quorate_proto.internal.command_pb2 import Batch
 from quorate_replication import Elections, Outcome
 from quorate_replication.machine import ElectionMachine
@@ -16,6 +17,7 @@ from quorate_replication.raft.bootstrap import open_storage
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.raft.pysyncobj.core import REGULAR
 from quorate_replication.runtime import PeerTls, RaftOptions
+from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.limits import LATEST_US
 from quorate_replication.state.snapshot import digest, dump, load
 from quorate_replication.storage.check import inspect_folder
@@ -57,20 +59,30 @@ def test_what_an_earlier_version_left_is_read_and_makes_the_same_state(
         elif entry.command[:1] == CONFIG_ENTRY:
             machine.apply_config(decode_config(entry.command[1:]))
 
-    results = {
-        election.name: dict(zip(election.box.choices, election.box.tally, strict=True))
-        for election in machine.state.in_order()
-    }
-    assert results == reported["results"]
+    assert results_of(machine.state) == reported["results"]
     assert opened.identity.config.names == ("n1", "n2", "n3")
     if member["version"] >= DataFormat.QUOTAS:
         assert digest(machine.state).hex() == reported["digest"]
     check_that_everybody_can_be_erased(machine.state)
 
 
+def results_of(state: Elections) -> dict[str, dict[str, int]]:
+    results = {}
+    for election in state.in_order():
+        box = election.box
+        [question] = box.questions(election.name)
+        if isinstance(box, ContestBox):
+            answers = (pack(question, [at]) for at in range(len(question.choices)))
+            tally = [box.profiles[0].get(each.decode("latin-1"), 0) for each in answers]
+        else:
+            tally = box.tally
+        results[election.name] = dict(zip(question.choices, tally, strict=True))
+    return results
+
+
 def check_that_everybody_can_be_erased(state: Elections) -> None:
     voters = list(state.roll)
-    before = {each.name: (each.voted, each.box.tally.copy()) for each in state.in_order()}
+    voted, results = [each.voted for each in state.in_order()], results_of(state)
     for member in ("n1", "n2", "n3"):
         state.apply(Batch(version=LATEST_FORMAT, proposer=member, clock_us=LATEST_US))
     commands = [erase(voter.name, voter.public_key) for voter in voters]
@@ -78,6 +90,5 @@ def check_that_everybody_can_be_erased(state: Elections) -> None:
     assert set(outcomes) == {Outcome.ACCEPTED}
     written = b"".join(dump(state))
     assert [voter.name for voter in voters if voter.name.encode() in written] == []
-    assert {
-        each.name: (each.voted, each.box.tally) for each in load([written]).in_order()
-    } == before
+    loaded = load([written])
+    assert ([each.voted for each in loaded.in_order()], results_of(loaded)) == (voted, results)
