@@ -35,7 +35,7 @@ pytestmark = needs_engine
 
 RESULT, DOWN = "quorate election result", "docker compose down --volumes"
 UP = "docker compose up --detach --wait\n"
-SITE, DESK = f"https://{DOMAIN}", f"https://desk.{DOMAIN}"
+SITE, DESK, PORTAL = f"https://{DOMAIN}", f"https://desk.{DOMAIN}", f"members.{DOMAIN}"
 TITLE = "Treasurer"
 MEMBERS = b"name,email\nZoe Adler,zoe@example.org\nTom Berg,tom@example.org\nMia Cole,\n"
 SERVERS = (*WEB, "desk", "backups")
@@ -152,11 +152,14 @@ def test_a_voter_votes_on_the_page_after_a_new_ca_and_an_upgrade(project: Projec
 def link(project: Project, tmp_path_factory):
     """The server has got a domain. This is the link to its desk."""
     with pebble(tmp_path_factory.mktemp("pebble")) as settings:
-        project.environment |= settings | {"QUORATE_DOMAIN": DOMAIN}
+        project.environment |= settings | {
+            "QUORATE_DOMAIN": DOMAIN,
+            "QUORATE_PORTAL_DOMAIN": PORTAL,
+        }
         commands = block("QUORATE_DOMAIN=", "going-public.md").split(">> .env\n")[1]
         [printed] = re.findall(rf"{DESK}/\S+", paste(project, commands))
         project.wait_ready()
-        for name in (DOMAIN, f"desk.{DOMAIN}"):
+        for name in (DOMAIN, f"desk.{DOMAIN}", PORTAL):
             eventually(lambda name=name: is_certified(project, name), f"{name}: HTTPS", TIMEOUT_S)
         yield printed
 
@@ -196,6 +199,16 @@ def chromium(project, link):
     options["args"].append(f"--host-resolver-rules=MAP *.test 127.0.0.1:{https_port(project)}")
     with sync_playwright() as playwright:
         yield playwright.chromium.launch(**options)
+
+
+def test_the_site_leads_to_the_form_for_a_lost_link(chromium):
+    page = Visitor(chromium, SITE).page
+    page.goto(SITE)
+    page.click("text=Send my link again")
+    assert urlsplit(page.url).netloc == PORTAL
+    page.fill("[name=email]", "zoe@example.org")
+    page.click("main form button")
+    expect(page.locator("main")).to_contain_text("We cannot send e-mail")  # the tour sets up none
 
 
 def ask(project: Project, call):
