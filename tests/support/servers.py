@@ -256,7 +256,7 @@ class Voters:
         yield
         assert len(self.lines("acknowledged")) > ballots
         self.await_ballots()
-        assert self.lines("failed") == failures
+        assert self.lines("failed") == failures, self.lines("failed")[len(failures) :]
 
     def finish(self) -> int:
         """Stop them, and return the number of ballots in the election."""
