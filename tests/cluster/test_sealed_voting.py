@@ -5,7 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate_client import CastSealedBallotOutcome, Client, SealedStage
+from quorate_client import CastSealedBallotOutcome, Client, LocalError, SealedStage
+from quorate_proto.v1.cluster_pb2 import GetClusterStatusRequest
+from quorate_proto.v1.cluster_pb2_grpc import ClusterServiceStub
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.voters.ballot_file import BallotFile
@@ -63,3 +65,30 @@ def test_every_ballot_that_was_cast_while_the_leader_died_is_found_on_the_board(
         assert found.is_good
     assert len(book.rows) == len(names)
     assert check_abstention(book, held.numbers["absent"]).state == CheckState.FOUND
+
+
+def test_an_election_opens_while_a_node_is_down(tmp_path):
+    with LocalCluster(tmp_path / "cluster") as cluster, Client(cluster.folder) as client:
+        keys = {name: cluster.status(name).receipt_key for name in cluster.names}
+        for name in cluster.names:
+            eventually(lambda name=name: keys_known_at(cluster, name) == keys, "it has polled all")
+        cluster.kill(cluster.leader())
+        held = announce(client, NAME, ["ada"], seconds=3600)
+        assert {node.name: node.key for node in held.definition.nodes} == keys
+        vote(cluster, held, "ada", tmp_path)
+        assert client.make_charter(bytes(16), bytes(32), ()).nodes == held.definition.nodes
+
+        survivors = list(cluster.processes)
+        for name in survivors:
+            cluster.kill(name)
+        for name in survivors:
+            cluster.start(name)
+        cluster.wait_ready()
+        with pytest.raises(LocalError, match="cannot get the receipt key"):
+            client.make_charter(bytes(16), bytes(32), ())
+
+
+def keys_known_at(cluster, name):
+    with cluster.officer_channel(name, "operator") as channel:
+        status = ClusterServiceStub(channel).GetClusterStatus(GetClusterStatusRequest(), timeout=30)
+    return {node.name: node.receipt_key for node in status.nodes}

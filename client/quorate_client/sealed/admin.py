@@ -78,8 +78,8 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         """Build the definition of a sealed election from the current roll (registrar).
 
         If the roll is already frozen for `election_id`, the frozen roll is used. Raises LocalError
-        if the election is invalid, or a node is unreachable: the definition needs every node's
-        receipt key.
+        if the election is invalid, or if a node's receipt key is unknown. That of an unreachable
+        node is known if the answering node has heard from it since its own start.
 
         For a preview, give the numbers of `voters` by group and weight. The roll is then not read.
         An election with an electorate always needs them, and its `read_token` if it is for members
@@ -112,7 +112,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
     ) -> Charter:
         """Build the charter for a meeting's secret votes (registrar). `chair` is a public key.
 
-        Raises LocalError if a node is unreachable: the charter needs every node's receipt key.
+        Raises LocalError if a node's receipt key is unknown, as `define_sealed` does.
         """
         self._check_open()
         ca, cluster = ca_fingerprint(self._authority()), (await self.get_roll_head()).cluster
@@ -288,16 +288,22 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         return found
 
     async def _signers(self) -> tuple[Signer, ...]:
-        """Return the voting members with their receipt keys."""
+        """Return the voting members with their receipt keys.
+
+        An unreachable member is named by its last known key. The others must be a majority, so
+        that the election can end even if that key is lost.
+        """
         members = [node for node in (await self.cluster_status()).nodes if not node.learner]
-        if silent := [node.name for node in members if not node.receipt_key]:
+        signers = tuple(Signer(it.name, it.receipt_key or it.last_receipt_key) for it in members)
+        silent = [node.name for node in members if not node.receipt_key]
+        if 2 * len(silent) >= len(members) or not all(signer.key for signer in signers):
             raise local_error(
                 f"cannot get the receipt key of {', '.join(silent)}; all nodes must be "
                 "running this version",
                 code="nodes-unreachable",
                 nodes=", ".join(silent),
             )
-        return tuple(Signer(node.name, node.receipt_key) for node in members)
+        return signers
 
     async def _check_audit_log(self, cluster: bytes) -> None:
         """Refuse an election that would fail its audit: its record includes the whole log."""

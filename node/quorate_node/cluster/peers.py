@@ -179,7 +179,8 @@ class PeerMonitor:
             member = next(
                 (member for member in self._others() if member.name == name), ClusterMember(name)
             )
-            peer.status = _unreachable(member)
+            key = peer.status.receipt_key or peer.status.last_receipt_key
+            peer.status = _unreachable(member, key)
             return peer.status
         if digest_within_s is None:  # computing a digest takes time, which would look like skew
             theirs_us = reported.clock.ToMicroseconds()
@@ -231,12 +232,13 @@ def _decoded(answer: bytes) -> pb.NodeStatus | None:
         return None
 
 
-def _unreachable(member: ClusterMember) -> pb.NodeStatus:
+def _unreachable(member: ClusterMember, last_receipt_key: bytes = b"") -> pb.NodeStatus:
     return pb.NodeStatus(
         name=member.name,
         client_endpoint=member.client,
         officer_endpoint=member.officer,
         learner=not member.votes,
+        last_receipt_key=last_receipt_key,
         reachable=False,
     )
 

@@ -48,6 +48,7 @@ class NodeStatus(_message.Message):
 
     NAME_FIELD_NUMBER: _builtins.int
     CLIENT_ENDPOINT_FIELD_NUMBER: _builtins.int
+    LAST_RECEIPT_KEY_FIELD_NUMBER: _builtins.int
     REACHABLE_FIELD_NUMBER: _builtins.int
     SECRET_FINGERPRINT_FIELD_NUMBER: _builtins.int
     ROLE_FIELD_NUMBER: _builtins.int
@@ -77,6 +78,8 @@ class NodeStatus(_message.Message):
     name: _builtins.str
     client_endpoint: _builtins.str
     """host:port where voters reach it"""
+    last_receipt_key: _builtins.bytes
+    """* only while it is unreachable: the one that it last reported to the answering node"""
     reachable: _builtins.bool
     """everything below is unset if it is not"""
     secret_fingerprint: _builtins.bytes
@@ -140,6 +143,7 @@ class NodeStatus(_message.Message):
         *,
         name: _builtins.str = ...,
         client_endpoint: _builtins.str = ...,
+        last_receipt_key: _builtins.bytes = ...,
         reachable: _builtins.bool = ...,
         secret_fingerprint: _builtins.bytes = ...,
         role: Global___Role.ValueType = ...,
@@ -169,7 +173,7 @@ class NodeStatus(_message.Message):
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "certificates", b"certificates", "clock", b"clock", "clock_offset", b"clock_offset", "forgotten", b"forgotten", "last_backup", b"last_backup", "receipt_key_exported", b"receipt_key_exported"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "forgotten", b"forgotten", "format", b"format", "last_backup", b"last_backup", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "term", b"term", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "forgotten", b"forgotten", "format", b"format", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "term", b"term", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType__forgotten: _TypeAlias = _typing.Literal["forgotten"]  # noqa: Y015
     _WhichOneofArgType__forgotten: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten"]  # noqa: Y015
