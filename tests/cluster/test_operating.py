@@ -228,9 +228,10 @@ def test_voters_are_passed_on_when_a_web_server_stops(servers: Servers, voters: 
 
 
 def test_the_portal_is_added_while_members_vote(servers: Servers, voters: Voters) -> None:
+    """Voters may have to reload a page: a reload of Caddy can fail a TLS handshake."""
     servers.type(f"echo '    quorate_portal_domain: {PORTAL}' >>hosts.yml")
-    with voters.undisturbed():
-        assert f"https://{PORTAL}" in servers.type(f"{PLAYBOOK}install.yml")
+    assert f"https://{PORTAL}" in servers.type(f"{PLAYBOOK}install.yml")
+    voters.await_ballots()
     for at in servers.addresses:
         curl = f"{CURL} --connect-to ::{at} -L"
         assert f"https://{PORTAL}/" in servers.type(f"{curl} https://{SITE}/")
@@ -359,6 +360,15 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     eventually(lambda: "Adopted" in officer.open(CHAIR), "n1 counts", PATIENCE_S)
     report("the vote is counted", since)
     assert "5 yes, 0 no" in officer.text
+
+    officer.open("/draft/new?template=person")  # and an election opens on the two that are left
+    fields = {"title": "Chair", "q0.text": "Who?", "q0.choices": "Ann\nBen", "groups": "members"}
+    officer.press("Save and check", fields)
+    [(_, form, _)] = [each for each in officer.page.buttons if each[0] == "Save the backup"]
+    officer.confirm(form.action, fields := form.filled({})).raise_for_status()
+    officer.follow("Continue")
+    officer.press("Open the election", {"passphrase": fields["suggested"], "sure": "yes"})
+    eventually(lambda: "Invite the members" in officer.open(officer.url), "it opens", PATIENCE_S)
     servers.replace("n2")
     assert codes[-1] in (servers["n2"].files / FILES / "letters.csv").read_text()
 
