@@ -2,12 +2,20 @@
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from starlette.testclient import TestClient
 
-from quorate_client import CheckBallotOutcome, GetResultsOutcome, NotDone, QuorateError, Unknown
+from quorate_client import (
+    CheckBallotOutcome,
+    GetResultsOutcome,
+    NotDone,
+    NotFound,
+    QuorateError,
+    Unknown,
+)
 from quorate_proto.signing.codes import make_code
 from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
 from quorate_web.server.settings import Settings
@@ -91,6 +99,19 @@ def test_an_unavailable_receipt_still_reports_the_ballot_as_counted(
     told = browser.get("/receipt")
     assert (told.status_code, "Your ballot was counted" in told.text) == (503, True)
     assert re.search(r'href="/receipt\?">Try again', main(told.text))
+
+
+def test_a_receipt_has_the_title_or_else_only_the_name(cluster, browser, monkeypatch) -> None:
+    async def hide(_):
+        raise NotFound("it is for members only")
+
+    cluster.definition = replace(cluster.definition, title="Our new board")
+    assert re.search(
+        "(?s)>Our new board<.*Short name.*>Board<", browser.post("/cast", data=SENT).text
+    )
+    monkeypatch.setattr(cluster, "get_election_details", hide)
+    receipt = main(browser.get("/receipt").text)
+    assert (">Board<" in receipt, "Short name" in receipt) == (True, False)
 
 
 def test_a_receipt_outlives_the_login_and_is_no_other_voters(browser: TestClient) -> None:

@@ -12,7 +12,7 @@ Rule 5. A login with the code of another election reaches no ballot. It is asked
 
 import re
 from base64 import b64encode
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from datetime import UTC, timedelta
 
@@ -26,6 +26,7 @@ from quorate_client import (
     ElectionState,
     NotDone,
     NotFound,
+    QuorateError,
     Unauthenticated,
     Unknown,
     new_request_id,
@@ -74,7 +75,7 @@ def show_receipt(
 
 
 def _last_ballot_view(
-    answer: Callable[[RequestContext, SavedBallot, CheckedBallot], Response],
+    answer: Callable[[RequestContext, SavedBallot, CheckedBallot], Awaitable[Response]],
 ) -> Endpoint:
     """Make an endpoint of a view of the ballot that this browser cast last."""
 
@@ -84,24 +85,24 @@ def _last_ballot_view(
         if saved is None:
             return redirect("/check")
         if (kept := ctx.site.elections.take_receipt(ctx.client, saved)) is not None:
-            return answer(ctx, saved, CheckedBallot(CheckBallotOutcome.COUNTED, kept, ""))
+            return await answer(ctx, saved, CheckedBallot(CheckBallotOutcome.COUNTED, kept, ""))
         try:
             checked = await _check_ballot(ctx, saved)
         except (NotDone, Unknown):
             return ctx.show_message(*messages.NO_RECEIPT, status=503, again={})
-        return answer(ctx, saved, checked)
+        return await answer(ctx, saved, checked)
 
     return asked
 
 
 @_last_ballot_view
-def receipt(ctx: RequestContext, saved: SavedBallot, checked: CheckedBallot) -> Response:
+async def receipt(ctx: RequestContext, saved: SavedBallot, checked: CheckedBallot) -> Response:
     """Show that a ballot is counted, right after it was cast, or later."""
-    return _show_check_result(ctx, saved, checked, fresh=True)
+    return await _show_check_result(ctx, saved, checked, fresh=True)
 
 
 @_last_ballot_view
-def receipt_file(_: RequestContext, saved: SavedBallot, checked: CheckedBallot) -> Response:
+async def receipt_file(_: RequestContext, saved: SavedBallot, checked: CheckedBallot) -> Response:
     """Hand out the receipt as the file that `quorate vote --check` reads."""
     if checked.outcome != CheckBallotOutcome.COUNTED:
         return redirect("/receipt")
@@ -133,7 +134,7 @@ async def check(ctx: RequestContext) -> Response:
         )
         return ctx.render("check.html", 422, filled=ctx.filled, error=error)
     ballot, checked = await _search(ctx, SavedBallot(election, voter, bytes.fromhex(number)))
-    return _show_check_result(ctx, ballot, checked, fresh=False)
+    return await _show_check_result(ctx, ballot, checked, fresh=False)
 
 
 async def _search(ctx: RequestContext, typed: SavedBallot) -> tuple[SavedBallot, CheckedBallot]:
@@ -159,7 +160,7 @@ async def _search(ctx: RequestContext, typed: SavedBallot) -> tuple[SavedBallot,
     return best
 
 
-def _show_check_result(
+async def _show_check_result(
     ctx: RequestContext, ballot: SavedBallot, answer: CheckedBallot, *, fresh: bool
 ) -> Response:
     texts: messages.MessageTexts
@@ -167,7 +168,12 @@ def _show_check_result(
         case CheckBallotOutcome.COUNTED:
             file = b64encode(_receipt_bytes(ballot, answer)).decode() if fresh else ""
             return ctx.render(
-                "receipt.html", ballot=ballot, receipt=answer.receipt, fresh=fresh, file=file
+                "receipt.html",
+                ballot=ballot,
+                receipt=answer.receipt,
+                fresh=fresh,
+                file=file,
+                title=await _title_of(ctx, ballot.election),
             )
         case CheckBallotOutcome.REPLACED:
             texts = (
@@ -197,6 +203,14 @@ def _show_check_result(
         case _:
             texts = (lazy("There is no such election"),)
     return ctx.show_message(*texts, status=409)
+
+
+async def _title_of(ctx: RequestContext, name: str) -> str:
+    """Return an election's title, or its name if the visitor cannot read that now."""
+    try:
+        return (await ctx.site.elections.get(ctx.client, name)).definition.title or name
+    except QuorateError:
+        return name
 
 
 async def _check_ballot(ctx: RequestContext, ballot: SavedBallot) -> CheckedBallot:
