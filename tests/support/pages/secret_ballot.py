@@ -18,8 +18,7 @@ def start_secret_ballot(window, title, backup, *, weighted=False):
     page.check("[name=sealed][value=officer]")
     expect(early).to_be_checked()
     if weighted:
-        page.click("summary:text-is('More settings')")
-        page.check("#weighted")
+        page.check("[name=weighted][value=yes]")
         page.check("[name=small][value=accept]")
     window.press("#election .save button")
     return open_draft(window, backup)

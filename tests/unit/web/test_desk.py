@@ -627,6 +627,22 @@ def test_a_weighted_secret_ballot_needs_the_choice_about_rare_weights(desk, tmp_
     assert save(again | {"small": "withhold"}) == ("withhold", 3)
 
 
+def test_the_form_asks_how_ballots_count_once_members_have_weights(desk, tmp_path):
+    asked = 'type="radio" name="weighted"'
+    assert asked not in desk.get("/draft/new").text
+    desk.post("/voter/save", data={"display_name": "Ada", "group": "g", "weight": "40"})
+    assert asked in desk.get("/draft/new").text.partition("More settings")[0]
+
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": "save", "sealed": "officer"}
+    desk.post("/draft/write", data=filled | {"weighted": "no"}, follow_redirects=False)
+    definition = read_election_file(tmp_path / "Lunch.toml").definition
+    assert (definition.states_weighting, definition.uses_weights) == (True, False)
+    again = shown(desk.get("/sealed/edit?file=Lunch.toml").text)
+    assert again["weighted"] == ["no"]
+    changed = again | {"sealed": ["officer"], "weighted": ["yes"], "small": ["accept"]}
+    assert election_form.read_form(changed)[0].definition.uses_weights
+
+
 def test_a_sealed_election_is_saved_as_a_file_and_overwrites_no_other(
     desk: TestClient, tmp_path: Path
 ) -> None:

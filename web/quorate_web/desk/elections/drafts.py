@@ -4,6 +4,7 @@ The preview uses the voters' own templates. It can be filled in and reviewed, an
 """
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -148,7 +149,8 @@ async def edit_sealed(ctx: DeskContext) -> Response:
     write_attachments(ctx.desk.folder, written.attachments)  # the form names them by hash
     statements = await long_statements(ctx, written.definition)
     filled = fields_of(written.name, written.definition, ctx.zone, written.sealed, statements)
-    return await _form(ctx, {**filled, "file": [file]})
+    stated = {"weighted": ["no"]} if written.ignores_weights else {}
+    return await _form(ctx, {**filled, **stated, "file": [file]})
 
 
 @desk_page
@@ -312,14 +314,15 @@ async def _form(
 
     `hints` may have `other`, the page of a draft that it would replace, and `focus`, a field.
     """
-    try:
+    sizes, has_weights = dict[str, int](), False
+    with suppress(QuorateError):  # the form must not be lost
         sizes = await count_groups(ctx)
-    except QuorateError:  # the form must not be lost
-        sizes = {}
+        has_weights = await ctx.desk.members(lambda it: it.counts(sizes).is_weighted)
     chosen = groups_in(filled)
     return ctx.render_desk(
         "elections/election_form.html",
         status,
+        asks_weighting=has_weights or form_value(filled, "weighted") == "no",
         details_in=details_in,
         errors=errors,
         filled={**filled, "groups": chosen or [""]},

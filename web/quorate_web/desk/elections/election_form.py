@@ -195,6 +195,9 @@ def fields_of(
         question_fields(replace(each, quorum=None) if quorum else each, statements or {})
         for each in definition.questions
     ]
+    if not definition.weighted and all(each.weighted is False for each in definition.questions):
+        filled["weighted"] = ["no"]
+        questions = [{**each, "weighted": ""} for each in questions]
     return with_questions(filled, questions)
 
 
@@ -339,7 +342,11 @@ def _table(filled: FormFields) -> Table:
         "quorum": rule_table("quorum", {name: form_value(filled, name) for name in filled}),
     }
     table |= {name: value for name, value in optional.items() if value}
-    return table | {"questions": _question_tables(filled)}
+    questions = _question_tables(filled)
+    if form_value(filled, "weighted") == "no":  # only questions can state it in a definition
+        del table["weighted"]
+        questions = [{"weighted": False, **each} for each in questions]
+    return table | {"questions": questions}
 
 
 def _sealed_table(filled: FormFields) -> Table:

@@ -151,8 +151,7 @@ TEXTS = {
         "have %(weight)s. Lower the quorum, check the groups, or import your voters."
     ),
     "weights-ignored": lazy(
-        "Members have different weights, and this election ignores them. Edit the draft: under "
-        "“More settings”, tick “Count each ballot with its voter's weight”, or under “More about "
-        "this question”, choose “one vote each” for every question."
+        "Members have different weights, and this election ignores them. Edit the draft, and "
+        "choose “By weight” or “One vote each”."
     ),
 }

@@ -53,9 +53,7 @@ TEXTS = {
     ),
     "record-invalid": lazy("Nothing was published, because the check failed: %(reason)s"),
     "weights-unconfirmed": lazy(
-        "Members have different weights. Edit the draft: under “More settings”, tick “Count each "
-        "ballot with its voter's weight”, or under “More about this question”, choose “one vote "
-        "each” for every question."
+        "Members have different weights. Edit the draft, and choose “By weight” or “One vote each”."
     ),
     "too-many-weights": lazy(
         "The members have %(count)s different weights, and at most %(most)s are allowed. Group"
