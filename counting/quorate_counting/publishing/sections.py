@@ -78,7 +78,7 @@ def _section(
     name: Translate,
 ) -> Section:
     names = [name(each) for each in display_names(question, gettext)]
-    words = CountWording(question, result, names, gettext=gettext, name=name)
+    words = CountWording(question, result, names, gettext=gettext, name=name, neutral=True)
     weighted = publication.definition.is_weighted(question)
     final = [tie for tie in result.ties if tie.step == "elect" or not tie.chosen or not tie.round]
     title = capitalized(method(question, gettext))

@@ -38,6 +38,7 @@ _NOTHING_DECIDED = {
 }
 _MAX_TIED_IN_HEADLINE = 3
 _REMARK = re.compile(r"[,(:]| [-\u2013] ")
+_ASKS_WHO = re.compile(r"(^|[.:?] )(who|whom|elect|wer|wen)\b", re.IGNORECASE | re.MULTILINE)
 _BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
 """The names that a definition has by default, listed here for the translation catalogues."""
 
@@ -121,9 +122,12 @@ class CountWording:
 
     `names` are the choices as displayed. `decimals` is the number of decimals in the weights.
     `name` formats a grade as `names` are formatted.
+
+    `neutral` is for pages and mail. It says "chosen", which suits people and things alike, unless
+    the question asks who. Programs may read the other forms, so those keep "is elected".
     """
 
-    def __init__(  # noqa: PLR0913 - the last three are optional
+    def __init__(  # noqa: PLR0913 - the last four are optional
         self,
         question: Question,
         result: Result,
@@ -132,6 +136,7 @@ class CountWording:
         gettext: Translate = untranslated,
         *,
         name: Translate = untranslated,
+        neutral: bool = False,
     ) -> None:
         self.question = question
         self.result = result
@@ -140,6 +145,11 @@ class CountWording:
         is_built_in = question.grades == YES_NO_GRADES
         self.grades = [name(gettext(each) if is_built_in else each) for each in question.grades]
         self._decimals = decimals
+        self._says_chosen = (
+            not (_ASKS_WHO.search(question.text) or question.counting_method.lists)
+            if neutral
+            else offers_things(question)
+        )
         self._round_of, self._of_round = map(gettext, question.counting_method.round_names)
 
     def outcome(self, *, capital: bool = False) -> str:
@@ -174,13 +184,12 @@ class CountWording:
 
     def _winners(self) -> tuple[str, Sequence[str]]:
         elected, gettext = self.result.elected, self.gettext
-        are_things = offers_things(self.question)
         if not elected:
-            return gettext("nothing is chosen") if are_things else gettext("nobody is elected"), ()
+            return gettext("no winner") if self._says_chosen else gettext("nobody is elected"), ()
         if self.question.counting_method.lists:
             won = (f"{self.names[each]} {elected.count(each)}" for each in dict.fromkeys(elected))
             return gettext("seats: {}"), [", ".join(won)]
-        if are_things:
+        if self._says_chosen:
             return gettext("chosen: {}"), [self.join(elected)]
         one, several = gettext("{} is elected"), gettext("{} are elected")
         return several if elected[1:] else one, [self.join(elected)]
@@ -255,7 +264,7 @@ class CountWording:
 
     def winners_mark(self) -> str:
         """Return the word that marks a winner."""
-        return self.gettext("chosen") if offers_things(self.question) else self.gettext("elected")
+        return self.gettext("chosen") if self._says_chosen else self.gettext("elected")
 
     def ballots(self) -> str:
         """Return how many answers there were, and the quota."""

@@ -9,7 +9,7 @@ from lifecycle.model import LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
 
 CODES = "--codes=letters.csv"
 TRUSTEES = ("first", "second")
-QUESTION = "What shall it be?"
+QUESTION = "Who shall it be?"
 ACCESS = {"codes": "election", "audience": "members"}
 
 

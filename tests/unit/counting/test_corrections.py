@@ -16,6 +16,8 @@ from quorate_counting.disputes import effect_of
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Corrections
 from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.sentences import CountWording
+from quorate_counting.publishing.verdict import verdict
 from quorate_office.publishing import write_certificate
 from support.results import EXAMPLES, HALF, TWO_THIRDS, counted, published
 
@@ -130,17 +132,19 @@ def test_no_other_answers_change_an_outcome_that_is_called_safe(rules, disputed,
 
 
 @pytest.mark.parametrize(
-    ("choices", "headline"),
+    ("text", "choices", "on_page", "in_terminal"),
     [
-        (["The lake", "The hills", "Paris"], "Chosen: The lake."),
-        (["14 March", "2 May"], "Chosen: 14 March."),
-        (["Ann Ash, treasurer", "Ben (as before)"], "Ann Ash, treasurer is elected."),
-        (["Eva de la Torre", "Ben", "Ian d'Arcy"], "Eva de la Torre is elected."),
+        ("Where to?", ["The lake", "The hills", "Paris"], "Chosen: {}.", "Chosen: {}."),
+        ("When?", ["14 March", "2 May"], "Chosen: {}.", "Chosen: {}."),
+        ("Food for those who stay", ["Pizza", "Soup"], "Chosen: {}.", "{} is elected."),
+        ("Chair", ["Ann Ash, treasurer", "Ben (as before)"], "Chosen: {}.", "{} is elected."),
+        ("Chair: who shall it be?", ["Eva de la Torre", "Ben"], "{} is elected.", "{} is elected."),
     ],
 )
-def test_things_are_chosen_and_people_elected(choices, headline):
-    example = counted("plurality", {"0": 3}, choices=choices, quorum={"at_least": 1})
+def test_a_page_says_elected_only_if_the_question_asks_who(text, choices, on_page, in_terminal):
+    example = counted("plurality", {"0": 3}, text=text, choices=choices, quorum={"at_least": 1})
     [section] = sections(published(example), name=str)
-    assert section.verdict.headline == headline
-    assert section.chart.rows[0].marks[0] in headline.lower()
+    assert section.verdict.headline == on_page.format(choices[0])
+    assert section.chart.rows[0].marks[0] in on_page.lower()
     assert section.verdict.reasons == ("The quorum was 1 voter; 3 voted.",)
+    assert verdict(CountWording(*example, choices)).headline == in_terminal.format(choices[0])
