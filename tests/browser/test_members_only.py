@@ -254,10 +254,10 @@ def test_one_browser_votes_in_two_elections_by_their_links(club, window):
     first.goto(club.link(PLAIN, "ada"))
     sees(first, "The election officers can see who has voted")
     first.get_by_role("radio", name="Benedikt").check()
-    first.wait_for_function("document.querySelector('img.photo').naturalWidth > 0")
+    first.wait_for_function("() => document.querySelector('img.photo').naturalWidth > 0")
     second.goto(club.link(SECRET, "ada"))
     sees(second, "The election officers can see who has voted")
-    second.wait_for_function("document.querySelector('img.photo')?.naturalWidth > 0")
+    second.wait_for_function("() => document.querySelector('img.photo')?.naturalWidth > 0")
 
     for name, page in ((PLAIN, first), (SECRET, second)):
         assert club.office(lambda c, name=name: c.post_notice(name, "<b>Annika</b> is misspelt"))
