@@ -91,7 +91,7 @@ def describe_rules(
     if weighted:
         sentences.append(gettext("Each ballot counts with its voter's weight."))
     elif question.weighted is False:
-        sentences.append(gettext("Each voter has one vote, whatever their weight."))
+        sentences.append(gettext("Each voter has one vote."))
     return sentences
 
 

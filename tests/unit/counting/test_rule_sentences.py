@@ -32,7 +32,7 @@ def test_a_motion_states_its_share_its_base_and_what_abstentions_do() -> None:
         (ask("motion"), "In a tie, the motion is rejected."),
         (ask("motion", casting_vote=True), "In a tie, the chair has a casting vote."),
         (ask("motion", majority={"of": "ballots"}), "An abstention has the same effect as a no."),
-        (ask("motion", weighted=False), "Each voter has one vote, whatever their weight."),
+        (ask("motion", weighted=False), "Each voter has one vote."),
         (
             ask("motion", quorum={"more_than": "1/2", "by": "both"}),
             "Quorum: more than half of the total weight must be cast, that is 61 of 120.",

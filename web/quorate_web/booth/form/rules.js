@@ -36,7 +36,7 @@ export const describeRules = (question) => [
   ...choiceRules(question),
   ...quorumRules(question),
   ...(question.weighted ? [_("Each ballot counts with its voter's weight.")] : []),
-  ...(question.weighted === false ? [_("Each voter has one vote, whatever their weight.")] : []),
+  ...(question.weighted === false ? [_("Each voter has one vote.")] : []),
 ];
 
 /** @returns {[number, number, string][]} */
