@@ -201,7 +201,10 @@ async def _show_check_result(
                 ),
             )
         case _:
-            texts = (lazy("There is no such election"),)
+            texts = (
+                lazy("There is no such election"),
+                lazy("If your receipt has a short name, enter that in place of the title."),
+            )
     return ctx.show_message(*texts, status=409)
 
 
