@@ -321,6 +321,7 @@ def data_loss_lines(backup: Backup, newer: StateDifference | None) -> list[str]:
     return [
         message,
         *([again] if newer is None or newer.rights else []),
+        "in running elections, repeat later corrections: codes that were replaced work again",
         "the nodes' settings are new: set yours again, such as course_login = false",
         "voters need the new cluster.toml and ca.pem, and keep their keys",
         "web servers need both files too, and take them without a restart",

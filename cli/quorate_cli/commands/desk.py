@@ -47,7 +47,7 @@ _STATES = {
     " Give a cluster's folder with a valid one with --cluster.",
     "restored": "This office was restored from a backup, and sends no mail until you run"
     " `quorate desk resume`. Mail that was sent since the backup may then be repeated. Officers who"
-    " were removed since are back.",
+    " were removed since are back. Codes that were replaced since work again, so replace them.",
     "diverged": "This folder and the cluster have different data, as after a restore. Choose the"
     " copy to keep: `quorate desk resume --keep own`, or `--keep cluster`.",
     "foreign": "The cluster has the store of another office. Check --cluster, or run"
