@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate_client import Client, SealedStage
+from quorate_office.electorate import follow_roll
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.trustees import keystore
 from support.cli_user import Desk
@@ -91,6 +92,7 @@ def test_new_keys_come_with_a_warning_where_only_the_former_ones_vote(client, me
     code = saved(lasting["Ada Choir"].code)
     told = member.type("key", "replace", "own.pem", "--code-from", code)
     assert "keep your former code or key: only that votes in 'choir'" in told
+    follow_roll(client, lasting)  # as after any import
     member.type("vote", "choir", "Ann", "--as=Ada Choir", "--key=own.pem", exit_code=3)
     member.type("vote", "choir", "Ann", "--code-from", code)
 

@@ -300,7 +300,7 @@ class Electorate:
         ]
 
     def follow_keys(self, only: Iterable[str] | None = None) -> list[str]:
-        """Give entries with lasting codes the keys that the roll has now.
+        """Give entries with lasting codes the keys of the codes that the roll has now.
 
         Returns the login ids of those who keep their former keys, because they have voted.
         """
@@ -310,7 +310,8 @@ class Electorate:
         return [
             voter.name
             for voter, code, _ in self._on_roll(entries)
-            if voter.number and voter.public_key != entries[voter.name].public_key
+            if voter.number and not voter.own_keys  # they were told to keep their code
+            if voter.public_key != entries[voter.name].public_key
             if self._rekey(entries[voter.name], (voter.public_key, voter.ballot_key), code)
             == Replaced.HAS_VOTED
         ]
