@@ -28,6 +28,8 @@ from quorate_office.roll.electorates.secret import require_secret, stored_ids
 from quorate_office.roll.electorates.upkeep import (
     delete_spent_secrets,
     drop_unannounced,
+    find_misdirected,
+    replace_misdirected,
     spent_electorates,
 )
 from quorate_office.roll.members import RollRefused
@@ -100,6 +102,7 @@ def check_folder(
                     Directory(client, letters).rebuild()
                     drop_unannounced(client, letters)
                     delete_spent_secrets(client, letters)
+                replace_misdirected(client, letters)
         found, lists = _examine(folder, connect)
     new_codes = len(found.without_code) if new_codes_for == found.consent else 0
     if new_codes:
@@ -226,6 +229,10 @@ def _check_electorates(found: Checkup, client: Client, letters: CodeList) -> Non
                 require_secret(letters, electorate.id, electorate.name)
             except LocalError as error:
                 found.problems.append(message_of(error))
+    if count := len(find_misdirected(client, letters)):
+        text = f"replacements of codes that were interrupted, or undone by a restore: {count}"
+        message = Message(text, code="check-unfinished", file=letters.path, count=count)
+        found.repairable.append(message)
     if stored and stored.keys() & spent_electorates(client):
         text = "this folder still has the codes of elections whose ballots are deleted"
         found.repairable.append(Message(text, code="check-spent-codes"))

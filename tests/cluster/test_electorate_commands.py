@@ -1,6 +1,9 @@
 """An officer's commands and workflows for elections with an electorate, on a real node."""
 
 import csv
+import shutil
+from contextlib import suppress
+from datetime import timedelta
 from itertools import count
 from pathlib import Path
 
@@ -11,14 +14,19 @@ from quorate_client import (
     ActionOutcome,
     CastBallotOutcome,
     Client,
+    LocalError,
     SealedStage,
     Unauthenticated,
     VoterKey,
 )
-from quorate_office import checkup, folder_backup
+from quorate_office import checkup, folder_backup, sharing
 from quorate_office.election_toml import read_election_file
-from quorate_office.elections import drafting
+from quorate_office.elections import drafting, manage
 from quorate_office.electorate import Electorate, create
+from quorate_office.jobs.keys import KeySweeper
+from quorate_office.letters.mailing import election_from_cluster
+from quorate_office.mail.entries import address_book
+from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.roll import members
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.csv_import import ListOptions
@@ -32,7 +40,7 @@ from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees import keystore
 from quorate_record.trustees.files import PublicKeys
 from support.cli_user import Desk
-from support.cluster import LocalCluster
+from support.cluster import LocalCluster, eventually
 from support.electorates import (
     HELD,
     PLAIN,
@@ -42,6 +50,7 @@ from support.electorates import (
     import_members,
     write_election,
 )
+from support.full_disk import room_for
 from support.killing import is_killed
 from support.sealed.on_nodes import set_peers
 
@@ -246,7 +255,119 @@ def test_a_meeting_follows_the_member_list(client):
     assert client.get_meeting("hall", numbers=True).proxies == ()
     members.edit_member(client, codes, ben, group="hall")
     assert (hall.letters([ben])[0].code, hall.sync()) == (code, ([], []))
-    client.delete_meeting("hall")
+    delete_meeting(client, HERE, "hall")
+    assert stored_ids(codes) == {}
+
+
+def mailed_code(client, folder, name, login):
+    book = address_book(client, codes_in(folder), election_from_cluster(client, name)[0])
+    return book.letters([login])[0].code
+
+
+def test_another_desk_sends_no_code_that_a_killed_correction_has_left(cluster, client, tmp_path):
+    ada, *_ = club(client, "desks")
+    sharing.share(HERE, cluster.folder, replace=True)
+    code = announce(client, HERE, "desks", group="desks")[ada]
+    sharing.join(other := tmp_path / "other", cluster.folder, sharing.handover(HERE))
+    for after in count(1, 3):
+        email = f"ada{after}@example.org"
+        was_killed = is_killed(
+            after, members.correct_member, client, codes_in(HERE), ada, email=email
+        )
+        former, code = code, mailed_code(client, other, "desks", ada)
+        assert code != former or codes_in(other)[ada].email != email
+        if not was_killed:
+            break
+    assert vote(client, "desks", code)
+    client.close_election("desks")
+
+
+def test_codes_that_a_restore_brings_back_are_replaced_again(cluster, client, tmp_path):
+    ada, ben, *_ = club(client, "restored")
+    first = announce(client, HERE, "restored", group="restored")
+
+    def copy_while_stopped(source, target):
+        cluster.stop("n1")
+        shutil.rmtree(target, ignore_errors=True)
+        shutil.copytree(source, target)
+        cluster.start("n1")
+        cluster.wait_ready()
+
+    copy_while_stopped(cluster.data("n1"), tmp_path / "saved")
+    members.correct_member(client, codes_in(HERE), ada, email="ada@example.org")
+    for _ in range(2):
+        Electorate.of(client, codes_in(HERE), "restored").replace_code(ben)
+    latest = codes_of(client, HERE, "restored")
+    assert not checkup.check_folder(HERE, lambda: Client(cluster.folder)).repairable
+    copy_while_stopped(tmp_path / "saved", cluster.data("n1"))
+    assert codes_of(client, HERE, "restored") == first
+
+    found = checkup.check_folder(HERE, lambda: Client(cluster.folder), repair=True)
+    assert [each.endswith("a restore: 2") for each in found.repaired] == [True]
+    assert codes_of(client, HERE, "restored") == latest
+    client.close_election("restored")
+
+
+def test_a_retention_period_deletes_an_electorate_and_its_secret(cluster, client):
+    ada, *_ = club(client, "kept")
+    announce(client, HERE, "kept", group="kept")
+    announce(client, HERE, "expiring", group="kept")
+    codes = codes_in(HERE)
+    kept, expiring = (Electorate.of(client, codes, it) for it in ("kept", "expiring"))
+    expiring.replace_code(ada)
+    salts = [each.salt for each in expiring.entries()]
+
+    def files_with_salts():
+        found = []
+        for path in cluster.data("n1").rglob("*"):
+            with suppress(OSError):  # a folder, or just removed
+                found += [path for each in salts if each in path.read_bytes()]
+        return found
+
+    assert files_with_salts()
+    client.close_election("expiring")
+    client.set_retention(timedelta(seconds=1))
+    try:
+        eventually(lambda: not list(expiring.entries()), "the nodes drop the entries")
+    finally:
+        client.set_retention(None)
+    eventually(lambda: not files_with_salts(), "no file has a salt")
+    KeySweeper(HERE, lambda: Client(cluster.folder)).sweep()
+    assert list(stored_ids(codes)) == [kept.id]
+    assert not codes.store.query("SELECT * FROM misdirected")
+    client.close_election("kept")
+
+
+@pytest.mark.parametrize("kind", ["plain", "held"])
+def test_an_announcement_and_a_correction_are_finished_after_a_full_disk(client, monkeypatch, kind):
+    ada, *_ = club(client, group := f"full-{kind}")
+    monkeypatch.setattr(actions, "SIGNATURE_TIMEOUT_S", 0)
+    monkeypatch.setattr("sys.dont_write_bytecode", True)  # a late import would leave half a file
+    file = write_election(HERE, group, HELD if kind == "held" else PLAIN, group=group)
+
+    def announce_it():
+        if kind == "held":
+            return announcing.announce(client, SetupFolder(file), makes_key=True).act
+        return drafting.create(client, read_election_file(file), codes=codes_in(HERE))
+
+    def with_more_and_more_room(step):
+        for room in range(0, 1 << 20, 4096):
+            with suppress(LocalError), room_for(room):
+                result = step()
+                assert room
+                return result
+        raise AssertionError("it fails with any room")
+
+    assert with_more_and_more_room(announce_it).outcome == ActionOutcome.DONE
+    assert (waiting(client), len(stored_ids(codes_in(HERE)))) == ([], 1)
+    code = codes_of(client, HERE, group)[ada]
+    with_more_and_more_room(
+        lambda: members.correct_member(client, codes_in(HERE), ada, email="ada@example.org")
+    )
+    assert client.get_election(group).corrections.rekeyed == 1
+    assert code != (now := codes_of(client, HERE, group)[ada])
+    assert client.voter_by_code(code=now).name == ada
+    manage.annul(client, HERE, group, "a test")
 
 
 @pytest.mark.parametrize("way", ["edit", "import"])

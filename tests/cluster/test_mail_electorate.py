@@ -181,7 +181,7 @@ def test_a_secret_ballots_reminder_skips_voters_whom_officers_see(officer, clien
 @pytest.mark.long
 def test_a_meetings_invitation_follows_the_member_list(officer, client, server):
     terms = 'name = "agm"\ntitle = "AGM"\ngroups = ["members"]\ncodes = "election"\n'
-    Path("agm.toml").write_text(terms)
+    Path("agm.toml").write_text(f'{terms}[[questions]]\ntext = "Pay?"\nmethod = "motion"\n')
     officer.type("meeting", "create", "agm.toml")
     check_summaries(client, "agm", [Kind.INVITATION])
     remove_member(client, "Dan")
@@ -189,4 +189,11 @@ def test_a_meetings_invitation_follows_the_member_list(officer, client, server):
     check_summaries(client, "agm", [Kind.INVITATION])
     assert newly_mailed(server, officer, "invite", "agm") == ["ada", "ben", "cyn", "fay"]
     assert open_codes(CODES)["Fay"].code not in last_text(server, "Fay")
-    assert client.my_meeting("agm", by=key_in_mail(client, server, "Fay")).is_member
+    assert client.my_meeting("agm", by=(fay := key_in_mail(client, server, "Fay"))).is_member
+
+    officer.type("meeting", "begin", "agm")
+    assert client.set_attendance("agm", open_codes(CODES)["Fay"].number)
+    officer.type("meeting", "open", "agm")
+    assert client.cast_vote(client.get_meeting("agm").current.name, [[0]], by=fay)
+    told = officer.type("roll", "edit", "Fay", "--email", "f@example.org", f"--codes={CODES}")
+    assert re.search("still works.*replace the code after the vote", told)

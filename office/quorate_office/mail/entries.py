@@ -16,6 +16,7 @@ from quorate_office.electorate import Electorate
 from quorate_office.letters.mailing import LetterElection, reasons_for
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.electorates.upkeep import replace_misdirected
 from quorate_office.roll.roll_copy import PAGE_SIZE, in_pages
 from quorate_proto.signing.electorate import OWN_KEYS
 
@@ -35,7 +36,7 @@ _MISSING = Message(
 def address_book(client: Client, codes: CodeList, election: LetterElection | None) -> AddressBook:
     """Return the voters of an election or a meeting, or without one all. Raises QuorateError.
 
-    A meeting's electorate is first brought in step with the roll.
+    A meeting's electorate is first brought in step with the roll. No misdirected code is sent.
     """
     if election is None or not election.codes:
         return AddressBook(client, codes, election)
@@ -43,6 +44,7 @@ def address_book(client: Client, codes: CodeList, election: LetterElection | Non
         raise LocalError(f"{election.name}: its list of voters is deleted, so nobody is written to")
     if electorate.is_meeting:
         electorate.sync()
+    replace_misdirected(client, codes, [electorate])
     return _ElectorateBook(client, codes, election, electorate)
 
 

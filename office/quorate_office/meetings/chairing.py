@@ -9,7 +9,8 @@ from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CodeList, codes_in
+from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.sealed.key_records import record_abandoned
 
 
@@ -55,7 +56,7 @@ def end_meeting(
 
 
 def delete_meeting(client: Client, folder: Path, name: str) -> None:
-    """Delete a meeting in which no vote has opened, and its key. Raises MeetingRefused."""
+    """Delete a meeting in which no vote has opened, and its secrets. Raises MeetingRefused."""
     try:
         terms = client.get_meeting(name).terms
     except NotFound:
@@ -63,4 +64,6 @@ def delete_meeting(client: Client, folder: Path, name: str) -> None:
     require(client.delete_meeting(name))
     record_abandoned(folder, terms.meeting_id)
     retire(client, folder, name, terms)
+    if terms.has_electorate:
+        delete_secrets(codes_in(folder), [terms.meeting_id])
     participants.forget_deleted(client, folder)

@@ -31,6 +31,7 @@ from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.secret import delete_secrets, make_secret
+from quorate_office.roll.electorates.upkeep import used_in_open_vote
 from quorate_office.roll.members import correct_member
 from quorate_record.meetings import MeetingTerms
 
@@ -120,12 +121,7 @@ def replace_code(
         text = f"{name} has keys of their own, and no code"
         raise local_error(text, code="meeting-own-keys", name=name)
     if outcome == Replaced.HAS_VOTED:
-        raise local_error(
-            f"the code of {name} has voted in the open vote, and that ballot stays; replace the "
-            "code after the vote. If they did not cast the ballot, record a dispute",
-            code="meeting-code-used",
-            name=name,
-        )
+        raise used_in_open_vote(name)
     return Replacement(replaces, others)
 
 

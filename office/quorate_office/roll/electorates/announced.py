@@ -12,6 +12,7 @@ from typing import NamedTuple, Self
 from quorate_client import (
     ActionResult,
     Client,
+    LocalError,
     NotFound,
     PutRollBatchOutcome,
     RollChange,
@@ -41,6 +42,7 @@ from quorate_office.roll.electorates.writing import (
     refusal,
 )
 from quorate_office.roll.roll_copy import accepts, code_state, in_pages
+from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_proto.signing.codes import check_of_lookup, derive_card_code, derive_lookup
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
@@ -275,7 +277,11 @@ class Electorate:
         if replaces not in {0, entry.key_pairs}:
             return Replaced.REPLACED
         if self.kind == ELECTION_CODES:
-            return self._next_code(entry, self._secret(), self.client.get_roll_head().cluster)
+            outcome = self._next_code(entry, self._secret(), self.client.get_roll_head().cluster)
+            if outcome == Replaced.REPLACED:
+                with suppress(LocalError):  # it is done, and only a restore needs the note
+                    self.codes.store.query(NOTE_MISDIRECTED, (self.id, login, entry.key_pairs))
+            return outcome
         result = RollUpdater(self.client, self.codes).reissue(login)
         if result.outcome == PutRollBatchOutcome.HAS_OWN_KEYS:
             return Replaced.OWN_KEYS

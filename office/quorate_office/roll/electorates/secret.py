@@ -83,12 +83,13 @@ def note_announced(codes: CodeList, electorate_id: bytes) -> None:
 
 
 def delete_secrets(codes: CodeList, ids: Iterable[bytes]) -> None:
-    """Delete these electorates' secrets."""
+    """Delete these electorates' secrets, and the notes of their replaced codes."""
     rows = [(each,) for each in stored_ids(codes).keys() & set(ids)]
 
     def delete() -> None:
         with codes.store.transaction() as database:
             database.executemany("DELETE FROM electorates WHERE id = ?", rows)
+            database.executemany("DELETE FROM misdirected WHERE electorate = ?", rows)
 
     if rows:
         retrying(delete)

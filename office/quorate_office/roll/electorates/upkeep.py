@@ -4,19 +4,25 @@ A change of a member is made first, and is never refused or undone because of an
 """
 
 import logging
+from collections import defaultdict
 from collections.abc import Collection, Generator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import NamedTuple
 
-from quorate_client import Client, LocalError, NotFound, QuorateError
+from quorate_client import Client, LocalError, NotFound, PermissionDenied, QuorateError
+from quorate_client.errors import local_error
+from quorate_common.messages import message_of
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
 from quorate_office.roll.electorates.secret import delete_secrets, note_announced, stored_ids
 from quorate_office.roll.electorates.writing import abandon
+from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
+from quorate_proto.signing.electorate import OWN_KEYS
 
 log = logging.getLogger(__name__)
 _PAGE_SIZE = 1000
+_NOTED = "SELECT electorate, login, key_pairs FROM misdirected"
 
 
 class Renewal(NamedTuple):
@@ -29,6 +35,14 @@ class Renewal(NamedTuple):
     login: str
     outcome: Replaced | None
     problem: str = ""
+
+
+class Misdirected(NamedTuple):
+    """An entry, and the versions of its code that are still to be replaced."""
+
+    electorate: Electorate
+    login: str
+    versions: range
 
 
 def follow_roll(
@@ -68,7 +82,7 @@ def replacing_codes(
     ]
     if noted:
         with codes.saving(), codes.store.transaction() as database:
-            database.executemany("REPLACE INTO misdirected VALUES (?, ?, ?)", noted)
+            database.executemany(NOTE_MISDIRECTED, noted)
     before = {login: codes.get(login) for _, login, _ in noted}
     done = list[Renewal]()
     try:
@@ -76,30 +90,84 @@ def replacing_codes(
     except QuorateError:
         _forget(codes, [row for row in noted if _has_address(codes, row[1], before[row[1]])])
         raise
-    if due := codes.store.query("SELECT electorate, login, key_pairs FROM misdirected"):
-        electorates, reissued = {it.id: it for it in open_electorates(client, codes)}, set[str]()
-        for electorate_id, login, key_pairs in due:
-            if (found := electorates.get(electorate_id)) is not None:
-                done += _renew(found, login, key_pairs, reissued)
-        _forget(codes, due)
+    done += _finish(client, codes)
+
+
+def find_misdirected(
+    client: Client, codes: CodeList, among: Collection[Electorate] | None = None
+) -> list[Misdirected]:
+    """Return the noted codes that work: after a kill, or again since a restore of the nodes."""
+    noted = defaultdict[bytes, dict[str, int]](dict)
+    for electorate_id, login, key_pairs in codes.store.query(_NOTED):
+        noted[electorate_id][login] = key_pairs
+    if among is None:
+        among = open_electorates(client, codes) if noted else ()
+    return [
+        Misdirected(each, entry.name, versions)
+        for each in among
+        for entry in each.entries(noted[each.id])
+        if entry.group != OWN_KEYS
+        if (versions := range(entry.key_pairs, noted[each.id][entry.name] + 1))
+    ]
+
+
+def replace_misdirected(
+    client: Client, codes: CodeList, among: Collection[Electorate] | None = None
+) -> None:
+    """Replace what `find_misdirected` returns. A writer who holds the lock does that itself."""
+    if codes.is_locked or not find_misdirected(client, codes, among):
+        return
+    with suppress(LocalError, PermissionDenied), codes.locked(timeout_s=0):
+        for each in _finish(client, codes):
+            if each.outcome != Replaced.REPLACED:
+                log.warning("a misdirected code of %s has voted, or still works", each.name)
+
+
+def _finish(client: Client, codes: CodeList) -> list[Renewal]:
+    """Replace the noted codes. The notes of election codes stay, for after a restore."""
+    if not (rows := codes.store.query(_NOTED)):
+        return []
+    electorates, reissued = open_electorates(client, codes), set[str]()
+    due = find_misdirected(client, codes, electorates)
+    done = [renewal for each in due for renewal in _renew(each, reissued)]
+    failed = {(each.name, each.login) for each in done if each.outcome != Replaced.REPLACED}
+    kept = {each.id: each.name for each in electorates if each.kind == ELECTION_CODES}
+    _forget(codes, [it for it in rows if it[0] not in kept or (kept[it[0]], it[1]) in failed])
+    return done
 
 
 def _has_address(codes: CodeList, login: str, former: Letter | None) -> bool:
     return (now := codes.get(login)) is None or former is None or now.email == former.email
 
 
-def _renew(electorate: Electorate, login: str, key_pairs: int, reissued: set[str]) -> list[Renewal]:
+def _renew(due: Misdirected, reissued: set[str]) -> list[Renewal]:
     """Replace one code. A lasting one is replaced only once, and noted in `reissued`."""
-    is_lasting = electorate.kind != ELECTION_CODES
+    electorate, login, versions = due
+    is_lasting, outcome = electorate.kind != ELECTION_CODES, Replaced.REPLACED
     try:
         if is_lasting and login in reissued:
             outcome = Replaced.HAS_VOTED if electorate.follow_keys([login]) else Replaced.REPLACED
         else:
-            outcome = electorate.replace_code(login, replaces=key_pairs)
+            for version in versions:
+                outcome = electorate.replace_code(login, replaces=version)
+                if outcome != Replaced.REPLACED:
+                    break
             reissued.update([login] * is_lasting)
+        if outcome == Replaced.HAS_VOTED and electorate.is_meeting and not is_lasting:
+            raise used_in_open_vote(login)  # it could cast the next vote too
     except (LocalError, NotFound) as error:
-        return [Renewal(electorate.name, login, None, str(error))]
+        return [Renewal(electorate.name, login, None, message_of(error))]
     return [] if outcome == Replaced.OWN_KEYS else [Renewal(electorate.name, login, outcome)]
+
+
+def used_in_open_vote(name: str) -> LocalError:
+    """Return the error for a meeting's code that cannot be replaced yet."""
+    return local_error(
+        f"the code of {name} has voted in the open vote, and that ballot stays; replace the "
+        "code after the vote. If they did not cast the ballot, record a dispute",
+        code="meeting-code-used",
+        name=name,
+    )
 
 
 def _forget(codes: CodeList, rows: Collection[tuple[bytes, str, int]]) -> None:

@@ -21,7 +21,7 @@ MISDIRECTED = Table(
     "misdirected",
     Holds.PERSONAL,
     """
-    CREATE TABLE misdirected (  -- codes that went to an address which is being corrected
+    CREATE TABLE misdirected (  -- codes up to this version must stop working
         electorate BLOB NOT NULL, login TEXT NOT NULL, key_pairs INTEGER NOT NULL,
         UNIQUE (login, electorate)
     );
@@ -29,5 +29,8 @@ MISDIRECTED = Table(
     person="login",
     key=("login", "electorate"),
 )
+
+NOTE_MISDIRECTED = """INSERT INTO misdirected VALUES (?, ?, ?) ON CONFLICT DO UPDATE
+    SET key_pairs = excluded.key_pairs WHERE excluded.key_pairs > key_pairs"""
 
 TABLES = (ELECTORATES, MISDIRECTED)
