@@ -177,7 +177,9 @@ def _outcomes(publication: Publication, language: str) -> Sequence[str]:
     def questions() -> Iterator[str]:
         for question, result in publication.counted:
             names = [one_line(name) for name in display_names(question, gettext)]
-            said = announcement(CountWording(question, result, names, gettext=gettext))
+            said = announcement(
+                CountWording(question, result, names, gettext=gettext, neutral=True)
+            )
             asked = "\n".join(map(one_line, question.text.splitlines()))
             disputed = describe_dispute(publication, question, result, gettext)
             yield f"{asked}\n{said}\n{disputed}".strip()

@@ -19,6 +19,7 @@ from quorate_office.relay.turns import Task, Turn
 from quorate_office.roll.credentials import Letter
 from support import fake_sealed
 from support.mail_server import text_of
+from support.results import counted, published
 
 CODE = "1TCHBGTBYNXBF8EV18KCMYP96A"
 ADA = Letter(123456789012, "ada", "members", 3, CODE, "00ff" * 8, shown_as="Ada Lovelace")
@@ -116,3 +117,10 @@ def test_a_trustee_is_told_of_every_kind_of_turn(task, language):
     for part in (mail.text, mail.html):
         assert "Ada" in part
         assert link in part
+
+
+def test_a_result_elects_nobody_unless_the_question_asks_who():
+    result = published(counted("plurality", {"0": 3}, text="Food", choices=["Pizza", "Soup"]))
+    composer = Composer(MAILING, Kind.RESULTS, Words(), "en", result)
+    letter = Letter(10**11, "Ada", "members", 1, "", "")
+    assert "Chosen: Pizza." in composer.compose(letter, "ada@example.org").text
