@@ -32,7 +32,7 @@ def replace_code(world, choose):
     allowed = occasion.allows_new_code(person)
     if world.attempt(world.officer.replace_code, occasion, person, allowed=allowed):
         club.replace_code(occasion, person)
-    else:
+    elif person not in occasion.disputed:
         world.say("the ballot is disputed")
         world.officer.dispute(occasion, person)
         occasion.disputed.add(person)
