@@ -3,11 +3,13 @@
 import re
 from dataclasses import replace
 from html import unescape
+from threading import Event
 
 import pytest
 from starlette.testclient import TestClient
 
 from quorate_office.organisation import Organisation, load_password
+from quorate_office.roll import importing
 from quorate_office.roll.credentials import CodeList
 from quorate_proto.v1.election_pb2 import Election, ElectionState
 from quorate_proto.v1.roll_pb2 import Voter
@@ -67,6 +69,19 @@ def form(response, action):
 
 def apply(desk, plan):
     desk.post("/roll/begin", data=form(plan, "/roll/begin"))
+    eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the import has ended")
+
+
+def test_the_link_that_refreshes_an_import_keeps_its_plan(desk, monkeypatch):
+    plan = desk.post("/roll/look", files={"file": ("members.csv", "name,group\nAda,members\n")})
+    filled, may_end = form(plan, "/roll/begin"), Event()
+    run = importing.apply_import
+    monkeypatch.setattr(importing, "apply_import", lambda *a, **k: may_end.wait() and run(*a, **k))
+    try:
+        page = desk.post("/roll/begin", data=filled).text
+    finally:
+        may_end.set()
+    assert f'href="/roll/progress?plan={filled["plan"][0]}">Refresh' in page
     eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the import has ended")
 
 
