@@ -10,7 +10,9 @@ from difflib import ndiff
 
 from support.mail_server import text_of
 
-_OUTCOME = re.compile(r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected")
+_OUTCOME = re.compile(
+    r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected|[Cc]hosen: ([A-Z]\w+)"
+)
 _WORD = re.compile(r"\w+")
 _HIDDEN = re.compile(r"<(head|style|script)\b.*?</\1>|<[^>]+>|[\u2068\u2069]", re.DOTALL)
 
@@ -21,7 +23,8 @@ def words_of(page):
 
 def check_text(election, text, form, *, has_votes=True):
     """Check the outcome that a text announces, and the number beside each choice."""
-    said = {"".join(each).capitalize() for each in _OUTCOME.findall(text)}
+    found = _OUTCOME.findall(re.sub("[Nn]o winner", "nobody is elected", text))
+    said = {"".join(each).capitalize() for each in found}
     votes, _ = election.count()
     expected = election.announced.get("outcome") or election.outcomes()
     assert said in [{each} for each in expected], (
@@ -33,7 +36,7 @@ def check_text(election, text, form, *, has_votes=True):
             f"{form} counts {yes} to {no} in {election}, and not {votes}"
         )
     for choice in votes if has_votes else ():
-        shown = re.findall(rf"\b{choice} (?:elected )?(\d+)\b", text)
+        shown = re.findall(rf"\b{choice} (?:elected |chosen )?(\d+)\b", text)
         assert shown[:1] == [str(votes[choice])], (
             f"{form} counts {shown} for {choice} in {election}, and not {votes}: {text}"
         )
