@@ -99,7 +99,7 @@ def _read_pages(path: Path) -> bytearray:
     """Return a database's pages, with those that its write-ahead log has committed."""
     pages, log_path = bytearray(read_file(path, limit=_MAX_BYTES)), Path(f"{path}-wal")
     log = read_file(log_path, limit=_MAX_BYTES) if log_path.exists() else b""
-    pages += bytes(-len(pages) % _PAGE_BYTES)
+    del pages[len(pages) // _PAGE_BYTES * _PAGE_BYTES :]  # a cut page would yield rows of zeros
     pending, length = dict[int, bytes](), _FRAME.size + _PAGE_BYTES
     for at in range(_LOG_HEADER_BYTES, len(log) - length + 1, length):
         number, committed, salt = _FRAME.unpack_from(log, at)

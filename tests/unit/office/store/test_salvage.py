@@ -82,6 +82,16 @@ def test_a_damaged_page_loses_only_its_mails_and_says_how_many(path):
     assert sent(path.parent) == MAILS - gone
 
 
+def test_a_row_is_not_saved_if_the_file_ends_within_it(path):
+    content = path.read_bytes()
+    path.write_bytes(content[: content.index(b"Name150@example.org") + len("Name150")])
+    assert Loss("mail_deliveries") in repaired(path)
+    with Store(path.parent) as store:
+        saved = store.query("SELECT * FROM mail_deliveries")
+    assert saved
+    assert not [row for row in saved for each in row if isinstance(each, str) and "\0" in each]
+
+
 def test_a_text_that_is_no_longer_one_is_damage_and_is_not_quoted(path):
     overwrite(path, path.read_bytes().index(b"Name150@example.org"), b"\xff")
     with Store(path.parent) as store, pytest.raises(StoreDamagedError):
