@@ -44,6 +44,8 @@ class _CastBallotOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_Cas
     """A meeting's vote: the voter, or the card in their hands, is not in the set that was fixed at its opening."""
     CAST_BALLOT_OUTCOME_ELECTION_DELETED: _CastBallotOutcome.ValueType  # 12
     """The election is over, and its ballots were deleted. An earlier request with this id may have been counted."""
+    CAST_BALLOT_OUTCOME_ON_PAPER: _CastBallotOutcome.ValueType  # 13
+    """an officer has marked the voter, or the card, for a paper ballot"""
 
 class CastBallotOutcome(_CastBallotOutcome, metaclass=_CastBallotOutcomeEnumTypeWrapper):
     """In the order of checking, up to CHOICE_NOT_FOUND."""
@@ -66,6 +68,8 @@ CAST_BALLOT_OUTCOME_NOT_ENTITLED: CastBallotOutcome.ValueType  # 11
 """A meeting's vote: the voter, or the card in their hands, is not in the set that was fixed at its opening."""
 CAST_BALLOT_OUTCOME_ELECTION_DELETED: CastBallotOutcome.ValueType  # 12
 """The election is over, and its ballots were deleted. An earlier request with this id may have been counted."""
+CAST_BALLOT_OUTCOME_ON_PAPER: CastBallotOutcome.ValueType  # 13
+"""an officer has marked the voter, or the card, for a paper ballot"""
 Global___CastBallotOutcome: _TypeAlias = CastBallotOutcome  # noqa: Y015
 
 class _CheckBallotOutcome:

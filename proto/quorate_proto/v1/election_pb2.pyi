@@ -169,6 +169,8 @@ class _GetResultsOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_Get
     """an officer has to publish them"""
     GET_RESULTS_OUTCOME_BEING_OPENED: _GetResultsOutcome.ValueType  # 7
     """of sealed elections: `waits_for` says who has to do what"""
+    GET_RESULTS_OUTCOME_AWAITS_PAPER: _GetResultsOutcome.ValueType  # 8
+    """online voting is over, and the paper ballots are not all entered"""
 
 class GetResultsOutcome(_GetResultsOutcome, metaclass=_GetResultsOutcomeEnumTypeWrapper):
     """In the order of checking."""
@@ -184,6 +186,8 @@ GET_RESULTS_OUTCOME_NOT_PUBLISHED: GetResultsOutcome.ValueType  # 6
 """an officer has to publish them"""
 GET_RESULTS_OUTCOME_BEING_OPENED: GetResultsOutcome.ValueType  # 7
 """of sealed elections: `waits_for` says who has to do what"""
+GET_RESULTS_OUTCOME_AWAITS_PAPER: GetResultsOutcome.ValueType  # 8
+"""online voting is over, and the paper ballots are not all entered"""
 Global___GetResultsOutcome: _TypeAlias = GetResultsOutcome  # noqa: Y015
 
 class _WithdrawElectionOutcome:
@@ -331,6 +335,7 @@ class Election(_message.Message):
     ELECTORATE_FIELD_NUMBER: _builtins.int
     MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
     CORRECTIONS_FIELD_NUMBER: _builtins.int
+    PAPER_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -398,6 +403,10 @@ class Election(_message.Message):
     def corrections(self) -> Global___Corrections:
         """unset in lists"""
 
+    @_builtins.property
+    def paper(self) -> Global___Paper:
+        """set exactly if its definition allows paper ballots"""
+
     def __init__(
         self,
         *,
@@ -424,10 +433,11 @@ class Election(_message.Message):
         electorate: _builtins.bytes = ...,
         members_only: _builtins.bool = ...,
         corrections: Global___Corrections | None = ...,
+        paper: Global___Paper | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "turnout", b"turnout"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "paper", b"paper", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "open_time", b"open_time", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "open_time", b"open_time", "paper", b"paper", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -510,6 +520,46 @@ class Corrections(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___Corrections: _TypeAlias = Corrections  # noqa: Y015
+
+@_typing.final
+class Paper(_message.Message):
+    """The paper ballots of an election; see docs/internals/paper.md. The numbers are 0 while the turnout is hidden."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    MARKS_FIELD_NUMBER: _builtins.int
+    LATE_MARKS_FIELD_NUMBER: _builtins.int
+    BALLOTS_FIELD_NUMBER: _builtins.int
+    AWAITED_FIELD_NUMBER: _builtins.int
+    DEADLINE_FIELD_NUMBER: _builtins.int
+    marks: _builtins.int
+    """the voters who vote on paper, and no longer online"""
+    late_marks: _builtins.int
+    """of those, the ones marked after online voting had ended"""
+    ballots: _builtins.int
+    """the papers entered so far. The turnout includes them"""
+    awaited: _builtins.bool
+    """Online voting is over, and the count waits for "paper-done" or the deadline. The state is CLOSED meanwhile."""
+    @_builtins.property
+    def deadline(self) -> _timestamp_pb2.Timestamp:
+        """it moves with the election's `end_time`"""
+
+    def __init__(
+        self,
+        *,
+        marks: _builtins.int = ...,
+        late_marks: _builtins.int = ...,
+        ballots: _builtins.int = ...,
+        awaited: _builtins.bool = ...,
+        deadline: _timestamp_pb2.Timestamp | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["deadline", b"deadline"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["awaited", b"awaited", "ballots", b"ballots", "deadline", b"deadline", "late_marks", b"late_marks", "marks", b"marks"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Paper: _TypeAlias = Paper  # noqa: Y015
 
 @_typing.final
 class Withdrawn(_message.Message):
@@ -1020,6 +1070,7 @@ class MyElection(_message.Message):
     WEIGHT_FIELD_NUMBER: _builtins.int
     BALLOT_KEY_FIELD_NUMBER: _builtins.int
     NEEDS_OTHER_CODE_FIELD_NUMBER: _builtins.int
+    ON_PAPER_FIELD_NUMBER: _builtins.int
     voted: _builtins.bool
     excluded: _builtins.bool
     """The election refuses the voter's ballot despite their group: they are not in its electorate, or were not on the
@@ -1033,6 +1084,8 @@ class MyElection(_message.Message):
     ballot_key: _builtins.bytes
     needs_other_code: _builtins.bool
     """The voter has an entry, but this login cannot use it: they need the code of this election. `voted` is then false."""
+    on_paper: _builtins.bool
+    """an officer has marked the voter for a paper ballot. `voted` is then false"""
     @_builtins.property
     def election(self) -> Global___Election: ...
     def __init__(
@@ -1046,10 +1099,11 @@ class MyElection(_message.Message):
         weight: _builtins.int = ...,
         ballot_key: _builtins.bytes = ...,
         needs_other_code: _builtins.bool = ...,
+        on_paper: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["election", b"election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "needs_other_code", b"needs_other_code", "number", b"number", "read_token", b"read_token", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "needs_other_code", b"needs_other_code", "number", b"number", "on_paper", b"on_paper", "read_token", b"read_token", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1116,6 +1170,7 @@ class GetResultsResponse(_message.Message):
     docs/reference/counting-methods.md has them], "voted": how many}. Its SHA-256 is in the audit log.
     Of a sealed election "definition" is E, and the log names the outcome in its record. If the definition has
     version 2, there are also "electorate": {"voters", "weight"} and "voted_weight".
+    If it allows paper ballots, there is also "paper": {"ballots", "late_marks", "marks"}.
     """
     waits_for: _builtins.str
     """a sentence: which trustee must decrypt next, from when and until when"""

@@ -273,6 +273,7 @@ class MyMeeting(_message.Message):
     TOKEN_EXPIRE_TIME_FIELD_NUMBER: _builtins.int
     READ_TOKEN_FIELD_NUMBER: _builtins.int
     NEEDS_OTHER_CODE_FIELD_NUMBER: _builtins.int
+    IS_GUEST_FIELD_NUMBER: _builtins.int
     number: _builtins.int
     name: _builtins.str
     """the login id"""
@@ -290,6 +291,8 @@ class MyMeeting(_message.Message):
     """if the meeting is for members only"""
     needs_other_code: _builtins.bool
     """as in MyElection; `is_member` is then false"""
+    is_guest: _builtins.bool
+    """they only hold proxies, and have no ballot of their own. `is_member` is set too"""
     @_builtins.property
     def holds(self) -> _containers.RepeatedCompositeFieldContainer[Global___HeldProxy]: ...
     @_builtins.property
@@ -314,10 +317,11 @@ class MyMeeting(_message.Message):
         token_expire_time: _timestamp_pb2.Timestamp | None = ...,
         read_token: _builtins.bytes = ...,
         needs_other_code: _builtins.bool = ...,
+        is_guest: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["token_expire_time", b"token_expire_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballots", b"ballots", "display_name", b"display_name", "holds", b"holds", "is_member", b"is_member", "name", b"name", "needs_other_code", b"needs_other_code", "number", b"number", "present", b"present", "read_token", b"read_token", "represented_by", b"represented_by", "token", b"token", "token_expire_time", b"token_expire_time", "vote", b"vote"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballots", b"ballots", "display_name", b"display_name", "holds", b"holds", "is_guest", b"is_guest", "is_member", b"is_member", "name", b"name", "needs_other_code", b"needs_other_code", "number", b"number", "present", b"present", "read_token", b"read_token", "represented_by", b"represented_by", "token", b"token", "token_expire_time", b"token_expire_time", "vote", b"vote"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -358,6 +362,7 @@ class MyBallot(_message.Message):
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
     WEIGHT_FIELD_NUMBER: _builtins.int
     VOTED_FIELD_NUMBER: _builtins.int
+    ON_PAPER_FIELD_NUMBER: _builtins.int
     member: _builtins.int
     card: _builtins.int
     """0: the voter's own ballot"""
@@ -365,6 +370,8 @@ class MyBallot(_message.Message):
     """of the member"""
     weight: _builtins.int
     voted: _builtins.bool
+    on_paper: _builtins.bool
+    """an officer has marked it for a paper ballot. `voted` is then false"""
     def __init__(
         self,
         *,
@@ -373,10 +380,11 @@ class MyBallot(_message.Message):
         display_name: _builtins.str = ...,
         weight: _builtins.int = ...,
         voted: _builtins.bool = ...,
+        on_paper: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["card", b"card", "display_name", b"display_name", "member", b"member", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["card", b"card", "display_name", b"display_name", "member", b"member", "on_paper", b"on_paper", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -391,7 +399,7 @@ class GetMeetingRequest(_message.Message):
     READ_TOKEN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     numbers: _builtins.bool
-    """also return `present`, `proxies` and `entitled`"""
+    """also return `present`, `proxies`, `entitled` and `on_paper`"""
     read_token: _builtins.bytes
     """see AuthService.GetReadToken"""
     def __init__(
@@ -425,6 +433,8 @@ class GetMeetingResponse(_message.Message):
     PROXIES_FIELD_NUMBER: _builtins.int
     ENTITLED_FIELD_NUMBER: _builtins.int
     MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
+    SHOWN_FIELD_NUMBER: _builtins.int
+    ON_PAPER_FIELD_NUMBER: _builtins.int
     terms: _builtins.bytes
     """canonical JSON"""
     state: Global___MeetingState.ValueType
@@ -438,6 +448,8 @@ class GetMeetingResponse(_message.Message):
     """canonical JSON: the entitled set of the current vote"""
     members_only: _builtins.bool
     """as in Election"""
+    shown: _builtins.str
+    """the unopened vote that the chair has put before the members, until any vote opens"""
     @_builtins.property
     def votes(self) -> _containers.RepeatedCompositeFieldContainer[Global___MeetingVote]:
         """in the order of the agenda"""
@@ -448,11 +460,15 @@ class GetMeetingResponse(_message.Message):
     def end_time(self) -> _timestamp_pb2.Timestamp: ...
     @_builtins.property
     def present(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
-        """ascending"""
+        """ascending; guests too"""
 
     @_builtins.property
     def proxies(self) -> _containers.RepeatedCompositeFieldContainer[Global___Proxy]:
         """by member; also those that do not count now"""
+
+    @_builtins.property
+    def on_paper(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
+        """the members and cards that are marked for paper in the current vote, ascending"""
 
     def __init__(
         self,
@@ -469,10 +485,12 @@ class GetMeetingResponse(_message.Message):
         proxies: _abc.Iterable[Global___Proxy] | None = ...,
         entitled: _builtins.bytes = ...,
         members_only: _builtins.bool = ...,
+        shown: _builtins.str = ...,
+        on_paper: _abc.Iterable[_builtins.int] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "end_time", b"end_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "current", b"current", "end_time", b"end_time", "entitled", b"entitled", "members_only", b"members_only", "presence", b"presence", "present", b"present", "proxies", b"proxies", "revision", b"revision", "state", b"state", "terms", b"terms", "votes", b"votes"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "current", b"current", "end_time", b"end_time", "entitled", b"entitled", "members_only", b"members_only", "on_paper", b"on_paper", "presence", b"presence", "present", b"present", "proxies", b"proxies", "revision", b"revision", "shown", b"shown", "state", b"state", "terms", b"terms", "votes", b"votes"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -491,6 +509,11 @@ class MeetingVote(_message.Message):
     CLOSE_TIME_FIELD_NUMBER: _builtins.int
     SEALED_FIELD_NUMBER: _builtins.int
     DELETED_FIELD_NUMBER: _builtins.int
+    TAKES_PAPER_FIELD_NUMBER: _builtins.int
+    PAPER_MARKS_FIELD_NUMBER: _builtins.int
+    PAPER_BALLOTS_FIELD_NUMBER: _builtins.int
+    AWAITS_PAPER_FIELD_NUMBER: _builtins.int
+    HANDS_TIME_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     """of its election"""
     draft: _builtins.bytes
@@ -503,10 +526,19 @@ class MeetingVote(_message.Message):
     """the election hash E, once a secret vote is announced"""
     deleted: _builtins.bool
     """its ballots and its entitled set; with the last opened vote, attendance and proxies go too"""
+    takes_paper: _builtins.bool
+    """it has opened, and allows paper ballots. The next three are as in Paper"""
+    paper_marks: _builtins.int
+    paper_ballots: _builtins.int
+    awaits_paper: _builtins.bool
     @_builtins.property
     def open_time(self) -> _timestamp_pb2.Timestamp: ...
     @_builtins.property
     def close_time(self) -> _timestamp_pb2.Timestamp: ...
+    @_builtins.property
+    def hands_time(self) -> _timestamp_pb2.Timestamp:
+        """Set exactly for a show of hands: when it was entered. `open_time` and `close_time` say when it was held."""
+
     def __init__(
         self,
         *,
@@ -519,10 +551,15 @@ class MeetingVote(_message.Message):
         close_time: _timestamp_pb2.Timestamp | None = ...,
         sealed: _builtins.bytes = ...,
         deleted: _builtins.bool = ...,
+        takes_paper: _builtins.bool = ...,
+        paper_marks: _builtins.int = ...,
+        paper_ballots: _builtins.int = ...,
+        awaits_paper: _builtins.bool = ...,
+        hands_time: _timestamp_pb2.Timestamp | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["close_time", b"close_time", "open_time", b"open_time"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["close_time", b"close_time", "hands_time", b"hands_time", "open_time", b"open_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballots", b"ballots", "close_time", b"close_time", "deleted", b"deleted", "draft", b"draft", "name", b"name", "open_time", b"open_time", "presence", b"presence", "sealed", b"sealed", "state", b"state"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["awaits_paper", b"awaits_paper", "ballots", b"ballots", "close_time", b"close_time", "deleted", b"deleted", "draft", b"draft", "hands_time", b"hands_time", "name", b"name", "open_time", b"open_time", "paper_ballots", b"paper_ballots", "paper_marks", b"paper_marks", "presence", b"presence", "sealed", b"sealed", "state", b"state", "takes_paper", b"takes_paper"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -654,12 +691,17 @@ class GetEntitledRequest(_message.Message):
     VOTE_FIELD_NUMBER: _builtins.int
     CURRENT_FIELD_NUMBER: _builtins.int
     READ_TOKEN_FIELD_NUMBER: _builtins.int
+    ATTENDANCE_TIME_FIELD_NUMBER: _builtins.int
     meeting: _builtins.str
     vote: _builtins.str
     current: _builtins.bool
     """as it would be now, even if one is fixed"""
     read_token: _builtins.bytes
     """see AuthService.GetReadToken"""
+    @_builtins.property
+    def attendance_time(self) -> _timestamp_pb2.Timestamp:
+        """with `current`: take the attendance of this earlier time"""
+
     def __init__(
         self,
         *,
@@ -667,10 +709,11 @@ class GetEntitledRequest(_message.Message):
         vote: _builtins.str = ...,
         current: _builtins.bool = ...,
         read_token: _builtins.bytes = ...,
+        attendance_time: _timestamp_pb2.Timestamp | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["attendance_time", b"attendance_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["current", b"current", "meeting", b"meeting", "read_token", b"read_token", "vote", b"vote"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["attendance_time", b"attendance_time", "current", b"current", "meeting", b"meeting", "read_token", b"read_token", "vote", b"vote"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -890,3 +933,81 @@ class CheckProxyResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___CheckProxyResponse: _TypeAlias = CheckProxyResponse  # noqa: Y015
+
+@_typing.final
+class ListRollCallRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    VOTE_FIELD_NUMBER: _builtins.int
+    PAGE_SIZE_FIELD_NUMBER: _builtins.int
+    PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    vote: _builtins.str
+    page_size: _builtins.int
+    """1 to 1000; 0 means 100. A page has 64 KiB at most, so it may have fewer."""
+    page_token: _builtins.str
+    """next_page_token of the previous page, or empty."""
+    def __init__(
+        self,
+        *,
+        vote: _builtins.str = ...,
+        page_size: _builtins.int = ...,
+        page_token: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["page_size", b"page_size", "page_token", b"page_token", "vote", b"vote"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListRollCallRequest: _TypeAlias = ListRollCallRequest  # noqa: Y015
+
+@_typing.final
+class ListRollCallResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    VOTES_FIELD_NUMBER: _builtins.int
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    next_page_token: _builtins.str
+    """empty on the last page"""
+    @_builtins.property
+    def votes(self) -> _containers.RepeatedCompositeFieldContainer[Global___RollCallVote]: ...
+    def __init__(
+        self,
+        *,
+        votes: _abc.Iterable[Global___RollCallVote] | None = ...,
+        next_page_token: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["next_page_token", b"next_page_token", "votes", b"votes"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListRollCallResponse: _TypeAlias = ListRollCallResponse  # noqa: Y015
+
+@_typing.final
+class RollCallVote(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    MEMBER_FIELD_NUMBER: _builtins.int
+    VOTE_FIELD_NUMBER: _builtins.int
+    ON_PAPER_FIELD_NUMBER: _builtins.int
+    member: _builtins.int
+    """whose ballot it is, also if a proxy's holder cast it"""
+    vote: _builtins.bytes
+    """canonical JSON, as in CastBallotRequest. A spoilt answer is 0"""
+    on_paper: _builtins.bool
+    def __init__(
+        self,
+        *,
+        member: _builtins.int = ...,
+        vote: _builtins.bytes = ...,
+        on_paper: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["member", b"member", "on_paper", b"on_paper", "vote", b"vote"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___RollCallVote: _TypeAlias = RollCallVote  # noqa: Y015

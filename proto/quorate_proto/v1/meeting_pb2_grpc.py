@@ -77,6 +77,11 @@ class MeetingServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_meeting__pb2.CheckProxyRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_meeting__pb2.CheckProxyResponse.FromString,
                 _registered_method=True)
+        self.ListRollCall = channel.unary_unary(
+                '/quorate.v1.MeetingService/ListRollCall',
+                request_serializer=quorate__proto_dot_v1_dot_meeting__pb2.ListRollCallRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_meeting__pb2.ListRollCallResponse.FromString,
+                _registered_method=True)
 
 
 class MeetingServiceServicer:
@@ -142,6 +147,14 @@ class MeetingServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListRollCall(self, request, context):
+        """Lists who gave which answer in a roll call, by member. For officers of any role. It is empty for any other vote,
+        until the vote is closed, and once it is annulled or deleted. NOT_FOUND.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_MeetingServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -184,6 +197,11 @@ def add_MeetingServiceServicer_to_server(servicer, server):
                     servicer.CheckProxy,
                     request_deserializer=quorate__proto_dot_v1_dot_meeting__pb2.CheckProxyRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_meeting__pb2.CheckProxyResponse.SerializeToString,
+            ),
+            'ListRollCall': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListRollCall,
+                    request_deserializer=quorate__proto_dot_v1_dot_meeting__pb2.ListRollCallRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_meeting__pb2.ListRollCallResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -405,6 +423,33 @@ class MeetingService:
             '/quorate.v1.MeetingService/CheckProxy',
             quorate__proto_dot_v1_dot_meeting__pb2.CheckProxyRequest.SerializeToString,
             quorate__proto_dot_v1_dot_meeting__pb2.CheckProxyResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListRollCall(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.MeetingService/ListRollCall',
+            quorate__proto_dot_v1_dot_meeting__pb2.ListRollCallRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_meeting__pb2.ListRollCallResponse.FromString,
             options,
             channel_credentials,
             insecure,

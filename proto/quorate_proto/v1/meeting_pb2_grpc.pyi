@@ -55,6 +55,10 @@ class MeetingServiceStub:
     """Lists every change of attendance and proxies, oldest first. For officers of any role. NOT_FOUND."""
     CheckProxy: _grpc.UnaryUnaryMultiCallable[_meeting_pb2.CheckProxyRequest, _meeting_pb2.CheckProxyResponse]
     """Says whether a proxy could be given, before its card is added to the roll. Needs the registrar's certificate."""
+    ListRollCall: _grpc.UnaryUnaryMultiCallable[_meeting_pb2.ListRollCallRequest, _meeting_pb2.ListRollCallResponse]
+    """Lists who gave which answer in a roll call, by member. For officers of any role. It is empty for any other vote,
+    until the vote is closed, and once it is annulled or deleted. NOT_FOUND.
+    """
 
 @_typing.type_check_only
 class MeetingServiceAsyncStub(MeetingServiceStub):
@@ -83,6 +87,10 @@ class MeetingServiceAsyncStub(MeetingServiceStub):
     """Lists every change of attendance and proxies, oldest first. For officers of any role. NOT_FOUND."""
     CheckProxy: _aio.UnaryUnaryMultiCallable[_meeting_pb2.CheckProxyRequest, _meeting_pb2.CheckProxyResponse]  # type: ignore[assignment]
     """Says whether a proxy could be given, before its card is added to the roll. Needs the registrar's certificate."""
+    ListRollCall: _aio.UnaryUnaryMultiCallable[_meeting_pb2.ListRollCallRequest, _meeting_pb2.ListRollCallResponse]  # type: ignore[assignment]
+    """Lists who gave which answer in a roll call, by member. For officers of any role. It is empty for any other vote,
+    until the vote is closed, and once it is annulled or deleted. NOT_FOUND.
+    """
 
 class MeetingServiceServicer(metaclass=_abc_1.ABCMeta):
     """Officers change a meeting by signed actions; see OfficeService.Act. Its members are the voters of the signed roll
@@ -156,5 +164,15 @@ class MeetingServiceServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_meeting_pb2.CheckProxyResponse, _abc.Awaitable[_meeting_pb2.CheckProxyResponse]]:
         """Says whether a proxy could be given, before its card is added to the roll. Needs the registrar's certificate."""
+
+    @_abc_1.abstractmethod
+    def ListRollCall(
+        self,
+        request: _meeting_pb2.ListRollCallRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_meeting_pb2.ListRollCallResponse, _abc.Awaitable[_meeting_pb2.ListRollCallResponse]]:
+        """Lists who gave which answer in a roll call, by member. For officers of any role. It is empty for any other vote,
+        until the vote is closed, and once it is annulled or deleted. NOT_FOUND.
+        """
 
 def add_MeetingServiceServicer_to_server(servicer: MeetingServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

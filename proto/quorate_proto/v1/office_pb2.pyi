@@ -38,7 +38,7 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """`annulled_because` is the reason"""
     ACT_OUTCOME_ELECTION_CLOSED: _ActOutcome.ValueType  # 7
     ACT_OUTCOME_ELECTION_OPEN: _ActOutcome.ValueType  # 8
-    """publish, casting-vote, delete: it is not over, or not counted yet"""
+    """publish, casting-vote, delete, paper-*: it is not over, or not counted yet"""
     ACT_OUTCOME_NOT_BY_HAND: _ActOutcome.ValueType  # 9
     """the definition does not allow it"""
     ACT_OUTCOME_NAME_TAKEN: _ActOutcome.ValueType  # 10
@@ -121,6 +121,28 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """disputed: the entry has no ballot, so replace its keys instead"""
     ACT_OUTCOME_ALREADY_DISPUTED: _ActOutcome.ValueType  # 72
     """by another action"""
+    ACT_OUTCOME_NO_PAPER: _ActOutcome.ValueType  # 80
+    """the definition does not allow paper ballots"""
+    ACT_OUTCOME_HAS_CAST: _ActOutcome.ValueType  # 81
+    """paper: the entry has a ballot, which stands"""
+    ACT_OUTCOME_ALREADY_MARKED: _ActOutcome.ValueType  # 82
+    """by another action"""
+    ACT_OUTCOME_HAS_OWN_KEYS: _ActOutcome.ValueType  # 83
+    """paper: the member has made their own keys, so nobody else may cast for them"""
+    ACT_OUTCOME_NOT_ENTITLED: _ActOutcome.ValueType  # 84
+    """paper: this number has no ballot in this election"""
+    ACT_OUTCOME_TOO_MANY_PAPERS: _ActOutcome.ValueType  # 85
+    """more papers than marks of their weight, or a second one of a member"""
+    ACT_OUTCOME_PAPERS_DIFFER: _ActOutcome.ValueType  # 86
+    """marks or papers were added since the officer read their numbers"""
+    ACT_OUTCOME_VOTE_INVALID: _ActOutcome.ValueType  # 87
+    """a paper, or a show of hands, does not fit the vote: `refused_because`"""
+    ACT_OUTCOME_TOO_MANY_HANDS: _ActOutcome.ValueType  # 88
+    """more than were entitled"""
+    ACT_OUTCOME_ELECTION_NOT_OPEN: _ActOutcome.ValueType  # 89
+    """paper: voting has not started"""
+    ACT_OUTCOME_TOO_MANY_MARKS: _ActOutcome.ValueType  # 90
+    """10,000 in one election"""
 
 class ActOutcome(_ActOutcome, metaclass=_ActOutcomeEnumTypeWrapper): ...
 
@@ -137,7 +159,7 @@ ACT_OUTCOME_ELECTION_ANNULLED: ActOutcome.ValueType  # 6
 """`annulled_because` is the reason"""
 ACT_OUTCOME_ELECTION_CLOSED: ActOutcome.ValueType  # 7
 ACT_OUTCOME_ELECTION_OPEN: ActOutcome.ValueType  # 8
-"""publish, casting-vote, delete: it is not over, or not counted yet"""
+"""publish, casting-vote, delete, paper-*: it is not over, or not counted yet"""
 ACT_OUTCOME_NOT_BY_HAND: ActOutcome.ValueType  # 9
 """the definition does not allow it"""
 ACT_OUTCOME_NAME_TAKEN: ActOutcome.ValueType  # 10
@@ -220,6 +242,28 @@ ACT_OUTCOME_HAS_NOT_CAST: ActOutcome.ValueType  # 71
 """disputed: the entry has no ballot, so replace its keys instead"""
 ACT_OUTCOME_ALREADY_DISPUTED: ActOutcome.ValueType  # 72
 """by another action"""
+ACT_OUTCOME_NO_PAPER: ActOutcome.ValueType  # 80
+"""the definition does not allow paper ballots"""
+ACT_OUTCOME_HAS_CAST: ActOutcome.ValueType  # 81
+"""paper: the entry has a ballot, which stands"""
+ACT_OUTCOME_ALREADY_MARKED: ActOutcome.ValueType  # 82
+"""by another action"""
+ACT_OUTCOME_HAS_OWN_KEYS: ActOutcome.ValueType  # 83
+"""paper: the member has made their own keys, so nobody else may cast for them"""
+ACT_OUTCOME_NOT_ENTITLED: ActOutcome.ValueType  # 84
+"""paper: this number has no ballot in this election"""
+ACT_OUTCOME_TOO_MANY_PAPERS: ActOutcome.ValueType  # 85
+"""more papers than marks of their weight, or a second one of a member"""
+ACT_OUTCOME_PAPERS_DIFFER: ActOutcome.ValueType  # 86
+"""marks or papers were added since the officer read their numbers"""
+ACT_OUTCOME_VOTE_INVALID: ActOutcome.ValueType  # 87
+"""a paper, or a show of hands, does not fit the vote: `refused_because`"""
+ACT_OUTCOME_TOO_MANY_HANDS: ActOutcome.ValueType  # 88
+"""more than were entitled"""
+ACT_OUTCOME_ELECTION_NOT_OPEN: ActOutcome.ValueType  # 89
+"""paper: voting has not started"""
+ACT_OUTCOME_TOO_MANY_MARKS: ActOutcome.ValueType  # 90
+"""10,000 in one election"""
 Global___ActOutcome: _TypeAlias = ActOutcome  # noqa: Y015
 
 @_typing.final
@@ -685,3 +729,100 @@ class PutRecordResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___PutRecordResponse: _TypeAlias = PutRecordResponse  # noqa: Y015
+
+@_typing.final
+class ListPaperMarksRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    PAGE_SIZE_FIELD_NUMBER: _builtins.int
+    PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    page_size: _builtins.int
+    """1 to 1000; 0 means 100. A page has 64 KiB at most, so it may have fewer."""
+    page_token: _builtins.str
+    """next_page_token of the previous page, or empty."""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        page_size: _builtins.int = ...,
+        page_token: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "page_size", b"page_size", "page_token", b"page_token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListPaperMarksRequest: _TypeAlias = ListPaperMarksRequest  # noqa: Y015
+
+@_typing.final
+class ListPaperMarksResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    MARKS_FIELD_NUMBER: _builtins.int
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    next_page_token: _builtins.str
+    """empty on the last page"""
+    @_builtins.property
+    def marks(self) -> _containers.RepeatedCompositeFieldContainer[Global___PaperMark]: ...
+    def __init__(
+        self,
+        *,
+        marks: _abc.Iterable[Global___PaperMark] | None = ...,
+        next_page_token: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["marks", b"marks", "next_page_token", b"next_page_token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListPaperMarksResponse: _TypeAlias = ListPaperMarksResponse  # noqa: Y015
+
+@_typing.final
+class PaperMark(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NUMBER_FIELD_NUMBER: _builtins.int
+    MEMBER_FIELD_NUMBER: _builtins.int
+    WEIGHT_FIELD_NUMBER: _builtins.int
+    KEY_FIELD_NUMBER: _builtins.int
+    AT_US_FIELD_NUMBER: _builtins.int
+    LATE_FIELD_NUMBER: _builtins.int
+    COUNTED_FIELD_NUMBER: _builtins.int
+    number: _builtins.int
+    """of the entry or the voting card"""
+    member: _builtins.int
+    """whose ballot it is: `number`, unless that is a card"""
+    weight: _builtins.int
+    """of the ballot; 1 if the election uses no weights"""
+    key: _builtins.bytes
+    """the ballot key, if the election is sealed"""
+    at_us: _builtins.int
+    """in microseconds since 1970 UTC"""
+    late: _builtins.bool
+    """online voting had ended"""
+    counted: _builtins.bool
+    """A paper is counted for this mark. Papers have no names, so outside a roll call this means only that one of the
+    same weight is.
+    """
+    def __init__(
+        self,
+        *,
+        number: _builtins.int = ...,
+        member: _builtins.int = ...,
+        weight: _builtins.int = ...,
+        key: _builtins.bytes = ...,
+        at_us: _builtins.int = ...,
+        late: _builtins.bool = ...,
+        counted: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_us", b"at_us", "counted", b"counted", "key", b"key", "late", b"late", "member", b"member", "number", b"number", "weight", b"weight"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___PaperMark: _TypeAlias = PaperMark  # noqa: Y015

@@ -69,6 +69,11 @@ class OfficeServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordResponse.FromString,
                 _registered_method=True)
+        self.ListPaperMarks = channel.unary_unary(
+                '/quorate.v1.OfficeService/ListPaperMarks',
+                request_serializer=quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksResponse.FromString,
+                _registered_method=True)
 
 
 class OfficeServiceServicer:
@@ -141,6 +146,16 @@ class OfficeServiceServicer:
         announce   {"definition", "electorate": {"count", "id", "root"}, "name"}
         As above, for a definition that has an electorate.
 
+        About paper ballots (docs/internals/paper.md); they need data format 6, and a definition with "paper".
+        paper          {"name", "number"}                             Marks an entry or a voting card for a paper ballot,
+        for good. If sealed: {"election", "key", "number"},
+        where "key" is the only ballot key that then casts.
+        paper-ballots  {"before", "name", "stack": hash}              Counts the papers in `attachment`, once online voting
+        is over. "before" is the number counted so far.
+        A sealed election takes them as sealed ballots.
+        paper-done     {"marks", "name", "papers"}                    Closes the election, if it has these numbers of marks
+        and papers. If sealed, "election" replaces "name".
+
         About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
         "meeting", its id, and "name". Members and cards are numbers on the signed roll.
         meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
@@ -155,6 +170,13 @@ class OfficeServiceServicer:
         and opens with its sealed "announce".
         meeting-proxy   {"card", "holder", "member"}                  Records a proxy. The card is on the roll already.
         meeting-revoke  {"card", "member"}                            Ends a proxy.
+        These three need data format 6.
+        meeting-show    {"vote": its name, or ""}                     Puts an unopened vote before the members, or none.
+        meeting-code    {"member"}                                    Records that the door has shown this number's code.
+        meeting-hands   {"definition": hash, "draft": hash, "entitled": hash, "hands": {["heads"], ["weights"]},
+        "held": time, "revision", "vote"}            Enters a show of hands, which opens and closes the
+        vote. Each list has a total for every choice, and
+        then one for blank votes.
 
         About sealed elections (docs/security/sealed-elections.md).
         Until one is announced its object has its id, 16 bytes; from
@@ -186,6 +208,8 @@ class OfficeServiceServicer:
         "version" is 2 exactly if there is a ["description"], or a question uses something that release 0.2 lacks.
         That needs data format 5. It is 3, and needs data format 6, if there is any of ["audience": "members"],
         ["codes": "election" or "lasting"], ["latecomers": a number] and ["officers_see_voters": true].
+        The same holds for ["paper": seconds], ["weight_unit"], a question with "heads_majority", and in a meeting's
+        vote ["by_hands": true] and ["roll_call": true].
         Questions are as docs/reference/counting-methods.md has them:
         {"choices", "id", "max", "method", "min", "text", ...}.
 
@@ -240,6 +264,13 @@ class OfficeServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListPaperMarks(self, request, context):
+        """Lists who is marked for a paper ballot, by number. For officers of any role. NOT_FOUND.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_OfficeServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -277,6 +308,11 @@ def add_OfficeServiceServicer_to_server(servicer, server):
                     servicer.PutRecord,
                     request_deserializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordResponse.SerializeToString,
+            ),
+            'ListPaperMarks': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListPaperMarks,
+                    request_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -468,6 +504,33 @@ class OfficeService:
             '/quorate.v1.OfficeService/PutRecord',
             quorate__proto_dot_v1_dot_office__pb2.PutRecordRequest.SerializeToString,
             quorate__proto_dot_v1_dot_office__pb2.PutRecordResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListPaperMarks(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.OfficeService/ListPaperMarks',
+            quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksResponse.FromString,
             options,
             channel_credentials,
             insecure,

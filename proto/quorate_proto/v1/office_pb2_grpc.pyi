@@ -98,6 +98,16 @@ class OfficeServiceStub:
     announce   {"definition", "electorate": {"count", "id", "root"}, "name"}
                                                                   As above, for a definition that has an electorate.
 
+    About paper ballots (docs/internals/paper.md); they need data format 6, and a definition with "paper".
+    paper          {"name", "number"}                             Marks an entry or a voting card for a paper ballot,
+                                                                  for good. If sealed: {"election", "key", "number"},
+                                                                  where "key" is the only ballot key that then casts.
+    paper-ballots  {"before", "name", "stack": hash}              Counts the papers in `attachment`, once online voting
+                                                                  is over. "before" is the number counted so far.
+                                                                  A sealed election takes them as sealed ballots.
+    paper-done     {"marks", "name", "papers"}                    Closes the election, if it has these numbers of marks
+                                                                  and papers. If sealed, "election" replaces "name".
+
     About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
     "meeting", its id, and "name". Members and cards are numbers on the signed roll.
     meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
@@ -112,6 +122,13 @@ class OfficeServiceStub:
                                                                   and opens with its sealed "announce".
     meeting-proxy   {"card", "holder", "member"}                  Records a proxy. The card is on the roll already.
     meeting-revoke  {"card", "member"}                            Ends a proxy.
+    These three need data format 6.
+    meeting-show    {"vote": its name, or ""}                     Puts an unopened vote before the members, or none.
+    meeting-code    {"member"}                                    Records that the door has shown this number's code.
+    meeting-hands   {"definition": hash, "draft": hash, "entitled": hash, "hands": {["heads"], ["weights"]},
+                     "held": time, "revision", "vote"}            Enters a show of hands, which opens and closes the
+                                                                  vote. Each list has a total for every choice, and
+                                                                  then one for blank votes.
 
     About sealed elections (docs/security/sealed-elections.md).
     Until one is announced its object has its id, 16 bytes; from
@@ -143,6 +160,8 @@ class OfficeServiceStub:
     "version" is 2 exactly if there is a ["description"], or a question uses something that release 0.2 lacks.
     That needs data format 5. It is 3, and needs data format 6, if there is any of ["audience": "members"],
     ["codes": "election" or "lasting"], ["latecomers": a number] and ["officers_see_voters": true].
+    The same holds for ["paper": seconds], ["weight_unit"], a question with "heads_majority", and in a meeting's
+    vote ["by_hands": true] and ["roll_call": true].
     Questions are as docs/reference/counting-methods.md has them:
     {"choices", "id", "max", "method", "min", "text", ...}.
 
@@ -163,6 +182,8 @@ class OfficeServiceStub:
     """Lists the sealed elections that wait for the action "resume". For officers of any role."""
     PutRecord: _grpc.StreamUnaryMultiCallable[_office_pb2.PutRecordRequest, _office_pb2.PutRecordResponse]
     """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
+    ListPaperMarks: _grpc.UnaryUnaryMultiCallable[_office_pb2.ListPaperMarksRequest, _office_pb2.ListPaperMarksResponse]
+    """Lists who is marked for a paper ballot, by number. For officers of any role. NOT_FOUND."""
 
 @_typing.type_check_only
 class OfficeServiceAsyncStub(OfficeServiceStub):
@@ -234,6 +255,16 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     announce   {"definition", "electorate": {"count", "id", "root"}, "name"}
                                                                   As above, for a definition that has an electorate.
 
+    About paper ballots (docs/internals/paper.md); they need data format 6, and a definition with "paper".
+    paper          {"name", "number"}                             Marks an entry or a voting card for a paper ballot,
+                                                                  for good. If sealed: {"election", "key", "number"},
+                                                                  where "key" is the only ballot key that then casts.
+    paper-ballots  {"before", "name", "stack": hash}              Counts the papers in `attachment`, once online voting
+                                                                  is over. "before" is the number counted so far.
+                                                                  A sealed election takes them as sealed ballots.
+    paper-done     {"marks", "name", "papers"}                    Closes the election, if it has these numbers of marks
+                                                                  and papers. If sealed, "election" replaces "name".
+
     About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
     "meeting", its id, and "name". Members and cards are numbers on the signed roll.
     meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
@@ -248,6 +279,13 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
                                                                   and opens with its sealed "announce".
     meeting-proxy   {"card", "holder", "member"}                  Records a proxy. The card is on the roll already.
     meeting-revoke  {"card", "member"}                            Ends a proxy.
+    These three need data format 6.
+    meeting-show    {"vote": its name, or ""}                     Puts an unopened vote before the members, or none.
+    meeting-code    {"member"}                                    Records that the door has shown this number's code.
+    meeting-hands   {"definition": hash, "draft": hash, "entitled": hash, "hands": {["heads"], ["weights"]},
+                     "held": time, "revision", "vote"}            Enters a show of hands, which opens and closes the
+                                                                  vote. Each list has a total for every choice, and
+                                                                  then one for blank votes.
 
     About sealed elections (docs/security/sealed-elections.md).
     Until one is announced its object has its id, 16 bytes; from
@@ -279,6 +317,8 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     "version" is 2 exactly if there is a ["description"], or a question uses something that release 0.2 lacks.
     That needs data format 5. It is 3, and needs data format 6, if there is any of ["audience": "members"],
     ["codes": "election" or "lasting"], ["latecomers": a number] and ["officers_see_voters": true].
+    The same holds for ["paper": seconds], ["weight_unit"], a question with "heads_majority", and in a meeting's
+    vote ["by_hands": true] and ["roll_call": true].
     Questions are as docs/reference/counting-methods.md has them:
     {"choices", "id", "max", "method", "min", "text", ...}.
 
@@ -299,6 +339,8 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     """Lists the sealed elections that wait for the action "resume". For officers of any role."""
     PutRecord: _aio.StreamUnaryMultiCallable[_office_pb2.PutRecordRequest, _office_pb2.PutRecordResponse]  # type: ignore[assignment]
     """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
+    ListPaperMarks: _aio.UnaryUnaryMultiCallable[_office_pb2.ListPaperMarksRequest, _office_pb2.ListPaperMarksResponse]  # type: ignore[assignment]
+    """Lists who is marked for a paper ballot, by number. For officers of any role. NOT_FOUND."""
 
 class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
     @_abc_1.abstractmethod
@@ -373,6 +415,16 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         announce   {"definition", "electorate": {"count", "id", "root"}, "name"}
                                                                       As above, for a definition that has an electorate.
 
+        About paper ballots (docs/internals/paper.md); they need data format 6, and a definition with "paper".
+        paper          {"name", "number"}                             Marks an entry or a voting card for a paper ballot,
+                                                                      for good. If sealed: {"election", "key", "number"},
+                                                                      where "key" is the only ballot key that then casts.
+        paper-ballots  {"before", "name", "stack": hash}              Counts the papers in `attachment`, once online voting
+                                                                      is over. "before" is the number counted so far.
+                                                                      A sealed election takes them as sealed ballots.
+        paper-done     {"marks", "name", "papers"}                    Closes the election, if it has these numbers of marks
+                                                                      and papers. If sealed, "election" replaces "name".
+
         About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
         "meeting", its id, and "name". Members and cards are numbers on the signed roll.
         meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
@@ -387,6 +439,13 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
                                                                       and opens with its sealed "announce".
         meeting-proxy   {"card", "holder", "member"}                  Records a proxy. The card is on the roll already.
         meeting-revoke  {"card", "member"}                            Ends a proxy.
+        These three need data format 6.
+        meeting-show    {"vote": its name, or ""}                     Puts an unopened vote before the members, or none.
+        meeting-code    {"member"}                                    Records that the door has shown this number's code.
+        meeting-hands   {"definition": hash, "draft": hash, "entitled": hash, "hands": {["heads"], ["weights"]},
+                         "held": time, "revision", "vote"}            Enters a show of hands, which opens and closes the
+                                                                      vote. Each list has a total for every choice, and
+                                                                      then one for blank votes.
 
         About sealed elections (docs/security/sealed-elections.md).
         Until one is announced its object has its id, 16 bytes; from
@@ -418,6 +477,8 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         "version" is 2 exactly if there is a ["description"], or a question uses something that release 0.2 lacks.
         That needs data format 5. It is 3, and needs data format 6, if there is any of ["audience": "members"],
         ["codes": "election" or "lasting"], ["latecomers": a number] and ["officers_see_voters": true].
+        The same holds for ["paper": seconds], ["weight_unit"], a question with "heads_majority", and in a meeting's
+        vote ["by_hands": true] and ["roll_call": true].
         Questions are as docs/reference/counting-methods.md has them:
         {"choices", "id", "max", "method", "min", "text", ...}.
 
@@ -474,5 +535,13 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_office_pb2.PutRecordResponse, _abc.Awaitable[_office_pb2.PutRecordResponse]]:
         """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
+
+    @_abc_1.abstractmethod
+    def ListPaperMarks(
+        self,
+        request: _office_pb2.ListPaperMarksRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_office_pb2.ListPaperMarksResponse, _abc.Awaitable[_office_pb2.ListPaperMarksResponse]]:
+        """Lists who is marked for a paper ballot, by number. For officers of any role. NOT_FOUND."""
 
 def add_OfficeServiceServicer_to_server(servicer: OfficeServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -377,6 +377,7 @@ class ListVotersRequest(_message.Message):
     NUMBERS_FIELD_NUMBER: _builtins.int
     ELECTORATE_FIELD_NUMBER: _builtins.int
     NAMES_FIELD_NUMBER: _builtins.int
+    GUESTS_FIELD_NUMBER: _builtins.int
     page_size: _builtins.int
     """1 to 1000; 0 means 100. A page may have fewer, even none: go on until there is no next one."""
     page_token: _builtins.str
@@ -391,6 +392,10 @@ class ListVotersRequest(_message.Message):
     together with `voted_in`, or on a node before 0.4.0.
     """
     electorate: _builtins.bytes
+    guests: _builtins.bool
+    """With `electorate`: list only a meeting's guests, who hold proxies and are no members. Otherwise a guest is
+    listed only if `numbers` or `names` has them.
+    """
     @_builtins.property
     def numbers(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
         """At most 1,000 numbers on the signed roll: consider only these voters, on one page. A node whose
@@ -411,10 +416,11 @@ class ListVotersRequest(_message.Message):
         numbers: _abc.Iterable[_builtins.int] | None = ...,
         electorate: _builtins.bytes = ...,
         names: _abc.Iterable[_builtins.str] | None = ...,
+        guests: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorate", b"electorate", "excluded_from", b"excluded_from", "names", b"names", "numbers", b"numbers", "page_size", b"page_size", "page_token", b"page_token", "voted_in", b"voted_in"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorate", b"electorate", "excluded_from", b"excluded_from", "guests", b"guests", "names", b"names", "numbers", b"numbers", "page_size", b"page_size", "page_token", b"page_token", "voted_in", b"voted_in"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -47,6 +47,8 @@ class _CastSealedBallotOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrappe
     """
     CAST_SEALED_BALLOT_OUTCOME_ELECTION_DELETED: _CastSealedBallotOutcome.ValueType  # 12
     """The election is over, and its ballots were deleted. This ballot may have been among them."""
+    CAST_SEALED_BALLOT_OUTCOME_ON_PAPER: _CastSealedBallotOutcome.ValueType  # 13
+    """the number is marked for a paper ballot, and this is not the mark's key"""
 
 class CastSealedBallotOutcome(_CastSealedBallotOutcome, metaclass=_CastSealedBallotOutcomeEnumTypeWrapper):
     """In the order of checking, from ELECTION_NOT_FOUND on."""
@@ -73,6 +75,8 @@ the signature verifies under your own key: then you cast it on another device, o
 """
 CAST_SEALED_BALLOT_OUTCOME_ELECTION_DELETED: CastSealedBallotOutcome.ValueType  # 12
 """The election is over, and its ballots were deleted. This ballot may have been among them."""
+CAST_SEALED_BALLOT_OUTCOME_ON_PAPER: CastSealedBallotOutcome.ValueType  # 13
+"""the number is marked for a paper ballot, and this is not the mark's key"""
 Global___CastSealedBallotOutcome: _TypeAlias = CastSealedBallotOutcome  # noqa: Y015
 
 @_typing.final
