@@ -13,7 +13,7 @@ than 255 choices). Scoring takes one byte for each choice: the score + 1.
 """
 
 from collections.abc import Mapping, Sequence
-from typing import cast
+from typing import Final, cast
 
 from quorate_counting.questions import Question
 
@@ -26,6 +26,10 @@ EQUAL_RANK = 255
 """The marker between two choices of equal rank."""
 EQUAL_RANK_WIDE = 0xFFFF
 """The same marker where a choice takes two bytes."""
+SPOILT: Final = 0
+"""Stands in a vote for the answer to a question that a paper ballot has spoilt."""
+SPOILT_PACKED = b"\xff\xff"
+"""Its encoding, with which no answer begins. A count takes it as void."""
 
 
 def check(question: Question, answer: object) -> str:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from importlib import import_module
 
-from quorate_counting.answers import Profile
+from quorate_counting.answers import SPOILT_PACKED, Profile
 from quorate_counting.decision import Context, decide
 from quorate_counting.questions import Question, QuestionError
 from quorate_counting.registry import METHODS
@@ -38,11 +38,13 @@ def count(
         raise QuestionError(f"method: {question.method} is not known")
     context = context or Context()
     given = {packed: weight for packed, weight in profile.items() if packed and weight}
+    spoilt = given.pop(SPOILT_PACKED, 0)
     drawn = Lot(question, profile, lot)
     slate = Slate(question, context.withdrawn)
     standing, void = slate.translate(given)
     counted = _count_votes(slate.question, standing, drawn.renumbered(slate.originals))
-    counted = slate.restore(replace(counted, blank=profile.get(b"", 0), void=counted.void + void))
+    void += counted.void + spoilt
+    counted = slate.restore(replace(counted, blank=profile.get(b"", 0), void=void))
     return decide(question, counted, drawn, context)
 
 

@@ -16,6 +16,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
+from quorate_counting.answers import Profile
 from quorate_counting.methods.common import TieBreaker, fill_seats, group_by_value
 from quorate_counting.questions import NO, YES, Question, QuestionError
 from quorate_counting.result import Attendance, Decision, QuorumCheck, Result, Tie
@@ -35,6 +36,8 @@ class Context:
         invalid: the ballots that are not in the profile, in its measure.
         withdrawn: the candidates who withdrew.
         presence: the attendance, if the election is a meeting's vote.
+        heads: the profile with one vote for each voter, if the question has `heads_majority`.
+        invalid_heads: the number of ballots that are not in that profile.
     """
 
     entitled: Headcount | None = None
@@ -43,6 +46,8 @@ class Context:
     invalid: int = 0
     withdrawn: Collection[int] = ()
     presence: Presence | None = None
+    heads: Profile | None = None
+    invalid_heads: int = 0
 
 
 def has_rules(question: Question) -> bool:

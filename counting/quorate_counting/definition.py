@@ -10,11 +10,12 @@ from typing import cast
 
 from quorate_counting.questions import MAX_NAME_BYTES, MAX_TEXT_BYTES, Question, QuestionError
 from quorate_counting.rules import Quorum
+from quorate_counting.shares import WeightUnit
 
 VERSION = 1
 RULES_VERSION = 2
 LATEST_VERSION = 3
-"""A definition has the lowest version that can express it. Version 3 has the settings on access."""
+"""A definition has the lowest version that can express it. Version 3 needs data format 6."""
 ELECTION_CODES, LASTING_CODES = "election", "lasting"
 PUBLIC, MEMBERS = "public", "members"
 MAX_LATECOMERS = 100_000
@@ -23,7 +24,17 @@ MAX_GROUPS = 200
 MAX_TITLE_BYTES = 1000
 MAX_TIME_US = 2**53 - 1
 """In the year 2255. Larger integers are not interoperable in JSON."""
-_FLAGS = ("close_by_hand", "export", "officers_see_voters", "publish_by_hand", "revote", "weighted")
+MAX_PAPER_S = 90 * 86_400
+_FLAGS = (
+    "by_hands",
+    "close_by_hand",
+    "export",
+    "officers_see_voters",
+    "publish_by_hand",
+    "revote",
+    "roll_call",
+    "weighted",
+)
 
 
 def default_latecomers(entries: int) -> int:
@@ -65,6 +76,11 @@ class Definition:
         latecomers: how many members may be added to its electorate; None for `default_latecomers`.
         officers_see_voters: the ballot says that officers see who has voted, and they do even if
             it is sealed.
+        paper_s: allows paper ballots, until this many seconds after the end. It gives it an
+            electorate.
+        weight_unit: how weights are shown; see `WeightUnit`.
+        roll_call: in a meeting, who gave which answer is kept.
+        by_hands: in a meeting, it was a show of hands, and has totals instead of ballots.
     """
 
     title: str
@@ -83,11 +99,15 @@ class Definition:
     audience: str = PUBLIC
     latecomers: int | None = None
     officers_see_voters: bool = False
+    paper_s: int = 0
+    weight_unit: str = ""
+    roll_call: bool = False
+    by_hands: bool = False
 
     @property
     def version(self) -> int:
         """The oldest version that can express this definition."""
-        if self.has_electorate(sealed=True):
+        if self.has_electorate(sealed=True) or self.weight_unit or self.roll_call or self.by_hands:
             return LATEST_VERSION
         oldest = RULES_VERSION if self.description else VERSION
         return max([oldest, *(question.version for question in self.questions)])
@@ -95,7 +115,8 @@ class Definition:
     def has_electorate(self, *, sealed: bool) -> bool:
         """Return whether the election has its own list of voters, if it is sealed or not."""
         is_restricted = self.audience == MEMBERS or self.officers_see_voters
-        return bool(self.codes) or self.latecomers is not None or (sealed and is_restricted)
+        is_stated = bool(self.codes or self.paper_s) or self.latecomers is not None
+        return is_stated or (sealed and is_restricted)
 
     @property
     def uses_weights(self) -> bool:
@@ -135,6 +156,10 @@ class Definition:
             fields["audience"] = self.audience
         if self.latecomers is not None:
             fields["latecomers"] = self.latecomers
+        if self.paper_s:
+            fields["paper"] = self.paper_s
+        if self.weight_unit:
+            fields["weight_unit"] = self.weight_unit
         return fields | {name: True for name in _FLAGS if getattr(self, name)}
 
     @classmethod
@@ -156,7 +181,8 @@ class Definition:
             raise DefinitionError("definition", "must be an object")
         fields = cast("dict[str, object]", value)
         known = {"ends", "groups", "opens", "questions", "title", "turnout", "version", *_FLAGS}
-        known |= {"audience", "codes", "description", "latecomers", "quorum"}
+        known |= {"audience", "codes", "description", "latecomers", "paper", "quorum"}
+        known |= {"weight_unit"}
         if unknown := sorted(str(name) for name in fields if name not in known):
             raise DefinitionError(unknown[0], f"is none of {', '.join(sorted(known))}")
         if fields.get("version", VERSION) not in (VERSION, RULES_VERSION, LATEST_VERSION):
@@ -176,6 +202,8 @@ class Definition:
             codes=_read_either(fields, "codes", ELECTION_CODES, LASTING_CODES),
             audience=_read_either(fields, "audience", MEMBERS, PUBLIC) or PUBLIC,
             latecomers=_read_latecomers(fields),
+            paper_s=_read_paper(fields),
+            weight_unit=_read_weight_unit(fields),
             description=_read_text(fields["description"], "description", MAX_TEXT_BYTES)
             if "description" in fields
             else "",
@@ -197,6 +225,20 @@ def _read_latecomers(fields: Mapping[str, object]) -> int | None:
     if type(value) is not int or not 0 <= value <= MAX_LATECOMERS:
         raise DefinitionError("latecomers", f"must be a whole number from 0 to {MAX_LATECOMERS}")
     return value
+
+
+def _read_paper(fields: Mapping[str, object]) -> int:
+    value = fields.get("paper", 0)
+    if type(value) is not int or not 0 <= value <= MAX_PAPER_S:
+        raise DefinitionError("paper", f"must be at most {MAX_PAPER_S // 86_400} days, in seconds")
+    return value
+
+
+def _read_weight_unit(fields: Mapping[str, object]) -> str:
+    try:
+        return WeightUnit(str(fields.get("weight_unit", ""))).text
+    except ValueError as error:
+        raise DefinitionError("weight_unit", str(error)) from None
 
 
 def _read_quorum(fields: Mapping[str, object]) -> dict[str, object]:

@@ -70,6 +70,7 @@ class Question:
         description: a text in Markdown, shown below `text`.
         details: one entry for each choice, or none at all.
         shuffle: each voter sees the choices in another order.
+        heads_majority: for a weighted motion, a majority by heads that it needs as well.
     """
 
     id: str
@@ -98,6 +99,7 @@ class Question:
     description: str = ""
     details: tuple[ChoiceDetails, ...] = ()
     shuffle: bool = False
+    heads_majority: Majority | None = None
 
     @property
     def rule(self) -> str:
@@ -127,7 +129,9 @@ class Question:
 
     @property
     def version(self) -> int:
-        """1 if the question uses nothing that release 0.2 lacks, else 2."""
+        """1 if the question uses nothing that release 0.2 lacks, 2 for release 0.3, else 3."""
+        if self.heads_majority:
+            return 3
         is_old = (
             self.counting_method.since_version == 1
             and self.seats <= len(self.choices)
@@ -187,6 +191,7 @@ class Question:
             "description": (self.description, ""),
             "details": ({name: each for name, each in details if each}, {}),
             "shuffle": (self.shuffle, False),
+            "heads_majority": (self.heads_majority and self.heads_majority.as_json(), None),
         }
         changed = {name: value for name, (value, default) in optional.items() if value != default}
         return fields | changed
@@ -245,6 +250,7 @@ class Question:
             description=read_text(fields, "description", MAX_TEXT_BYTES, ""),
             details=_read_details(fields, choices),
             shuffle=read_flag(fields, "shuffle"),
+            heads_majority=_read_heads_majority(fields),
         )
         _check_consistent(question)
         _check_yes_or_no(question)
@@ -294,6 +300,10 @@ def _read_majority(fields: Fields, method: CountingMethod) -> Majority | None:
         return None
     majority = Majority.from_json(fields["majority"], elects=not method.yes_or_no)
     return None if method.yes_or_no and majority == Majority() else majority
+
+
+def _read_heads_majority(fields: Fields) -> Majority | None:
+    return Majority.from_json(fields["heads_majority"]) if "heads_majority" in fields else None
 
 
 def _read_ratios(fields: Fields, names: list[str]) -> tuple[tuple[str, tuple[int, int]], ...]:

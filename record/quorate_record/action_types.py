@@ -16,6 +16,7 @@ from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
 from quorate_proto.signing.encoding import MAX_JSON_INT, FieldReader, MemberError, from_json
 from quorate_record.meetings import ID_BYTES
+from quorate_record.offline_votes import MAX_MARKS, Hands
 
 MAX_OBJECT_BYTES = 16 << 10
 MAX_SEALED_OBJECT_BYTES = 2 * MAX_OBJECT_BYTES
@@ -67,6 +68,29 @@ class Dispute(NamedTuple):
 
     name: str
     number: int
+
+
+class MarkPaper(NamedTuple):
+    """Let an entry or a voting card vote on paper, and no longer online."""
+
+    name: str
+    number: int
+
+
+class CountPapers(NamedTuple):
+    """Count the `PaperStack` with this hash, if `before` papers are counted so far."""
+
+    name: str
+    before: int
+    stack: bytes
+
+
+class FinishPaper(NamedTuple):
+    """Close an election that has these numbers of marks and paper ballots."""
+
+    name: str
+    marks: int
+    papers: int
 
 
 class Disclose(NamedTuple):
@@ -219,17 +243,58 @@ class RevokeProxy(NamedTuple):
     card: int
 
 
+class ShowVote(NamedTuple):
+    """Put an unopened vote before the members, or none if `vote` is empty."""
+
+    name: str
+    meeting_id: bytes
+    vote: str
+
+
+class ShowCode(NamedTuple):
+    """Record that the door has shown the code of a member or a guest."""
+
+    name: str
+    meeting_id: bytes
+    member: int
+
+
+class ShowOfHands(NamedTuple):
+    """Like `OpenVote`, for a vote that was held at `held_us` and has these totals."""
+
+    name: str
+    meeting_id: bytes
+    vote: str
+    draft: bytes
+    definition: bytes
+    entitled: bytes
+    revision: int
+    held_us: int
+    hands: Hands
+
+
 class SealedAction(NamedTuple):
     """Any action on a sealed election."""
 
     fields: Fields
 
 
+PaperAction = MarkPaper | CountPapers | FinishPaper
 ElectionAction = (
-    Extend | Close | Publish | TakeOver | WithdrawCandidate | CastingVote | Notice | Dispute
+    Extend
+    | Close
+    | Publish
+    | TakeOver
+    | WithdrawCandidate
+    | CastingVote
+    | Notice
+    | Dispute
+    | PaperAction
 )
 """The actions that change an announced election, which is not sealed."""
-MeetingAction = ChangeStage | PutVote | OpenVote | GiveProxy | RevokeProxy
+MeetingAction = (
+    ChangeStage | PutVote | OpenVote | GiveProxy | RevokeProxy | ShowVote | ShowCode | ShowOfHands
+)
 """The actions that change an existing meeting, whose `name` and id they have."""
 Setting = SetCreators | SetRetention
 """The actions that change a setting of the cluster."""
@@ -373,6 +438,25 @@ def _parse_open_vote(fields: FieldReader) -> OpenVote:
     )
 
 
+def _parse_hands(fields: FieldReader) -> ShowOfHands:
+    return ShowOfHands(
+        *_meeting(fields),
+        vote=_name(fields, "vote"),
+        draft=fields.data("draft", _HASH_BYTES),
+        definition=fields.data("definition", _HASH_BYTES),
+        entitled=fields.data("entitled", _HASH_BYTES),
+        revision=fields.integer("revision"),
+        held_us=fields.integer("held", 1),
+        hands=fields.inner("hands", Hands.read),
+    )
+
+
+def _word_show(fields: Fields) -> str:
+    if fields.get("vote"):
+        return _("showed the vote %(vote)s to the meeting %(name)s")
+    return _("stopped showing a vote to the meeting %(name)s")
+
+
 def _word_meeting(fields: Fields) -> str:
     if fields.get("terms"):
         return _("saved the meeting %(name)s")
@@ -472,6 +556,26 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         lambda f: DropElectorate(f.data("id", ID_BYTES)),
         since=DataFormat.SEALED_V4,
     ),
+    # Paper ballots.
+    "paper": ActionType(
+        _("marked voter %(number)s for a paper ballot in %(name)s"),
+        lambda f: MarkPaper(_name(f), f.integer("number", 1)),
+        sealed=True,
+        since=DataFormat.SEALED_V4,
+    ),
+    "paper-ballots": ActionType(
+        _("entered paper ballots in %(name)s"),
+        lambda f: CountPapers(
+            _name(f), f.integer("before", 0, MAX_MARKS), f.data("stack", _HASH_BYTES)
+        ),
+        since=DataFormat.SEALED_V4,
+    ),
+    "paper-done": ActionType(
+        _("finished the paper ballots of %(name)s (marks: %(marks)s, papers: %(papers)s)"),
+        lambda f: FinishPaper(_name(f), f.integer("marks"), f.integer("papers")),
+        sealed=True,
+        since=DataFormat.SEALED_V4,
+    ),
     # General meetings.
     "meeting": _of_meetings(
         _word_meeting,
@@ -496,6 +600,21 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     "meeting-revoke": _of_meetings(
         _("ended the proxy of voter %(member)s at the meeting %(name)s"),
         lambda f: RevokeProxy(*_meeting(f), f.integer("member", 1), f.integer("card", 1)),
+    ),
+    "meeting-show": ActionType(
+        _word_show,
+        lambda f: ShowVote(*_meeting(f), f.text("vote", MAX_NAME_BYTES)),
+        since=DataFormat.SEALED_V4,
+    ),
+    "meeting-code": ActionType(
+        _("showed the code of voter %(member)s at the meeting %(name)s"),
+        lambda f: ShowCode(*_meeting(f), f.integer("member", 1)),
+        since=DataFormat.SEALED_V4,
+    ),
+    "meeting-hands": ActionType(
+        _("entered a show of hands in the vote %(vote)s of the meeting %(name)s"),
+        _parse_hands,
+        since=DataFormat.SEALED_V4,
     ),
     # Sealed elections only.
     "freeze": ActionType(_("froze the roll for a sealed election"), sealed=True),

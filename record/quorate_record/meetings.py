@@ -4,7 +4,7 @@ Each is canonical JSON that omits fields with their default, and officers sign i
 and voting cards are named by their numbers on the signed roll.
 
 Rule 1: an entitled set has a member in person or by a card, never both.
-Rule 2: a card's holder is present in person, so proxies form no chains.
+Rule 2: a card's holder is present in person, as a member or a guest, so proxies form no chains.
 Rule 3: an excluded member casts no ballot, for themselves or others, and nobody casts theirs.
 """
 
@@ -25,6 +25,7 @@ from quorate_counting.definition import (
 )
 from quorate_counting.questions import MAX_NAME_BYTES, MAX_TEXT_BYTES, Question, QuestionError
 from quorate_counting.rules import Presence, Quorum
+from quorate_counting.shares import WeightUnit
 from quorate_proto.signing.encoding import (
     MAX_JSON_INT,
     FieldReader,
@@ -44,7 +45,11 @@ MAX_EXCLUDED = 1000
 MAX_VOTE_US = 24 * 3600 * 1_000_000
 """A vote that nobody closes ends after this time."""
 
+PAPER_S = 24 * 3600
+"""How long after its close a vote waits for its paper ballots."""
+
 _CARD = "quorate-card:"
+_GUEST = "quorate-guest:"
 
 T = TypeVar("T")
 
@@ -52,6 +57,20 @@ T = TypeVar("T")
 def card_name(number: int) -> str:
     """Return the login id of a voting card."""
     return f"{_CARD}{number}"
+
+
+def guest_name(number: int) -> str:
+    """Return the login id of a guest: somebody who holds proxies, and is no member."""
+    return f"{_GUEST}{number}"
+
+
+def read_weight_unit(fields: FieldReader) -> str:
+    """Read the optional field `weight_unit`. Raises MemberError."""
+    text = fields.text("weight_unit", least=1) if fields.has("weight_unit") else ""
+    try:
+        return WeightUnit(text).text
+    except ValueError as error:
+        raise fields.error("weight_unit", str(error)) from None
 
 
 def card_group(meeting_id: bytes) -> str:
@@ -112,6 +131,8 @@ class MeetingTerms(_Document):
         weighted: whether votes count by weight, or None if the meeting has no such rule. The desk
             and the command line copy it into each draft, and only the draft decides the count.
         codes: as in `Definition`, as are `audience` and `officers_see_voters`. They never change.
+        paper: votes that open from now on take paper ballots. It needs an electorate.
+        weight_unit: as in `Definition`.
     """
 
     meeting_id: bytes
@@ -127,6 +148,8 @@ class MeetingTerms(_Document):
     codes: str = ""
     audience: str = PUBLIC
     officers_see_voters: bool = False
+    paper: bool = False
+    weight_unit: str = ""
 
     @property
     def has_electorate(self) -> bool:
@@ -142,8 +165,10 @@ class MeetingTerms(_Document):
             "charter": self.charter and from_json(self.charter),
             "description": self.description,
             "max_proxies": self.max_proxies,
+            "paper": self.paper,
             "quorum": self.quorum and self.quorum.as_json(),
             "starts": self.starts_us,
+            "weight_unit": self.weight_unit,
         }
         named = {"groups": sorted(set(self.groups)), "id": to_base64(self.meeting_id)}
         rule = {} if self.weighted is None else {"weighted": self.weighted}
@@ -164,7 +189,7 @@ class MeetingTerms(_Document):
         if codes not in ("", ELECTION_CODES, LASTING_CODES):
             raise fields.error("codes", f'must be "{ELECTION_CODES}" or "{LASTING_CODES}"')
         has_quorum, has_limit = fields.has("quorum"), fields.has("max_proxies")
-        return cls(
+        terms = cls(
             meeting_id=fields.data("id", ID_BYTES),
             title=fields.text("title", MAX_TITLE_BYTES, least=1),
             groups=groups,
@@ -178,7 +203,12 @@ class MeetingTerms(_Document):
             codes=codes,
             audience=fields.text("audience") if fields.has("audience") else PUBLIC,
             officers_see_voters=_flag(fields, "officers_see_voters"),
+            paper=_flag(fields, "paper"),
+            weight_unit=read_weight_unit(fields),
         )
+        if terms.paper and not terms.has_electorate:
+            raise fields.error("paper", "needs a meeting with `codes`")
+        return terms
 
 
 @dataclass(frozen=True)
@@ -190,6 +220,7 @@ class VoteDraft(_Document):
         excluded: the members who take no part in it.
         weighted: as in `Definition`, as is `publish_by_hand`.
         count_every_ballot: if it is secret and weighted, ballots of a rare weight are opened too.
+        roll_call: the minutes say who gave which answer. It is never secret.
     """
 
     title: str
@@ -200,6 +231,13 @@ class VoteDraft(_Document):
     weighted: bool = False
     publish_by_hand: bool = False
     count_every_ballot: bool = False
+    roll_call: bool = False
+
+    @property
+    def needs_format_6(self) -> bool:
+        """Whether it has a field that data format 5 lacks."""
+        has_heads_majority = any(each.heads_majority for each in self.questions)
+        return self.count_every_ballot or self.roll_call or has_heads_majority
 
     def definition(self, terms: MeetingTerms, ends_us: int) -> Definition:
         """Return the definition of its election, with the meeting's groups and quorum."""
@@ -217,7 +255,14 @@ class VoteDraft(_Document):
             codes=terms.codes or (LASTING_CODES if terms.has_electorate else ""),
             audience=terms.audience,
             officers_see_voters=terms.officers_see_voters,
+            paper_s=PAPER_S if terms.paper else 0,
+            weight_unit=terms.weight_unit,
+            roll_call=self.roll_call,
         )
+
+    def definition_by_hands(self, terms: MeetingTerms, held_us: int) -> Definition:
+        """Return the definition of its election if it is a show of hands, held at this time."""
+        return replace(self.definition(terms, held_us), paper_s=0, by_hands=True)
 
     def _as_json(self) -> dict[str, object]:
         optional = {
@@ -225,6 +270,7 @@ class VoteDraft(_Document):
             "description": self.description,
             "excluded": sorted(set(self.excluded)),
             "publish_by_hand": self.publish_by_hand,
+            "roll_call": self.roll_call,
             "secret": self.secret,
             "weighted": self.weighted,
         }
@@ -241,6 +287,8 @@ class VoteDraft(_Document):
             raise fields.error("questions", "two have the same id")
         if any(each.attachments for each in questions):
             raise fields.error("questions", "a meeting's votes have no photos or statement files")
+        if fields.has("roll_call") and fields.has("secret"):
+            raise fields.error("roll_call", "a vote cannot be both secret and a roll call")
         excluded = fields.array("excluded", 1, MAX_EXCLUDED) if fields.has("excluded") else []
         return cls(
             title=fields.text("title", MAX_TITLE_BYTES, least=1),
@@ -251,6 +299,7 @@ class VoteDraft(_Document):
             weighted=_flag(fields, "weighted"),
             publish_by_hand=_flag(fields, "publish_by_hand"),
             count_every_ballot=_flag(fields, "count_every_ballot"),
+            roll_call=_flag(fields, "roll_call"),
         )
 
 
@@ -273,6 +322,7 @@ class EntitledSet(_Document):
         excluded: the members who are excluded, present or not.
         presence: the totals, for quorums and majorities.
         weights: the weights of the members present or represented, where they are not 1.
+        guests: the holders of `proxies` who are no members.
     """
 
     meeting_id: bytes
@@ -282,6 +332,7 @@ class EntitledSet(_Document):
     excluded: tuple[int, ...]
     presence: Presence
     weights: Mapping[int, int] = field(default_factory=dict[int, int], hash=False)
+    guests: tuple[int, ...] = ()
 
     @cached_property
     def voters(self) -> Mapping[int, int]:
@@ -319,6 +370,7 @@ class EntitledSet(_Document):
             "proxies": [list(each) for each in self.proxies],
             "revision": self.revision,
             "weights": [list(each) for each in sorted(self.weights.items())],
+            **_given({"guests": list(self.guests)}),
         }
 
     @classmethod
@@ -326,11 +378,15 @@ class EntitledSet(_Document):
         present = _numbers(fields.array("present"), "present")
         proxies = tuple(Proxy(*_row(each, "proxies", 3)) for each in fields.array("proxies"))
         represented = _numbers((each.member for each in proxies), "proxies")
-        everybody = [*present, *represented, *(each.card for each in proxies)]
+        guests = _numbers(fields.array("guests", 1), "guests") if fields.has("guests") else ()
+        everybody = [*present, *guests, *represented, *(each.card for each in proxies)]
         if len(set(everybody)) < len(everybody):
             raise fields.error("proxies", "a member or a card takes part twice")
-        if not {each.holder for each in proxies}.issubset(present):
+        holders = {each.holder for each in proxies}
+        if not holders.issubset((*present, *guests)):
             raise fields.error("proxies", "a holder is not present")
+        if not holders.issuperset(guests):
+            raise fields.error("guests", "a guest holds no proxy")
         weights = (_row(each, "weights", 2) for each in fields.array("weights"))
         return cls(
             meeting_id=fields.data("meeting", ID_BYTES),
@@ -340,6 +396,7 @@ class EntitledSet(_Document):
             excluded=_numbers(fields.array("excluded"), "excluded"),
             presence=_rule(Presence.from_json, fields.mapping("presence")),
             weights={row[0]: row[1] for row in weights},
+            guests=guests,
         )
 
 

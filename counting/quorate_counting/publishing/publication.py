@@ -41,6 +41,16 @@ class Corrections:
         return self != Corrections()
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PaperCount:
+    """The paper ballots in a result. A mark without a paper is no ballot."""
+
+    ballots: int = 0
+    marks: int = 0
+    late_marks: int = 0
+    """The marks that came after online voting had ended."""
+
+
 @dataclass(frozen=True, slots=True)
 class Publication:
     """An election's results, one for each question of its definition.
@@ -58,6 +68,7 @@ class Publication:
         closed_us: when it closed, which officers may have changed; 0 if unknown.
         corrections: what officers have changed since the announcement.
         heading: the title of a meeting's vote. If that is secret, its definition has only its name.
+        paper: its paper ballots, if the election allowed any. `voted` includes them.
     """
 
     name: str
@@ -73,6 +84,7 @@ class Publication:
     closed_us: int = 0
     corrections: Corrections = field(default_factory=Corrections)
     heading: str = ""
+    paper: PaperCount | None = None
 
     @classmethod
     def read(  # noqa: PLR0913 - the optional facts are keywords
@@ -110,6 +122,7 @@ class Publication:
             committed,
             electorate=electorate,
             voted_weight=int(document["voted_weight"]) if "voted_weight" in document else None,
+            paper=PaperCount(**document["paper"]) if "paper" in document else None,
         )
 
     @classmethod

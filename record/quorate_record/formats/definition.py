@@ -18,7 +18,7 @@ from dataclasses import dataclass, field, replace
 from quorate_common.data_format import DataFormat
 from quorate_counting import Question, QuestionError
 from quorate_counting.decision import needs_meeting
-from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MAX_LATECOMERS
+from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MAX_LATECOMERS, MAX_PAPER_S
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import MAX_TEXT_BYTES
 from quorate_proto.signing.ed25519 import is_of_small_order
@@ -27,6 +27,7 @@ from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, 
 from quorate_record.formats.meeting_vote import MAX_TELLERS, MIN_BALLOTS, MeetingVote
 from quorate_record.formats.signed_messages import Head, Signer, election_hash
 from quorate_record.formats.x25519 import is_public_key
+from quorate_record.meetings import read_weight_unit
 
 _SAMPLE_TRACKER = "A" * 32
 
@@ -63,7 +64,7 @@ RULES_VERSION = 3
 Its outcome states the electorate.
 """
 WEIGHTS_VERSION = 4
-"""The version with electorates, `by_heads`, and meetings' votes that count every ballot."""
+"""The version with electorates, paper, shares, `by_heads`, and meetings that count every ballot."""
 OFFICER = "officer"
 """The only value of `key_holder`."""
 MAX_TITLE_BYTES, MAX_NAME_BYTES = 1000, 256
@@ -165,6 +166,10 @@ class Definition:
     audience: bytes = b""
     """The hash of the read token if it is for members only, or else empty."""
     officers_see_voters: bool = False
+    paper_s: int = 0
+    """Allows paper ballots, until this long after the end. It needs an electorate."""
+    weight_unit: str = ""
+    """How weights are shown; see `quorate_counting.shares`."""
     version: int = field(init=False, compare=False)
     """The oldest version that can express it."""
     written: bytes = field(init=False, repr=False, compare=False)
@@ -178,7 +183,8 @@ class Definition:
         has_new_field = self.description or self.close_by_hand or self.key_holder or self.meeting
         if has_new_field or any(question.version > 1 for question in self.questions):
             version = RULES_VERSION
-        if self.codes or self.by_heads or (self.meeting and self.small == "accept"):
+        has_shares = self.weight_unit or any(each.heads_majority for each in self.questions)
+        if self.codes or self.by_heads or has_shares or (self.meeting and self.small == "accept"):
             version = WEIGHTS_VERSION
         object.__setattr__(self, "version", version)
         object.__setattr__(self, "written", to_json(self._as_json()))
@@ -267,6 +273,8 @@ class Definition:
             members["close_by_hand"] = True
         if self.by_heads:
             members["by_heads"] = True
+        if self.weight_unit:
+            members["weight_unit"] = self.weight_unit
         if self.key_holder:
             members["key_holder"] = self.key_holder
         if self.meeting:
@@ -279,6 +287,8 @@ class Definition:
             return {"late_roll": self.late_roll, "reissues": self.reissues, "roll": head}
         fields: dict[str, object] = {"codes": self.codes, "electorate": head}
         fields["latecomers"] = self.latecomers
+        if self.paper_s:
+            fields["paper"] = self.paper_s
         if self.audience:
             fields["audience"] = to_base64(self.audience)
         return fields | ({"officers_see_voters": True} if self.officers_see_voters else {})
@@ -370,6 +380,7 @@ def _read(members: FieldReader) -> Definition:
         other_cas=tuple(FieldReader({"other_cas": each}).data("other_cas") for each in others),
         padded=members.integer("padded", PADDED_STEP, MAX_PADDED),
         page=members.data("page", HASH_BYTES) if members.has("page") else b"",
+        paper_s=members.integer("paper", 1, MAX_PAPER_S) if codes and members.has("paper") else 0,
         questions=_questions(members),
         reissues=0 if codes else members.integer("reissues"),
         roll=members.inner("electorate" if codes else "roll", read_head),
@@ -379,6 +390,7 @@ def _read(members: FieldReader) -> Definition:
         trustees=members.each("trustees", read_trustee, 1, MAX_TRUSTEES),
         wait_board_s=members.integer("wait_board"),
         wait_last_s=members.integer("wait_last"),
+        weight_unit=read_weight_unit(members),
     )
     if version != definition.version:
         raise members.error("version", f"must be {definition.version} for what it uses")
