@@ -95,6 +95,7 @@ from quorate_client.tokens import Credential, VoterKey
 from quorate_client.validation import new_request_id
 from quorate_common.compat import install_old_paths
 from quorate_record.meetings import EntitledSet, MeetingTerms, Proxy, VoteDraft
+from quorate_record.offline_votes import Hands, Papers, PaperStack
 
 install_old_paths()
 
@@ -138,6 +139,7 @@ __all__ = [
     "Envelope",
     "ExtendElectionOutcome",
     "GetResultsOutcome",
+    "Hands",
     "HeldProxy",
     "Interrupted",
     "InvalidRequest",
@@ -157,6 +159,8 @@ __all__ = [
     "Officer",
     "OfficerRole",
     "OpenResult",
+    "PaperStack",
+    "Papers",
     "PermissionDenied",
     "Profile",
     "Proxy",

@@ -6,6 +6,7 @@ from quorate_client.api.deletion import DeletionApi
 from quorate_client.api.electorates import ElectorateApi
 from quorate_client.api.erasure import ErasureApi
 from quorate_client.api.meetings import MeetingsApi
+from quorate_client.api.paper import PaperApi
 from quorate_client.api.store import StoreApi
 from quorate_client.sealed.admin import SealedAdminApi
 from quorate_client.sealed.relay import RelayApi
@@ -19,6 +20,7 @@ class AsyncClient(
     WithheldApi,
     SealedAdminApi,
     ElectorateApi,
+    PaperApi,
     DeletionApi,
     ErasureApi,
     MeetingsApi,

@@ -108,6 +108,7 @@ class MyBallot:
     display_name: str
     weight: int
     voted: bool
+    on_paper: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +122,7 @@ class MyMeeting:
             member, and once the meeting has ended.
         read_token: for `reading_with`, if the meeting is for members only.
         needs_other_code: they are a member, but only with the code from this meeting's invitation.
+        is_guest: they only hold proxies. `is_member` is set too.
     """
 
     number: int
@@ -136,6 +138,7 @@ class MyMeeting:
     token_ends: datetime | None = None
     read_token: bytes = field(default=b"", repr=False)
     needs_other_code: bool = False
+    is_guest: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -159,6 +162,9 @@ class MeetingVote:
         ballots: how many were cast so far.
         sealed: the election hash of a secret vote, once it is announced.
         deleted: whether its ballots and its entitled set are deleted.
+        takes_paper: it has opened, and allows paper ballots.
+        awaits_paper: it is CLOSED, and its count waits for the paper ballots.
+        hands_us: for a show of hands, when it was entered. `opened_us` is when it was held.
     """
 
     name: str
@@ -170,11 +176,16 @@ class MeetingVote:
     closed_us: int = 0
     sealed: bytes = b""
     deleted: bool = False
+    takes_paper: bool = False
+    paper_marks: int = 0
+    paper_ballots: int = 0
+    awaits_paper: bool = False
+    hands_us: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class Meeting:
-    """A meeting as it is now. `present`, `proxies` and `entitled` need `numbers`.
+    """A meeting as it is now. `present`, `proxies`, `entitled` and `on_paper` need `numbers`.
 
     Attributes:
         revision: how often attendance and proxies have changed.
@@ -183,6 +194,8 @@ class Meeting:
         proxies: all that stand, also those whose holder is absent.
         entitled: the entitled set of `current`.
         members_only: its terms say so, and no officer has made it public since.
+        shown: the unopened vote that the chair has put before the members.
+        on_paper: the members and cards that are marked for paper in `current`.
     """
 
     name: str
@@ -198,6 +211,8 @@ class Meeting:
     proxies: tuple[Proxy, ...] = ()
     entitled: EntitledSet | None = None
     members_only: bool = False
+    shown: MeetingVote | None = None
+    on_paper: frozenset[int] = frozenset()
 
     @property
     def quorum(self) -> QuorumCheck | None:

@@ -62,6 +62,7 @@ class CastBallotOutcome(Outcome):
     VOTE_INVALID = 10
     NOT_ENTITLED = 11
     ELECTION_DELETED = 12
+    ON_PAPER = 13
 
 
 class CheckBallotOutcome(Outcome):
@@ -135,6 +136,7 @@ class GetResultsOutcome(Outcome):
     COUNTING = 5
     NOT_PUBLISHED = 6
     BEING_OPENED = 7
+    AWAITS_PAPER = 8
 
 
 class WithdrawElectionOutcome(Outcome):
@@ -204,6 +206,17 @@ class ActionOutcome(Outcome):
     TOO_MANY_NOTICES = 70
     HAS_NOT_CAST = 71
     ALREADY_DISPUTED = 72
+    NO_PAPER = 80
+    HAS_CAST = 81
+    ALREADY_MARKED = 82
+    HAS_OWN_KEYS = 83
+    NOT_ENTITLED = 84
+    TOO_MANY_PAPERS = 85
+    PAPERS_DIFFER = 86
+    VOTE_INVALID = 87
+    TOO_MANY_HANDS = 88
+    ELECTION_NOT_OPEN = 89
+    TOO_MANY_MARKS = 90
 
 
 class SetCreatorsOutcome(Outcome):
@@ -456,6 +469,7 @@ class CastSealedBallotOutcome(Outcome):
     ELECTION_NOT_OPEN = 10
     ALREADY_CAST = 11
     ELECTION_DELETED = 12
+    ON_PAPER = 13
 
 
 class SealedStage(Outcome):

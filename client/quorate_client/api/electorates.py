@@ -24,12 +24,13 @@ class ElectorateApi(RollApi, DecisionsApi):
         names: Iterable[str] | None = None,
         numbers: Sequence[int] = (),
         voted_in: str = "",
+        guests: bool = False,
     ) -> Listing[Voter]:
         """Return an electorate's entries by login id, without voting cards (any officer).
 
         With `names` or `numbers`, at most 1,000, return only theirs. With the name of an election
         as `voted_in`, return only those with a ballot in it, or none if the nodes do not tell
-        (registrar).
+        (registrar). With `guests`, return a meeting's guests instead of its members.
         """
         wanted = None if names is None else set(names)
 
@@ -41,6 +42,7 @@ class ElectorateApi(RollApi, DecisionsApi):
                 names=wanted,
                 numbers=numbers,
                 voted_in=voted_in,
+                guests=guests,
                 page_size=1000,
                 page_token=token,
             )

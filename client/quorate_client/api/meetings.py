@@ -4,8 +4,8 @@ An opened vote is an ordinary election. Cast, close and read it by its name.
 """
 
 import secrets
-from collections.abc import Mapping, Sequence
-from functools import lru_cache
+from collections.abc import Callable, Mapping, Sequence
+from functools import lru_cache, partial
 from itertools import count, islice
 from unicodedata import normalize
 
@@ -59,6 +59,7 @@ from quorate_record.meetings import (
     card_group,
     card_name,
 )
+from quorate_record.offline_votes import Hands
 
 MAX_ATTEMPTS = 5  # of an action that another officer's change has outdated
 FIRST_CARD = 10**12
@@ -122,9 +123,27 @@ class MeetingsApi(RollApi, AdminApi):
 
         return Listing(fetch)
 
-    async def get_entitled(self, meeting: str, vote: str) -> EntitledSet:
-        """Return a vote's entitled set; before its opening, as it would be now. Raises NotFound."""
-        return _read_entitled((await self._get_entitled(meeting, vote, current=False)).entitled)
+    async def get_entitled(self, meeting: str, vote: str, *, held_us: int = 0) -> EntitledSet:
+        """Return a vote's entitled set; before its opening, as it would be now. Raises NotFound.
+
+        With `held_us`, return it as it would have been with the attendance of that time.
+        """
+        answer = await self._get_entitled(meeting, vote, current=bool(held_us), held_us=held_us)
+        return _read_entitled(answer.entitled)
+
+    def list_roll_call(self, vote: str) -> Listing[pb.RollCallVote]:
+        """Return who gave which answer in a roll call that is closed, by member (any officer)."""
+        name = validation.text(vote, "vote")
+
+        async def fetch(token: str) -> tuple[Sequence[pb.RollCallVote], str]:
+            page = await self._query(
+                lambda channel: MeetingServiceStub(channel).ListRollCall,
+                pb.ListRollCallRequest(vote=name, page_size=1000, page_token=token),
+                as_officer=True,
+            )
+            return page.votes, page.next_page_token
+
+        return Listing(fetch)
 
     def list_attendance(self, meeting: str, *, page_size: int = 1000) -> Listing[AttendanceEvent]:
         """Return every arrival, departure and change of a proxy, oldest first (any officer)."""
@@ -210,7 +229,7 @@ class MeetingsApi(RollApi, AdminApi):
 
         If the terms have an electorate, `change_electorate` writes its members.
         """
-        if terms.weighted is not None or terms.has_electorate:  # invalid to an older node
+        if terms.weighted is not None or terms.has_electorate or terms.weight_unit:  # new fields
             await self._check_format(DataFormat.SEALED_V4)
         fields = {
             "name": validation.text(name, "name"),
@@ -255,7 +274,7 @@ class MeetingsApi(RollApi, AdminApi):
         """
         if (found := await self._find_meeting(meeting, act_id)) is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
-        if draft.count_every_ballot:  # an older node would call the draft invalid
+        if draft.needs_format_6:  # an older node would call the draft invalid
             await self._check_format(DataFormat.SEALED_V4)
         written = normalize("NFC", draft.written.decode()).encode()  # as a sealed record needs it
         fields = _naming(meeting, found.terms.meeting_id) | {
@@ -292,20 +311,28 @@ class MeetingsApi(RollApi, AdminApi):
         afterwards, until its sealed election is announced. It is safe to repeat: the outcome is
         VOTE_OPENED if this or another officer has opened it.
         """
-        for _ in range(MAX_ATTEMPTS):
-            try:
-                now = await self._get_entitled(meeting, name, current=True)
-            except NotFound:
-                if await self._find_meeting(meeting) is None:
-                    return OpenResult(ActionOutcome.MEETING_NOT_FOUND)
-                return OpenResult(ActionOutcome.DRAFT_NOT_FOUND)
-            entitled = _read_entitled(now.entitled)
-            fields = _opening(now, entitled) | {"vote": name}
-            fields["draft"] = to_base64(draft or digest(now.draft))
-            result = await self._act("meeting-open", _naming(meeting, entitled.meeting_id) | fields)
-            if result.outcome is not ActionOutcome.ATTENDANCE_DIFFERS:
-                return OpenResult(result.outcome, entitled=entitled if result else None)
-        return OpenResult(ActionOutcome.ATTENDANCE_DIFFERS)
+        return await self._fix_entitled("meeting-open", meeting, name, draft, _opening)
+
+    async def show_vote(self, meeting: str, name: str) -> MeetingResult:
+        """Put an unopened vote on the projector and the phones, or none with "" (registrar)."""
+        await self._check_format(DataFormat.SEALED_V4)
+        return await self._act_on_meeting("meeting-show", meeting, None, vote=name)
+
+    async def enter_hands(
+        self, meeting: str, name: str, hands: Hands, *, held_us: int = 0, draft: bytes = b""
+    ) -> OpenResult:
+        """Enter the show of hands of an unopened vote, which closes it too (registrar).
+
+        With `held_us`, the attendance of that time counts. The rest is as in `open_vote`.
+        """
+        await self._check_format(DataFormat.SEALED_V4)
+        fields = partial(_show_of_hands, hands, held_us)
+        return await self._fix_entitled("meeting-hands", meeting, name, draft, fields, held_us)
+
+    async def record_shown_code(self, meeting: str, member: int) -> MeetingResult:
+        """Note in the audit log that the door shows this number's code (registrar)."""
+        await self._check_format(DataFormat.SEALED_V4)
+        return await self._act_on_meeting("meeting-code", meeting, None, member=member)
 
     # ------------------------------------------------------------------ proxies
 
@@ -384,16 +411,45 @@ class MeetingsApi(RollApi, AdminApi):
 
     # ------------------------------------------------------------------ helpers
 
+    async def _fix_entitled(  # noqa: PLR0913, PLR0917 - an action, its vote, and its own fields
+        self,
+        what: str,
+        meeting: str,
+        name: str,
+        draft: bytes,
+        own_fields: Callable[[pb.GetEntitledResponse], dict[str, object]],
+        held_us: int = 0,
+    ) -> OpenResult:
+        """Submit an action that commits to a vote's entitled set. Start again if that changes."""
+        for _ in range(MAX_ATTEMPTS):
+            try:
+                now = await self._get_entitled(meeting, name, current=True, held_us=held_us)
+            except NotFound:
+                if await self._find_meeting(meeting) is None:
+                    return OpenResult(ActionOutcome.MEETING_NOT_FOUND)
+                return OpenResult(ActionOutcome.DRAFT_NOT_FOUND)
+            entitled = _read_entitled(now.entitled)
+            fields = _naming(meeting, entitled.meeting_id) | own_fields(now)
+            fields |= {"entitled": to_base64(entitled.digest), "revision": entitled.revision}
+            fields |= {"draft": to_base64(draft or digest(now.draft)), "vote": name}
+            result = await self._act(what, fields)
+            if result.outcome is not ActionOutcome.ATTENDANCE_DIFFERS:
+                return OpenResult(result.outcome, entitled=entitled if result else None)
+        return OpenResult(ActionOutcome.ATTENDANCE_DIFFERS)
+
     async def _get_entitled(
-        self, meeting: str, vote: str, *, current: bool
+        self, meeting: str, vote: str, *, current: bool, held_us: int = 0
     ) -> pb.GetEntitledResponse:
+        request = pb.GetEntitledRequest(
+            meeting=validation.text(meeting, "meeting"),
+            vote=validation.text(vote, "vote"),
+            current=current,
+        )
+        if held_us:
+            request.attendance_time.FromMicroseconds(held_us)
         return await self._read(
             lambda channel: MeetingServiceStub(channel).GetEntitled,
-            pb.GetEntitledRequest(
-                meeting=validation.text(meeting, "meeting"),
-                vote=validation.text(vote, "vote"),
-                current=current,
-            ),
+            request,
             meeting,
             as_officer=self._is_reading_officer(),
         )
@@ -409,10 +465,12 @@ class MeetingsApi(RollApi, AdminApi):
                 raise
             raise Unknown(f"{error}; an earlier attempt may have been applied", act_id) from error
 
-    async def _act_on_meeting(self, what: str, name: str, act_id: bytes | None) -> MeetingResult:
+    async def _act_on_meeting(
+        self, what: str, name: str, act_id: bytes | None, **fields: object
+    ) -> MeetingResult:
         if (found := await self._find_meeting(name, act_id)) is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
-        return await self._act(what, _naming(name, found.terms.meeting_id), act_id)
+        return await self._act(what, _naming(name, found.terms.meeting_id) | fields, act_id)
 
     async def _act(
         self,
@@ -434,16 +492,19 @@ def _naming(name: str, meeting_id: bytes) -> dict[str, object]:
     return {"meeting": to_base64(meeting_id), "name": name}
 
 
-def _opening(now: pb.GetEntitledResponse, entitled: EntitledSet) -> dict[str, object]:
-    """Return the fields by which an opening commits to its entitled set and its definition."""
+def _opening(now: pb.GetEntitledResponse) -> dict[str, object]:
+    """Return the fields by which an opening commits to its definition."""
     draft, ends_us = _read_draft(now.draft), now.cluster_time.ToMicroseconds() + MAX_VOTE_US
     definition = to_json(draft.definition(_read_terms(now.terms), ends_us).as_json())
-    return {
-        "definition": "" if draft.secret else to_base64(digest(definition)),
-        "ends": ends_us,
-        "entitled": to_base64(entitled.digest),
-        "revision": entitled.revision,
-    }
+    return {"definition": "" if draft.secret else to_base64(digest(definition)), "ends": ends_us}
+
+
+def _show_of_hands(hands: Hands, held_us: int, now: pb.GetEntitledResponse) -> dict[str, object]:
+    """Like `_opening`, for a show of hands."""
+    held_us = held_us or now.cluster_time.ToMicroseconds()
+    definition = _read_draft(now.draft).definition_by_hands(_read_terms(now.terms), held_us)
+    named = to_base64(digest(to_json(definition.as_json())))
+    return {"definition": named, "hands": hands.as_json(), "held": held_us}
 
 
 def _meeting(name: str, answer: pb.GetMeetingResponse) -> Meeting:
@@ -462,6 +523,8 @@ def _meeting(name: str, answer: pb.GetMeetingResponse) -> Meeting:
         proxies=tuple(Proxy(each.member, each.holder, each.card) for each in answer.proxies),
         entitled=_read_entitled(answer.entitled) if answer.entitled else None,
         members_only=answer.members_only,
+        shown=next((each for each in votes if each.name == answer.shown), None),
+        on_paper=frozenset(answer.on_paper),
     )
 
 
@@ -476,6 +539,11 @@ def _vote(vote: pb.MeetingVote) -> MeetingVote:
         closed_us=vote.close_time.ToMicroseconds(),
         sealed=vote.sealed,
         deleted=vote.deleted,
+        takes_paper=vote.takes_paper,
+        paper_marks=vote.paper_marks,
+        paper_ballots=vote.paper_ballots,
+        awaits_paper=vote.awaits_paper,
+        hands_us=vote.hands_time.ToMicroseconds(),
     )
 
 
@@ -501,11 +569,14 @@ def _mine(mine: pb.MyMeeting) -> MyMeeting:
         holds=tuple(HeldProxy(each.member, each.card, each.display_name) for each in mine.holds),
         vote=mine.vote,
         ballots=tuple(
-            MyBallot(each.member, each.card, each.display_name, each.weight, each.voted)
+            MyBallot(
+                each.member, each.card, each.display_name, each.weight, each.voted, each.on_paper
+            )
             for each in mine.ballots
         ),
         token=mine.token,
         token_ends=ends if mine.token else None,
         read_token=mine.read_token,
         needs_other_code=mine.needs_other_code,
+        is_guest=mine.is_guest,
     )

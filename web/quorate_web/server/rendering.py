@@ -137,6 +137,7 @@ def _environment(
         "mark_names": _mark_names,
         "moment": lru_cache(MAX_CACHED_TEXTS)(localizer.format_timestamp),
         "number": localizer.format_number,
+        "share": localizer.format_weight,
         "printed": format_fingerprint,
         "localize": partial(_render_text, localizer, hidden=hidden),
         "localize_with_times": partial(_render_text_with_times, localizer),

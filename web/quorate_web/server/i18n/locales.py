@@ -5,10 +5,11 @@ from datetime import UTC, datetime, tzinfo
 from functools import lru_cache
 
 from babel import Locale
-from babel.numbers import format_decimal
+from babel.numbers import format_decimal, get_decimal_symbol
 from babel.units import format_unit
 
 from quorate_counting.display import isolated
+from quorate_counting.shares import WeightUnit
 from quorate_office.i18n import LANGUAGES, format_time, translations
 from quorate_web.server.i18n import Text
 from quorate_web.server.settings import Language
@@ -70,6 +71,12 @@ class Localizer:
     def format_number(self, value: int) -> str:
         """Format a number with thousands separators."""
         return format_decimal(value, locale=self.locale)
+
+    def format_weight(self, weight: int, unit: str = "") -> str:
+        """Format a weight as a number, or as a share if there is a `WeightUnit`."""
+        if not unit:
+            return self.format_number(weight)
+        return WeightUnit(unit).format(weight, get_decimal_symbol(self.locale))
 
 
 @lru_cache(256)
