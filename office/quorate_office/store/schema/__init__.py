@@ -53,13 +53,14 @@ def _add_tables(database: sqlite3.Connection, _: Path) -> None:
     database.executemany(mail.NOTE_RUN, runs)
 
 
-def _add_electorates(database: sqlite3.Connection, _: Path) -> None:
+def _add_missing_tables(database: sqlite3.Connection, _: Path) -> None:
     create_tables(database)
 
 
 MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _create,
     _add_tables,
-    _add_electorates,
+    _add_missing_tables,  # electorates
+    _add_missing_tables,  # paper, shares, minutes and roles
 )
 """The one at index N leads from version N to N + 1. It gets the officer's folder."""
