@@ -4,21 +4,28 @@ An election with an electorate has a log of its own, which starts with its annou
 row about anything else. Only a meeting's vote has earlier rows: those of `is_preamble`.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, field, fields
 from typing import NamedTuple, Protocol, cast
 
 from quorate_counting.questions import Question
 from quorate_counting.slate import why_cannot_withdraw
-from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.ed25519 import is_of_small_order, is_signed
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES, MAX_NOTICES
 from quorate_proto.signing.encoding import FieldReader, digest, to_base64, to_json
 from quorate_record.action_types import BEFORE_ANNOUNCEMENT, read_casting_vote, read_withdrawal
 from quorate_record.formats import signed_messages
 from quorate_record.formats.audit_log import Action
 from quorate_record.formats.ballots import Proof, Receipt
-from quorate_record.formats.definition import HASH_BYTES, ID_BYTES, Definition, read_head
+from quorate_record.formats.definition import (
+    HASH_BYTES,
+    ID_BYTES,
+    PUBLIC_KEY_BYTES,
+    Definition,
+    read_head,
+)
+from quorate_record.offline_votes import MAX_MARKS
 
 
 class KeyLoss(NamedTuple):
@@ -39,6 +46,15 @@ class Override(NamedTuple):
     layer: int
     step: bytes
     evidence: tuple[bytes, ...]
+
+
+class Mark(NamedTuple):
+    """A number that votes on paper. Only `key` casts for it. If `late`, online voting was over."""
+
+    number: int
+    key: bytes
+    at_us: int
+    late: bool
 
 
 @dataclass(slots=True)
@@ -73,19 +89,31 @@ class ElectionHistory:
     withdrawn: Mapping[str, tuple[int, ...]] = field(default_factory=dict[str, tuple[int, ...]])
     """The candidates who withdrew, by question id. Replaced, never changed, as is the next."""
     casting_votes: Mapping[str, bool] = field(default_factory=dict[str, bool])
+    marks: dict[int, Mark] = field(default_factory=dict[int, Mark])
+    """The paper marks by number, in the order of the log."""
+    mark_keys: dict[bytes, int] = field(default_factory=dict[bytes, int])
+    """The number of each mark, by its key."""
+    papers: int | None = None
+    """The number of paper ballots that `paper-done` states, or None before it."""
 
     def copy(self) -> "ElectionHistory":
         """Return an independent copy."""
         copied = copy(self)
         for each in fields(self):
             value: object = getattr(self, each.name)
-            if isinstance(value, list | set):
-                setattr(copied, each.name, copy(cast("list[object] | set[object]", value)))
+            if isinstance(value, list | set | dict):
+                setattr(copied, each.name, copy(cast("Collection[object]", value)))
         return copied
 
     def has_ended(self, at_us: int) -> bool:
-        """Return whether voting is over for a row with this time. Times need not ascend."""
-        return bool(self.closed_us or self.closed_early) or at_us >= self.ends_us
+        """Return whether online voting is over for a row with this time. Times need not ascend."""
+        is_stated = bool(self.closed_us or self.closed_early) or self.papers is not None
+        return is_stated or at_us >= self.ends_us
+
+    def closes_us(self, definition: Definition) -> int:
+        """Return the earliest time of the `close` row. While papers are awaited, their deadline."""
+        is_waiting = self.papers is None and (self.marks or not definition.meeting)
+        return self.ends_us + (definition.paper_s * SECOND_US if is_waiting else 0)
 
     def active_losses(self, layer: int) -> list[KeyLoss]:
         """Return the declared losses of a layer's key that its trustee has not refuted."""
@@ -131,8 +159,8 @@ class ActionAuditor:
 
     Nodes use it to refuse invalid rows, and auditors to find them. `steps` are the hashes of the
     complete steps, from step 0, and may grow. `cast` returns the board's ballot for a ballot key:
-    empty if it has none, None if it is no voter's current key. In an electorate, a key that was
-    replaced still counts as a voter's. `has_ballot` says whether a number is on the board.
+    empty if it has none, None if it is no voter's current key. In an electorate, replaced keys
+    and marks' keys count as a voter's. `has_ballot` says whether a number is on the board.
     """
 
     def __init__(
@@ -155,6 +183,8 @@ class ActionAuditor:
             "withdraw-candidate": self._withdraw_candidate,
             "notice": self._notice,
             "disputed": self._disputed,
+            "paper": self._paper,
+            "paper-done": self._paper_done,
             "close-early": self._close_early,
             "close": self._close,
             "restored": self._restored,
@@ -323,6 +353,46 @@ class ActionAuditor:
                 question.id: tuple(sorted((*withdrawn, choice))),
             }
 
+    def _paper(self, row: Action, members: FieldReader) -> Iterator[str]:
+        """Check all but the entry and its keys, which only the electorate shows (`audit.paper`)."""
+        number, key = members.integer("number", 1), members.data("key", PUBLIC_KEY_BYTES)
+        history = self.history
+        if reason := self._why_no_paper(row):
+            yield f"marks a voter for paper {reason}"
+        elif number in history.marks:
+            yield f"marks number {number} a second time"
+        elif key in history.mark_keys or is_of_small_order(key):
+            yield "has the key of another mark, or one that anybody can sign for"
+        elif len(history.marks) >= MAX_MARKS:
+            yield f"marks more than {MAX_MARKS:,} voters"
+        else:
+            history.marks[number] = Mark(number, key, row.at_us, history.has_ended(row.at_us))
+            history.mark_keys[key] = number
+
+    def _paper_done(self, row: Action, members: FieldReader) -> Iterator[str]:
+        """Check all but the exact number of papers, which only the board shows."""
+        marks, papers = members.integer("marks"), members.integer("papers")
+        if reason := self._why_no_paper(row):
+            yield f"finishes the paper ballots {reason}"
+        elif not self.history.has_ended(row.at_us):
+            yield "finishes the paper ballots before online voting has ended"
+        elif marks != len(self.history.marks) or papers > marks:
+            yield f"states {marks} marks and {papers} papers, after {len(self.history.marks)} marks"
+        else:
+            self.history.papers = papers
+
+    def _why_no_paper(self, row: Action) -> str:
+        history = self.history
+        if not self._definition.paper_s:
+            return "in an election that allows no paper"
+        if row.at_us < self._definition.opens_us:
+            return "before voting has begun"
+        is_over = history.closed_us or history.final_action or history.papers is not None
+        is_unawaited = history.closed_early and self._definition.meeting and not history.marks
+        if is_over or is_unawaited or row.at_us >= history.closes_us(self._definition):
+            return "after the time for paper has ended"
+        return ""
+
     def _close_early(self, row: Action, _: FieldReader) -> Iterator[str]:
         history = self.history
         if not self._definition.close_by_hand:
@@ -339,6 +409,8 @@ class ActionAuditor:
             yield "closes it a second time"
         if row.at_us < self.history.ends_us:
             yield "closes it before its end"
+        elif row.at_us < self.history.closes_us(self._definition):
+            yield "closes it while paper ballots may still come"
         self.history.closed_us = row.at_us or 1
 
     def _restored(self, _: Action, members: FieldReader) -> Iterator[str]:

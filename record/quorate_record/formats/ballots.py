@@ -4,7 +4,8 @@ The plaintext is a tracker and a vote.
 
 Rule 1: it is canonical JSON, padded with spaces to the election's fixed length.
 Rule 2: the pseudorandom tracker comes first, so the order of the last list reveals nothing.
-Rule 3: any other plaintext is invalid. It is listed but not counted.
+Rule 3: any other plaintext is invalid. It is listed but not counted. Only in an election with paper
+may an answer be `SPOILT`.
 
 The bulletin board has one row for each voter who voted, by voter number.
 
@@ -25,7 +26,8 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import NamedTuple, Self, cast
 
-from quorate_counting import Answer, check
+from quorate_counting import Answer, Question, check, pack
+from quorate_counting.answers import SPOILT, SPOILT_PACKED
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES, is_signed
 from quorate_proto.signing.encoding import MAX_JSON_INT, FieldReader, from_json, to_base64, to_json
@@ -49,10 +51,17 @@ _COMMON_BALLOT = re.compile(
 
 
 class Vote(NamedTuple):
-    """A valid decrypted ballot, with one answer for each question."""
+    """A valid decrypted ballot, with one answer for each question. An int is `SPOILT`."""
 
     tracker: str
-    answers: tuple[Answer, ...]
+    answers: tuple[Answer | int, ...]
+
+    def packed(self, questions: Sequence[Question]) -> list[bytes]:
+        """Return each answer as a profile has it."""
+        return [
+            SPOILT_PACKED if isinstance(answer, int) else pack(question, answer)
+            for question, answer in zip(questions, self.answers, strict=True)
+        ]
 
 
 def write(tracker: str, answers: Sequence[object], padded: int) -> bytes:
@@ -79,7 +88,8 @@ def read(definition: Definition, plain: bytes) -> Vote | str:
     if len(answers) != len(definition.questions):
         return f"it answers {len(answers)} questions, not {len(definition.questions)}"
     for question, answer in zip(definition.questions, answers, strict=True):
-        if problem := check(question, answer):
+        is_spoilt = definition.paper_s and type(answer) is int and answer == SPOILT
+        if not is_spoilt and (problem := check(question, answer)):
             return f"question {question.id}: {problem}"
     return Vote(tracker, tuple(_as_answer(answer) for answer in answers))
 
@@ -95,7 +105,9 @@ def _parse_common_case(plain: bytes) -> object:
     return {"tracker": found[1].decode(), "vote": vote}
 
 
-def _as_answer(answer: object) -> Answer:
+def _as_answer(answer: object) -> Answer | int:
+    if isinstance(answer, int):
+        return answer
     ranks = cast("list[int] | list[list[int]]", answer)
     return tuple(tuple(each) if isinstance(each, list) else each for each in ranks)  # type: ignore[return-value]
 
@@ -107,7 +119,7 @@ _ROW = re.compile(
 
 
 class BoardRow(NamedTuple):
-    """A ballot on the bulletin board. `key` is the voter's current ballot key."""
+    """A ballot on the bulletin board. `key` is the voter's current ballot key, or their mark's."""
 
     number: int
     key: bytes

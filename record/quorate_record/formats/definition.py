@@ -481,6 +481,8 @@ def _inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
 
 def _electorate_inconsistencies(d: Definition) -> Iterator[tuple[str, str]]:
     if not d.codes:
+        if d.meeting and d.meeting.entitled.guests:
+            yield "meeting", "has guests, and no electorate"
         return
     if d.by_heads:
         yield "by_heads", "is not for an election with an electorate, whose weights are 1 instead"

@@ -22,7 +22,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, Self, cast
 
-from quorate_counting import Context, Headcount, Question, Result, count, pack
+from quorate_counting import Context, Headcount, Question, Result, count
+from quorate_counting.answers import Profile
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
 from quorate_proto.signing.encoding import FieldReader, digest, to_base64, to_json
@@ -253,6 +254,7 @@ def tally(
     layer was decrypted, and that step's hash.
     """
     profiles = [defaultdict[bytes, int](int) for _ in definition.questions]
+    heads = [defaultdict[bytes, int](int) for _ in definition.questions]
     trackers: Counter[str] = Counter()
     invalid: list[bytes] = []
     for weight in sorted(lists):
@@ -262,10 +264,9 @@ def tally(
                 invalid.append(entry)
                 continue
             trackers[vote.tracker] += 1
-            for question, profile, answer in zip(
-                definition.questions, profiles, vote.answers, strict=True
-            ):
-                profile[pack(question, answer)] += weight if is_weighted(question) else 1
+            for at, packed in enumerate(vote.packed(definition.questions)):
+                profiles[at][packed] += weight if is_weighted(definition.questions[at]) else 1
+                heads[at][packed] += 1
     head_of_actions, step = position
     has_rules = definition.version >= RULES_VERSION
     return Outcome(
@@ -274,9 +275,9 @@ def tally(
         invalid=tuple(invalid),
         questions=tuple(
             count(
-                question, profile, definition.e, _context(definition, question, profile, given)
+                question, of, definition.e, _context(definition, question, of, by_heads, given)
             ).as_json(question)
-            for question, profile in zip(definition.questions, profiles, strict=True)
+            for question, of, by_heads in zip(definition.questions, profiles, heads, strict=True)
         ),
         step=step,
         withheld=tuple(given.withheld),
@@ -291,7 +292,11 @@ def is_weighted(question: Question) -> bool:
 
 
 def _context(
-    definition: Definition, question: Question, profile: Mapping[bytes, int], given: Circumstances
+    definition: Definition,
+    question: Question,
+    profile: Profile,
+    heads: Profile,
+    given: Circumstances,
 ) -> Context:
     returned = given.voted.weight if is_weighted(question) else given.voted.voters
     return Context(
@@ -301,6 +306,8 @@ def _context(
         invalid=max(0, returned - sum(profile.values())),  # a forged list may be the longer one
         presence=definition.meeting.entitled.presence if definition.meeting else None,
         withdrawn=given.withdrawn.get(question.id, ()),
+        heads=heads if question.heads_majority else None,
+        invalid_heads=max(0, given.voted.voters - sum(heads.values())),
     )
 
 

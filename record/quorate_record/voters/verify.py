@@ -278,6 +278,7 @@ def _describe_vote(vote: ballots.Vote, record: Record) -> tuple[str, ...]:
     """Return the answers in the names on the ballot, a line for each question."""
     questions = record.definition.questions
     return tuple(
-        f"{' '.join(question.text.split())}  {describe_answer(question, answer)}"
+        f"{' '.join(question.text.split())}  "
+        + ("spoilt" if isinstance(answer, int) else describe_answer(question, answer))
         for question, answer in zip(questions, vote.answers, strict=True)
     )

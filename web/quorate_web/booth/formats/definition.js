@@ -13,12 +13,13 @@ import { regroupBits, toHex } from "./bytes.js";
 import { fromJson } from "./canonical_json.js";
 import { ballotWeights, checkMeetingVote, meetingFields } from "./meeting.js";
 import { needsVersion3, needsWeights, question } from "./questions.js";
-import { data, fieldError, flag, integer, list, object, oneOf, text } from "./schema.js";
+import { data, fieldError, flag, integer, list, matching, object, oneOf, text } from "./schema.js";
 import { electionHash } from "./signed_messages.js";
 
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 const PRINTED_BYTES = 20;
 const MAX_LATECOMERS = 100_000;
+const MAX_PAPER_S = 90 * 86_400;
 const LAYER_OVERHEAD_BYTES = 48; // the ephemeral key and the authentication tag
 
 /** @type {import("./schema.js").Schema<Uint8Array>} */
@@ -73,11 +74,12 @@ const optional = {
   meeting: meetingFields,
   other_cas: list(data(), 1, 20),
   page: data(32),
+  weight_unit: matching(/^(0\.0{0,8}1|1\/([2-9]|[1-9][0-9]{1,8}))$/, 11),
 };
 const withRoll = object({ ...required, late_roll: flag, reissues: integer(), roll: head }, { ...optional, by_heads: oneOf(true) });
 const withElectorate = object(
   { ...required, codes: oneOf("election", "lasting"), electorate: head, latecomers: integer(0, MAX_LATECOMERS) },
-  { ...optional, audience: data(32), officers_see_voters: oneOf(true) },
+  { ...optional, audience: data(32), officers_see_voters: oneOf(true), paper: integer(1, MAX_PAPER_S) },
 );
 
 /**
@@ -120,6 +122,7 @@ export async function readDefinition(written) {
     throw fieldError("definition.classes", "must have only the weight 1: no question uses weights");
   }
   if (read.meeting && read.latecomers) throw fieldError("definition.latecomers", "must be 0 in a meeting");
+  if (read.meeting?.entitled.guests && !read.codes) throw fieldError("definition.meeting", "has guests, and no electorate");
   checkMeetingVote(read);
   const keys = [
     ...read.auditors.map((each) => each.key),
@@ -133,7 +136,8 @@ export async function readDefinition(written) {
 }
 
 /** Return the oldest version that can express a definition. @param {ReturnType<typeof fields>} read */
-function versionOf({ by_heads, close_by_hand, codes, description, key_holder, meeting, other_cas, questions, small }) {
+function versionOf({ by_heads, close_by_hand, codes, description, key_holder, meeting, other_cas, questions, small, weight_unit }) {
+  if (weight_unit || questions.some((each) => each.heads_majority)) return 4;
   if (codes || by_heads || (meeting && small === "accept")) return 4;
   if (close_by_hand || description || key_holder || meeting || questions.some(needsVersion3)) return 3;
   return other_cas ? 2 : 1;
@@ -161,6 +165,21 @@ export const classOf = ({ by_heads }, onRoll) => (by_heads ? 1 : onRoll);
  */
 export const ballotWeight = (definition, { number, weight }) =>
   (definition.meeting && ballotWeights(definition.meeting).get(number)) ?? classOf(definition, weight);
+
+/**
+ * Return a weight as the share that it stands for, as `quorate_counting.shares` does.
+ *
+ * @param {{weight_unit?: string}} definition
+ * @param {number | bigint} weight
+ * @param {string} [decimalMark]
+ */
+export function formatWeight({ weight_unit: unit }, weight, decimalMark = ".") {
+  if (!unit) return String(weight);
+  if (unit.startsWith("1/")) return `${weight}${unit.slice(1)}`;
+  const places = unit.length - "0.".length;
+  const digits = String(weight).padStart(places + 1, "0");
+  return `${digits.slice(0, -places)}${decimalMark}${digits.slice(-places)}`;
+}
 
 /**
  * Return the first 20 bytes of E, as somebody typed or copied them from a letter. Throws CodedError.

@@ -30,7 +30,7 @@ export const meetingFields = object(
       revision: integer(),
       version: oneOf(1),
       weights: list(list(positive, 2, 2)), // member, weight
-    }),
+    }, { guests: list(positive, 1) }),
     signature: data(64),
   },
   { by_heads: oneOf(true) },
@@ -75,15 +75,17 @@ export function checkMeetingVote({ classes, key_holder, late_roll, meeting, min_
   const require = (/** @type {unknown} */ holds, /** @type {string} */ reason) => {
     if (!holds) throw fieldError("definition.meeting", reason);
   };
-  require(meeting || !questions.some(({ majority, quorum }) => quorum?.counts || majority?.of === "present"), "is missing");
+  require(meeting || !questions.some(({ heads_majority, majority, quorum }) => quorum?.counts || [majority?.of, heads_majority?.of].includes("present")), "is missing");
   if (!meeting) return;
-  const { excluded, present, proxies, weights } = meeting.entitled;
+  const { excluded, guests = [], present, proxies, weights } = meeting.entitled;
   const represented = proxies.map(([member]) => member);
-  const everybody = [...present, ...represented, ...proxies.map(([, , card]) => card)];
-  const inPerson = new Set(present);
-  require([excluded, present, represented, weights.map(([member]) => member)].every(isAscending), "has numbers out of order");
+  const everybody = [...present, ...guests, ...represented, ...proxies.map(([, , card]) => card)];
+  const inPerson = new Set([...present, ...guests]);
+  const holders = new Set(proxies.map(([, holder]) => holder));
+  require([excluded, guests, present, represented, weights.map(([member]) => member)].every(isAscending), "has numbers out of order");
   require(new Set(everybody).size === everybody.length, "has a member or a card twice");
   require(proxies.every(([, holder]) => inPerson.has(holder)), "has a holder who is not present");
+  require(guests.every((guest) => holders.has(guest)), "has a guest who holds no proxy");
 
   const held = new Map();
   for (const weight of ballotWeights(meeting).values()) held.set(weight, (held.get(weight) ?? 0) + 1);

@@ -37,6 +37,7 @@ const fraction = matching(/^[1-9][0-9]{0,5}\/[1-9][0-9]{0,5}$/, 13);
 /** @type {import("./schema.js").Schema<string | number>} */
 const amount = (value, where) => (typeof value === "number" ? integer(1) : fraction)(value, where);
 const share = { at_least: fraction, more_than: fraction };
+const majority = object({}, { ...share, of: oneOf("yes+no+invalid", "ballots", "entitled", "present") });
 
 /** The optional fields of version 1. */
 const OLDER = {
@@ -53,7 +54,7 @@ const NEWER = {
   description: text(4000, 1),
   details: table(object({}, { link, photo: hash, statement: text(1000, 1), statement_file: hash })),
   list_sizes: list(integer(1, 1000), 1, 200),
-  majority: object({}, { ...share, of: oneOf("yes+no+invalid", "ballots", "entitled", "present") }),
+  majority,
   no_opinion: flag,
   none_of_the_above: name,
   option_quorum: integer(1),
@@ -75,7 +76,7 @@ const fields = object(
     min: integer(1, 200),
     text: text(4000, 1),
   },
-  { ...OLDER, ...NEWER },
+  { ...OLDER, ...NEWER, heads_majority: majority },
 );
 
 /**
@@ -95,10 +96,13 @@ export const question = (value, where) => {
   if ([...named, default_option, none_of_the_above].some((each) => each && !read.choices.includes(each))) {
     throw fieldError(where, "names a choice that it does not have");
   }
-  for (const rule of [read.majority, read.quorum, read.threshold]) {
+  for (const rule of [read.majority, read.heads_majority, read.quorum, read.threshold]) {
     if (rule && "at_least" in rule === "more_than" in rule) {
       throw fieldError(where, "has a rule that needs either at_least or more_than");
     }
+  }
+  if (read.heads_majority && (!isMotion(read) || read.weighted === false)) {
+    throw fieldError(`${where}.heads_majority`, "is only for a weighted motion");
   }
   if (isYesOrNo(read) && !isMotion(read) && read.grades?.length !== 3) {
     throw fieldError(`${where}.grades`, "must be three");
