@@ -74,7 +74,8 @@ def plan_runoff(
     if first.states_weighting and not definition.states_weighting:  # no warning about weights
         definition = with_one_vote_each(definition)
     if sealed is not None:
-        definition = replace(definition, title=name, turnout="everyone")  # as in its file
+        unit = sealed.definition.weight_unit
+        definition = replace(definition, title=name, turnout="everyone", weight_unit=unit)
     if sealed is not None and (former := sealed.definition).codes:
         definition = replace(
             definition,
@@ -82,6 +83,7 @@ def plan_runoff(
             codes=former.codes,
             latecomers=former.latecomers,
             officers_see_voters=former.officers_see_voters,
+            paper_s=former.paper_s,
         )
     try:
         Definition.from_json(definition.as_json())

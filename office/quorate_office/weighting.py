@@ -6,7 +6,7 @@ election keeps its bytes.
 """
 
 from collections import Counter
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -15,8 +15,9 @@ from quorate_client import Client, LocalError, NotFound, SealedStage, WrittenEle
 from quorate_client.sealed.definition import VoterCounts, replay_roll, weights_in
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
-from quorate_office.roll.credentials import CODES_FILE, open_codes
+from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.units import with_unit
 
 
 def count_voters(client: Client, folder: Path | None = None) -> VoterCounts:
@@ -40,6 +41,12 @@ def state_weighting(written: WrittenElection, weights: Mapping[int, int]) -> Wri
     if not written.ignores_weights or definition.states_weighting or weights.keys() <= {1}:
         return written
     return replace(written, definition=with_one_vote_each(definition))
+
+
+def with_list_unit(written: WrittenElection, open_list: Callable[[], CodeList]) -> WrittenElection:
+    """Return the election with the member list's unit, if it uses weights. Raises LocalError."""
+    letters = open_list() if written.definition.uses_weights else None
+    return replace(written, definition=with_unit(written.definition, letters))
 
 
 def with_one_vote_each(definition: Definition) -> Definition:

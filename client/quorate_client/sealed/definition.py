@@ -124,6 +124,7 @@ def build_definition(
         ),
         wait_board_s=terms.wait_board,
         wait_last_s=terms.wait_last,
+        weight_unit=plain.weight_unit,
     )
     classes = weights_in(voters, plain.groups)
     is_stated = plain.states_weighting or plain.weighted or written.ignores_weights
@@ -151,6 +152,7 @@ def build_definition(
             codes=plain.codes or LASTING_CODES,
             latecomers=default_latecomers(classes.total()) if latecomers is None else latecomers,
             officers_see_voters=plain.officers_see_voters,
+            paper_s=plain.paper_s,
             reissues=0,
         )
     try:
@@ -218,6 +220,7 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
         other_cas=facts.other_cas,
         padded=_padded_length(questions),
         page=b"",
+        paper_s=asked.paper_s,
         questions=questions,
         reissues=0 if asked.codes else _reissues(members.voters),
         roll=facts.roll,
@@ -227,6 +230,7 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
         trustees=charter.trustees,
         wait_board_s=0,
         wait_last_s=0,
+        weight_unit=asked.weight_unit,
     )
     if len(definition.written) > MAX_VOTE_BYTES:
         raise local_error(

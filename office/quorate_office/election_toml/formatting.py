@@ -7,6 +7,7 @@ from datetime import UTC, datetime, timedelta
 from typing import cast
 
 from quorate_client import SealedTerms
+from quorate_client.validation import format_duration
 from quorate_counting.definition import Definition
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
 from quorate_counting.rules import Quorum
@@ -25,6 +26,8 @@ def format_election_file(
         lines.append(f"opens = {_format_time(definition.opens_us)}")
     lines.append(f"ends = {_format_time(definition.ends_us)}")
     members = definition.as_json()
+    if definition.paper_s:
+        members["paper"] = format_duration(timedelta(seconds=definition.paper_s))
     lines += _format_pairs({key: members[key] for key in TERMS + ACCESS_FIELDS if key in members})
     lines += _format_pairs(sealed_table(sealed))
     if quorum := common_quorum(definition.questions):

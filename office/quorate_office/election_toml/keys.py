@@ -13,8 +13,11 @@ from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Ta
 SEALED_FIELDS = ("sealed", *(field.name for field in fields(SealedTerms)))
 
 
-TERMS = ("close_by_hand", "publish_by_hand", "revote", "weighted", "turnout", "export")
-ACCESS_FIELDS = ("codes", "audience", "latecomers", "officers_see_voters")
+TERMS = (
+    *("close_by_hand", "publish_by_hand", "revote", "weighted", "weight_unit", "turnout"),
+    "export",
+)
+ACCESS_FIELDS = ("codes", "audience", "latecomers", "officers_see_voters", "paper")
 ELECTION_FIELDS = (
     *("name", "title", "description", "groups", "opens", "ends", "quorum"),
     *(*TERMS, *ACCESS_FIELDS, *SEALED_FIELDS, "questions"),
@@ -23,7 +26,8 @@ QUESTION_FIELDS = tuple(field.name for field in fields(Question))
 DETAILS_FIELDS = tuple(field.name for field in fields(ChoiceDetails))
 _RULE_FIELDS = {
     "quorum": ("at_least", "more_than", "by", "counts"),
-    "majority": ("at_least", "more_than", "of"),
+    "majority": ("at_least", "more_than", "of", "by"),
+    "heads_majority": ("at_least", "more_than", "of"),
     "threshold": ("at_least", "more_than"),
 }
 _SYNONYMS = {
@@ -39,6 +43,7 @@ _SYNONYMS = {
     "none_of_the_above": ("nota", "reopen_nominations", "ron"),
     "of": ("base", "by"),
     "opens": ("begin", "begins", "from", "start", "start_date", "starts"),
+    "paper": ("mail", "paper_ballots", "post", "postal"),
     "photo": ("image", "picture"),
     "sealed": ("anonymous", "encrypted", "secret"),
     "seats": ("elect", "places", "positions", "vacancies", "winners"),
@@ -81,6 +86,8 @@ def check_keys(table: Table, place: FieldPath, known: Sequence[str]) -> None:
 
 def _unknown_key_hint(key: str, known: Sequence[str]) -> str:
     near = [name for name in known if key in _SYNONYMS.get(name, ())]
+    if key == "roll_call":
+        return "is only for a question in a meeting's file"
     if not near and key in QUESTION_FIELDS:
         return "belongs to the question: on a line of its own, directly below its [[questions]]"
     if known == QUESTION_FIELDS and key in DETAILS_FIELDS:

@@ -10,10 +10,11 @@ from unicodedata import normalize
 
 from quorate_client import LocalError, WrittenElection
 from quorate_client.files.io import read_file
-from quorate_client.validation import parse_time
+from quorate_client.models import DAY_S
+from quorate_client.validation import parse_duration, parse_time
 from quorate_common.files.parsing import ParseError, decode_text, parse_toml
 from quorate_common.messages import Message, message_of
-from quorate_counting.definition import Definition, DefinitionError
+from quorate_counting.definition import MAX_PAPER_S, Definition, DefinitionError
 from quorate_counting.questions import Question
 from quorate_office.election_toml.details import AttachmentCollector
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table, describe_error
@@ -33,6 +34,8 @@ from quorate_office.election_toml.syntax import describe_syntax_error
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, find_confusable_pair, legibility_error
 
 T = TypeVar("T")
+USUAL_PAPER_DAYS = 7
+"""For `paper = true`: letters that were posted on the last day arrive, and tellers can meet."""
 
 
 def read_election_file(path: Path) -> WrittenElection:
@@ -95,6 +98,7 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
         raise ElectionFileError(
             ("ends",), Message("is missing: until when can people vote?", code="end-missing")
         )
+    members["paper"] = _paper_seconds(table.get("paper", False))
     files = AttachmentCollector(folder)
     members["questions"] = [
         _question(each, number, files) for number, each in enumerate(_list(table, (), "questions"))
@@ -102,14 +106,12 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
     groups = _list(table, (), "groups")
     _check_texts([name], ("name",))
     _check_texts(groups, ("groups",))
-    in_order = sorted(groups, key=str)
-    members["groups"] = in_order
+    members["groups"] = sorted(groups, key=str)
     try:
         definition = Definition.from_json(members)
     except DefinitionError as problem:
         place, reason = _locate(str(problem), members)
-        if place[:1] == ("groups",) and len(place) > 1:  # the file's groups are not sorted
-            place = ("groups", groups.index(in_order[cast("int", place[1])]))
+        place = _place_in_file(place, table)
         raise ElectionFileError(place, Message(reason, problem.code, **problem.params)) from None
     _check_roll_settings(table, definition)
     _check_texts([definition.title], ("title",))
@@ -118,6 +120,36 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
         _check_added_choice(question, ("questions", number))
     ignores_weights = table.get("weighted") is False
     return WrittenElection(name, definition, sealed, files.contents, ignores_weights)
+
+
+def _place_in_file(place: FieldPath, table: Table) -> FieldPath:
+    """Return where the file has a definition's field. It may lack `heads_majority`, and order."""
+    match place:
+        case ("groups", int() as number, *_):
+            groups = _list(table, (), "groups")
+            return ("groups", groups.index(sorted(groups, key=str)[number]))
+        case ("questions", int() as number, "heads_majority", *_):
+            asked = cast("Table", _list(table, (), "questions")[number])
+            return place if "heads_majority" in asked else ("questions", number, "majority", "by")
+        case _:
+            return place
+
+
+def _paper_seconds(value: object) -> int:
+    """Return how long after the end paper ballots are taken; 0 if there are none."""
+    if isinstance(value, bool):
+        return USUAL_PAPER_DAYS * DAY_S if value else 0
+    try:
+        seconds = int(parse_duration(value if isinstance(value, str) else "").total_seconds())
+    except (ValueError, OverflowError):
+        seconds = 0
+    if not 0 < seconds <= MAX_PAPER_S:
+        raise ElectionFileError(
+            ("paper",),
+            'must be true, or how long after the end papers may be entered, such as "7d"; '
+            f"at most {MAX_PAPER_S // DAY_S} days",
+        )
+    return seconds
 
 
 def _check_roll_settings(table: Table, definition: Definition) -> None:

@@ -24,6 +24,7 @@ ends = {ends}       # can be postponed, but not brought forward
 # audience = "members"                 # only members, trustees and auditors can read it
 # latecomers = 10                      # how many you may add later: quorate election admit
 # officers_see_voters = true           # officers see who has voted, in a secret ballot too
+# paper = "7d"                         # paper ballots too, entered up to 7 days after the end
 
 sealed = false                         # a node's operator can find out how people voted
 # For a secret ballot, replace that line and the title with key_holder = "officer", or with:
@@ -47,6 +48,7 @@ method = "irv"                         # others: docs/reference/counting-methods
 text = "Shall the fee rise to 75 euros?"
 method = "motion"                      # yes, no or abstain: docs/guides/motions-and-quorum.md
 # majority = {{ at_least = "2/3" }}      # without it: more yes than no
+# heads_majority = {{ more_than = "1/2" }}  # if it is weighted: a majority of the voters too
 """
 _EVENING = 20
 _OPEN_DAYS = 7

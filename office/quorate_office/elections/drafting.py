@@ -20,13 +20,13 @@ from quorate_counting.questions import attachments_of
 from quorate_office.election_toml import Table, read_attachment, write_attachments
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.roll import intents
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, note_announced, stored_ids
 from quorate_office.roll.electorates.upkeep import drop_unannounced
 from quorate_office.sealed.election_files import save_election
-from quorate_office.weighting import count_weights, state_weighting
+from quorate_office.weighting import count_weights, state_weighting, with_list_unit
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_json
 from quorate_proto.v1.election_pb2 import Election
@@ -100,6 +100,7 @@ def save_draft(
     require_future_end(client, written.definition)
     if written.ignores_weights:
         written = state_weighting(written, count_weights(client, written.definition.groups, folder))
+    written = with_list_unit(written, lambda: codes_in(folder))
     name, definition = written.name, written.definition
     there = draft_or_empty(client, name)
     if there.definition_hash == hash_of(definition):

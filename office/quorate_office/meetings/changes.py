@@ -19,8 +19,10 @@ from quorate_client import (
     NotDone,
     NotFound,
 )
+from quorate_client.errors import local_error
 from quorate_common.data_format import NEEDS_FORMAT_6
-from quorate_office.meetings.codes import creating, follow_members
+from quorate_counting.definition import LASTING_CODES
+from quorate_office.meetings.codes import creating, follow_members, with_unit_of
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight
@@ -56,6 +58,7 @@ def create_meeting(
         if is_alike and client.get_meeting(each.name).terms.meeting_id == terms.meeting_id:
             return each.name, ()
     name = next(name for name in names if name not in taken)
+    terms = with_unit_of(letters, terms)
     with creating(letters, terms):
         require(put := client.put_meeting(name, terms, act_id=act_id))
     follow_members(client, letters, client.get_meeting(name))
@@ -69,12 +72,27 @@ def with_access_of(old: MeetingTerms, terms: MeetingTerms) -> MeetingTerms:
     )
 
 
+def with_paper(terms: MeetingTerms, *, allowed: bool) -> MeetingTerms:
+    """Return a new meeting's terms. Paper needs its own list of members, so it implies `codes`."""
+    needs_codes = allowed and not terms.has_electorate
+    return replace(terms, paper=allowed, codes=LASTING_CODES if needs_codes else terms.codes)
+
+
+def allow_paper(client: Client, meeting: Meeting, *, allowed: bool = True) -> None:
+    """Switch paper ballots for the votes that open from now on. It is safe to repeat.
+
+    Raises LocalError and MeetingRefused.
+    """
+    change_meeting(client, meeting.name, meeting, replace(meeting.terms, paper=allowed), {})
+
+
 def change_terms(
     client: Client, letters: CodeList, meeting: Meeting, wanted: MeetingTerms
 ) -> Changed:
     """Change a meeting's settings. Its unopened votes follow a new rule of weighting."""
     old = meeting.terms
     terms = replace(with_access_of(old, wanted), meeting_id=old.meeting_id, charter=old.charter)
+    terms = replace(terms, weight_unit=old.weight_unit)
     drafts = follow_rule(meeting, weighted=terms.weighted)
     if terms.weighted in {None, rule_of(meeting)}:  # not asked, or not changed
         terms, drafts = replace(terms, weighted=old.weighted), {}
@@ -99,6 +117,12 @@ def change_meeting(
     old = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
     changed = {vote: draft for vote, draft in drafts.items() if draft.digest != old.get(vote)}
     _check_votes(client, known, changed)
+    if terms.paper and not terms.has_electorate:
+        raise local_error(
+            f"{name} has no list of members of its own, which paper ballots need; create a new "
+            "meeting that allows them",
+            code="meeting-paper-impossible",
+        )
     done: dict[str, tuple[str, ...]] = {}
     if terms.digest != (before := known.terms.digest if known else b""):
         require(put := client.put_meeting(name, terms, replaces=before))
@@ -127,7 +151,7 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
             raise _refusal(
                 ActionOutcome.VOTE_OPENED, f"{name} has been opened, so it cannot change"
             )
-    if any(each.count_every_ballot for each in changed.values()) and not can_store_rule(client):
+    if any(each.needs_format_6 for each in changed.values()) and not can_store_rule(client):
         raise NotDone(NEEDS_FORMAT_6)
 
 

@@ -10,6 +10,7 @@ import logging
 import os
 from collections.abc import Generator, Iterable
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
@@ -27,12 +28,13 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_office.elections.corrections import require_electorate
 from quorate_office.electorate import Electorate, Replaced
-from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.secret import delete_secrets, make_secret
 from quorate_office.roll.electorates.upkeep import used_in_open_vote
 from quorate_office.roll.members import correct_member
+from quorate_office.roll.units import settled_unit
 from quorate_record.meetings import MeetingTerms
 
 log = logging.getLogger(__name__)
@@ -64,16 +66,29 @@ def creating(letters: CodeList | None, terms: MeetingTerms) -> Generator[None]:
         raise
 
 
+def with_unit_of(letters: CodeList | None, terms: MeetingTerms) -> MeetingTerms:
+    """Return the terms with the member list's unit, if the list is here. Raises LocalError."""
+    if letters is None or not letters.exists:
+        return terms
+    return replace(terms, weight_unit=settled_unit(letters).text)
+
+
 def follow_members(
     client: Client, letters: CodeList | None, meeting: Meeting
 ) -> QuorateError | None:
-    """Bring a meeting's electorate in step with the member list. Return why that failed here."""
-    if not meeting.terms.has_electorate or meeting.state == MeetingState.ENDED:
+    """Bring a meeting's electorate and unit in step with the member list. Return why it failed."""
+    if meeting.state == MeetingState.ENDED:
         return None
-    letters = CodeList(Path(os.devnull), live=True) if letters is None else letters
     try:
-        if electorate := Electorate.of(client, letters, meeting.name):
-            electorate.sync()
+        is_outdated = with_unit_of(letters, meeting.terms) != meeting.terms
+        if meeting.terms.has_electorate:
+            listed = CodeList(Path(os.devnull), live=True) if letters is None else letters
+            if electorate := Electorate.of(client, listed, meeting.name):
+                electorate.sync()
+        if is_outdated:
+            old = client.get_meeting(meeting.name).terms
+            if (terms := with_unit_of(letters, old)) != old:
+                require(client.put_meeting(meeting.name, terms, replaces=old.digest))
     except QuorateError as error:
         log.info("%s does not follow the member list here: %s", meeting.name, error)
         return error

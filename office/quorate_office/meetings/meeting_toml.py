@@ -22,8 +22,8 @@ from quorate_office.election_toml import (
     read_toml_file,
 )
 from quorate_office.meetings import weighting
-from quorate_office.meetings.changes import change_meeting, with_access_of
-from quorate_office.meetings.codes import creating, follow_members
+from quorate_office.meetings.changes import change_meeting, with_access_of, with_paper
+from quorate_office.meetings.codes import creating, follow_members, with_unit_of
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
@@ -43,9 +43,10 @@ _FIELDS = (
     "codes",
     "audience",
     "officers_see_voters",
+    "paper",
     "questions",
 )
-_VOTE_FIELDS = ("title", "secret", "small", "excluded")
+_VOTE_FIELDS = ("title", "secret", "roll_call", "small", "excluded")
 _KINDS: Mapping[type, str] = {
     bool: "true or false",
     int: "a whole number",
@@ -66,12 +67,14 @@ self_check_in = true               # false: only at the door
 # codes = "election"               # a code for this meeting alone; or "lasting"
 # audience = "members"             # only members see the agenda and results; or "public"
 # officers_see_voters = true       # officers see who has voted in a secret vote
+# paper = true                     # members may vote on paper too
 
 # Each question is one vote.
 [[questions]]
 text = "Approve the accounts?"
 method = "motion"
 # excluded = ["Dee Dunn"]
+# roll_call = true                 # the minutes say who voted how
 
 [[questions]]
 text = "Amend the statutes as circulated?"
@@ -136,6 +139,7 @@ def _parse(table: Table) -> WrittenMeeting:
         audience=_either(table, "audience", MEMBERS, PUBLIC) or PUBLIC,
         officers_see_voters=_value(table, (), "officers_see_voters", default=False),
     )
+    terms = with_paper(terms, allowed=_value(table, (), "paper", default=False))
     shared.pop("quorum", None)  # the meeting's applies when a vote opens
     small = _small(table, (), "")
     questions = table.get("questions", [])
@@ -156,9 +160,10 @@ def _vote(shared: Table, table: Table, number: int, small: str, *, weighted: boo
     if "sealed" in asked:
         raise ElectionFileError((*place, "sealed"), "in a meeting, write secret = true")
     try:
-        [question] = parse_election_table(shared | {"questions": [asked]}).definition.questions
+        election = parse_election_table(shared | {"weighted": weighted, "questions": [asked]})
     except ElectionFileError as problem:
         raise ElectionFileError((*place, *problem.place[2:]), str(problem)) from None
+    [question] = election.definition.questions
     if question.attachments:
         problem_text = "a meeting's votes have no photos or long statements"
         raise ElectionFileError((*place, "details"), problem_text)
@@ -172,7 +177,12 @@ def _vote(shared: Table, table: Table, number: int, small: str, *, weighted: boo
         secret=_value(table, place, "secret", default=False),
         weighted=weighted,
     )
-    draft = replace(draft, count_every_ballot=draft.secret and small == "accept")
+    roll_call = _value(table, place, "roll_call", default=False)
+    if roll_call and draft.secret:
+        problem_text = "cannot be used with secret = true: it publishes who voted how; remove one"
+        raise ElectionFileError((*place, "roll_call"), problem_text)
+    every_ballot = draft.secret and small == "accept"
+    draft = replace(draft, count_every_ballot=every_ballot, roll_call=roll_call)
     try:
         draft = VoteDraft.read(normalize("NFC", draft.written.decode()).encode())  # as it is stored
     except ValueError as error:
@@ -218,6 +228,7 @@ def save_meeting(
     except NotFound:
         known = None
     terms = replace(terms, weighted=_rule_to_store(client, known, written))
+    terms = with_unit_of(letters, terms) if known is None else _as_change_of(known, terms)
     if terms.weighted is False:
         stored = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
         drafts |= {
@@ -226,13 +237,6 @@ def save_meeting(
             if weighting.weighting_of(draft) is None and draft.digest != stored.get(vote)
         }
     if known is not None:
-        terms = replace(terms, meeting_id=known.terms.meeting_id, charter=known.terms.charter)
-        if terms != with_access_of(known.terms, terms):
-            raise LocalError(
-                f"{name}: codes, audience and officers_see_voters cannot change; nothing was "
-                "changed. Delete the meeting and create it again, or make it public with "
-                "`quorate meeting disclose`"
-            )
         if not replaces:
             _refuse_differences(known, terms, drafts)
         elif terms.weighted != known.terms.weighted:
@@ -258,6 +262,22 @@ def save_meeting(
             "command then, or add each vote with --weighted"
         )
     return Saved(bool(changed), warnings)
+
+
+def _as_change_of(known: Meeting, terms: MeetingTerms) -> MeetingTerms:
+    """Return a file's terms with what the meeting keeps. Raises LocalError if that differs."""
+    old = known.terms
+    if (terms.paper or old.paper) and {terms.codes, old.codes} == {"", LASTING_CODES}:
+        terms = replace(terms, codes=old.codes)  # `paper` has implied them
+    if terms != with_access_of(old, terms):
+        raise LocalError(
+            f"{known.name}: codes, audience and officers_see_voters cannot change; nothing was "
+            "changed. Delete the meeting and create it again, or make it public with "
+            "`quorate meeting disclose`"
+        )
+    return replace(
+        terms, meeting_id=old.meeting_id, charter=old.charter, weight_unit=old.weight_unit
+    )
 
 
 def _rule_to_store(client: Client, known: Meeting | None, written: WrittenMeeting) -> bool | None:

@@ -32,6 +32,7 @@ from quorate_office.store.locks import is_shared, lease
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ELECTION_FILES, SETUPS, TRUSTEE_LINKS
 from quorate_office.store.schema.table import Table, is_document
+from quorate_office.weighting import with_list_unit
 from quorate_record.formats.definition import ID_BYTES, Definition, Trustee
 from quorate_record.formats.setup import (
     Accept,
@@ -128,7 +129,7 @@ class SetupFolder:
         if written.sealed is None:
             problem = f"{file}: its ballots are not sealed"
             raise local_error(problem, code="not-sealed", name=file.name)
-        return written, written.sealed
+        return with_list_unit(written, self.codes), written.sealed
 
     def file_hash(self) -> str:
         """Return the hash of the election's file, or "" if it cannot be read."""

@@ -13,6 +13,17 @@ SETTINGS = Table(
     """,
     key=("list", "headings"),
 )
+SHARES = Table(
+    "share_settings",
+    Holds.PLAIN,
+    """
+    CREATE TABLE share_settings (  -- see `roll.units`
+        list TEXT NOT NULL, unit TEXT NOT NULL, sums INTEGER NOT NULL, is_changing INTEGER NOT NULL,
+        UNIQUE (list)
+    );
+    """,
+    key=("list",),
+)
 CORRECTIONS = Table(
     "corrections",
     Holds.PERSONAL,
@@ -37,4 +48,4 @@ EXPOSED_CODES = Table(
     key=("login", "list"),
 )
 
-TABLES = (SETTINGS, CORRECTIONS, EXPOSED_CODES)
+TABLES = (SETTINGS, SHARES, CORRECTIONS, EXPOSED_CODES)
