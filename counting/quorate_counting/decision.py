@@ -10,16 +10,18 @@
 6. In a meeting a quorum of attendance is a share of all members, and excluded ones count towards
    it if they attend. They are not in the base of a quorum of ballots, nor of any majority.
 7. A tie that stands can go to a run-off too. That changes no result.
+8. A motion with `heads_majority` must reach both majorities. It is tied if the casting vote would
+   reach every majority that it lacks.
 """
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
-from quorate_counting.answers import Profile
+from quorate_counting.answers import Profile, pack
 from quorate_counting.methods.common import TieBreaker, fill_seats, group_by_value
 from quorate_counting.questions import NO, YES, Question, QuestionError
-from quorate_counting.result import Attendance, Decision, QuorumCheck, Result, Tie
+from quorate_counting.result import Attendance, Decision, HeadsCount, QuorumCheck, Result, Tie
 from quorate_counting.rules import Headcount, Majority, Presence, Quorum
 from quorate_counting.tie_break import Lot
 
@@ -65,7 +67,7 @@ def needs_electorate(question: Question) -> bool:
     """Return whether a rule of the question is a share of everybody entitled."""
     return bool(
         (question.quorum and question.quorum.threshold.denominator)
-        or (question.majority and question.majority.of == "entitled")
+        or any(each.of == "entitled" for each in question.stated_majorities)
     )
 
 
@@ -73,7 +75,7 @@ def needs_meeting(question: Question) -> bool:
     """Return whether a rule of the question depends on who is present."""
     return bool(
         (question.quorum and question.quorum.counts != "ballots")
-        or (question.majority and question.majority.of == "present")
+        or any(each.of == "present" for each in question.stated_majorities)
     )
 
 
@@ -219,13 +221,34 @@ def _base(majority: Majority, for_or_against: int, result: Result, context: Cont
 
 def _decide_motion(question: Question, result: Result, context: Context) -> Result:
     majority = question.majority or Majority()
-    yes, no = result.counts[YES], result.counts[NO]
-    base = _base(majority, yes + no, result, context)
-    needed = majority.threshold.needed(base)
-    decision: Decision = "adopted" if yes >= needed else "rejected"
-    if question.casting_vote and 0 < yes == no == needed - 1:
-        decision = "tied"
-    return replace(result, decision=decision, base=base, needed=needed)
+    base = _base(majority, result.counts[YES] + result.counts[NO], result, context)
+    heads = question.heads_majority and _count_heads(question, question.heads_majority, context)
+    result = replace(result, base=base, needed=majority.threshold.needed(base), heads=heads)
+    missed = missed_majorities(result)
+    if question.casting_vote and missed and all(map(_is_tied, missed)):
+        return replace(result, decision="tied")
+    return replace(result, decision="rejected" if missed else "adopted")
+
+
+def missed_majorities(result: Result) -> list[Result | HeadsCount]:
+    """Return the counts in which a motion has too few yes votes: the result, or its `heads`."""
+    return [each for each in (result, result.heads) if each and each.counts[YES] < each.needed]
+
+
+def _is_tied(counted: Result | HeadsCount) -> bool:
+    return 0 < counted.counts[YES] == counted.counts[NO] == counted.needed - 1
+
+
+def _count_heads(question: Question, majority: Majority, context: Context) -> HeadsCount:
+    if context.heads is None:
+        raise QuestionError("heads_majority: the rule needs the number of voters for each answer")
+    answers = (pack(question, (choice,)) for choice in range(len(question.choices)))
+    counts = tuple(context.heads.get(answer, 0) for answer in answers)
+    blank = context.heads.get(b"", 0)
+    void = sum(context.heads.values()) - sum(counts) - blank + context.invalid_heads
+    totals = Result(blank=blank, valid=sum(counts), void=void, elected=())
+    base = _base(majority, counts[YES] + counts[NO], totals, replace(context, weighted=False))
+    return HeadsCount(counts, blank, void, base, majority.threshold.needed(base))
 
 
 def _decide_seats(question: Question, result: Result, lot: Lot, context: Context) -> Result:

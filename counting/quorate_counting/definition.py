@@ -8,7 +8,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import cast
 
-from quorate_counting.questions import MAX_NAME_BYTES, MAX_TEXT_BYTES, Question, QuestionError
+from quorate_counting.questions import (
+    MAX_NAME_BYTES,
+    MAX_TEXT_BYTES,
+    Question,
+    QuestionError,
+    check_weighting,
+)
 from quorate_counting.rules import Quorum
 from quorate_counting.shares import WeightUnit
 
@@ -194,7 +200,11 @@ class Definition:
         turnout = _read_either(fields, "turnout", "everyone", "officers") or "everyone"
         return cls(
             title=_read_text(fields.get("title"), "title", MAX_TITLE_BYTES),
-            questions=_read_questions(fields.get("questions"), _read_quorum(fields)),
+            questions=_read_questions(
+                fields.get("questions"),
+                _read_quorum(fields),
+                weighted=fields.get("weighted") is True,
+            ),
             groups=_read_groups(fields.get("groups")),
             ends_us=ends_us,
             opens_us=opens_us,
@@ -252,7 +262,9 @@ def _read_quorum(fields: Mapping[str, object]) -> dict[str, object]:
         raise DefinitionError(member, reason, error.code, **error.params) from None
 
 
-def _read_questions(value: object, defaults: dict[str, object]) -> tuple[Question, ...]:
+def _read_questions(
+    value: object, defaults: dict[str, object], *, weighted: bool
+) -> tuple[Question, ...]:
     if not isinstance(value, list) or not value:
         raise DefinitionError("questions", "there must be at least one", code="list-empty")
     given = cast("list[object]", value)
@@ -270,6 +282,7 @@ def _read_questions(value: object, defaults: dict[str, object]) -> tuple[Questio
             questions.append(
                 Question.from_json(defaults | each if isinstance(each, dict) else each)
             )
+            check_weighting(questions[-1], weighted=weighted or bool(questions[-1].weighted))
         except QuestionError as error:
             member, _, reason = str(error).partition(": ")
             raise DefinitionError(

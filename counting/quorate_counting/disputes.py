@@ -8,12 +8,13 @@ have voted. So the answer "no" must hold for every case:
 3. Motions, and seats that went to the most votes or approvals, have an exact enough margin.
 4. A winner of every head-to-head, or of an absolute majority of first preferences, has a lower
    bound. Nothing follows if that is not enough, nor for any other method.
+5. A motion with two majorities has no single margin. It falls with either, and needs both to pass.
 """
 
 from typing import NamedTuple
 
 from quorate_counting.questions import YES, Question
-from quorate_counting.result import Result
+from quorate_counting.result import HeadsCount, Result
 from quorate_counting.rules import Headcount
 
 
@@ -35,10 +36,22 @@ def effect_of(question: Question, result: Result, disputed: Headcount, *, weight
     if result.decision == "undecided":
         return Effect(could_change=None)
     votes = (disputed.weight if weighted else disputed.voters) + result.withheld
+    if heads := result.heads:
+        return Effect(
+            _could_turn(question, (result, votes), (heads, disputed.voters + heads.withheld))
+        )
     if margin := _margin(question, result):
         return Effect(votes >= margin, margin)
     bound = _lower_bound(question, result)
     return Effect(could_change=False, margin=bound) if votes < bound else Effect(could_change=None)
+
+
+def _could_turn(question: Question, *counts: tuple[Result | HeadsCount, int]) -> bool:
+    """Return whether a motion's majorities, each with its doubtful votes, could end otherwise."""
+    spare = [(each.counts[YES] - each.needed, doubtful) for each, doubtful in counts]
+    if all(lead >= 0 for lead, _ in spare):
+        return any(doubtful > lead for lead, doubtful in spare)
+    return all(lead + doubtful + question.casting_vote >= 0 for lead, doubtful in spare)
 
 
 def _margin(question: Question, result: Result) -> int:

@@ -146,6 +146,8 @@ def _numbers(phrases: re.Pattern[str], text: str) -> list[int]:
 def _weak_majority(number: int, question: Question) -> Iterator[Pitfall]:
     if question.majority is None or not question.majority.of.startswith("yes+no"):
         return
+    if question.heads_majority not in {None, question.majority}:
+        return  # statutes often pair a majority of heads with a smaller share of the weights
     threshold = question.majority.threshold
     above_half = threshold.numerator * 2 - (threshold.denominator or 0)
     advice = 'the usual rule is majority = { more_than = "1/2" }'

@@ -146,6 +146,11 @@ class Question:
         return self.majority or (Majority() if self.counting_method.yes_or_no else None)
 
     @property
+    def stated_majorities(self) -> tuple[Majority, ...]:
+        """`majority` and `heads_majority`, as far as they are given."""
+        return tuple(each for each in (self.majority, self.heads_majority) if each)
+
+    @property
     def candidates(self) -> tuple[int, ...]:
         """The choices that stand for election: all but none of the above and the default option."""
         if self.counting_method.is_motion:
@@ -202,8 +207,9 @@ class Question:
 
         `min` defaults to 1. `max` defaults to `seats` for plurality, and otherwise to the number of
         choices. A motion's choices default to Yes, No and Abstain. `none_of_the_above` and
-        `default_option` are added to the choices if they are missing there. A caller that holds
-        signed bytes must compare them with the result of `as_json`.
+        `default_option` are added to the choices if they are missing there. A `majority` with
+        `by = "both"` is the `heads_majority` too. A caller that holds signed bytes must compare
+        them with the result of `as_json`.
         """
         if not isinstance(value, dict):
             raise QuestionError("question: must be an object with id, text, choices and method")
@@ -216,6 +222,7 @@ class Question:
         if method is None:
             raise QuestionError(f"method: must be one of {method_names()}")
         _refuse_foreign_options(fields, method)
+        fields = _expand_double_majority(fields, method)
         none_of_the_above = _read_none_of_the_above(fields)
         default_option = read_text(fields, "default_option", MAX_NAME_BYTES, "")
         choices = _read_choices(fields, method, (none_of_the_above, default_option))
@@ -303,7 +310,26 @@ def _read_majority(fields: Fields, method: CountingMethod) -> Majority | None:
 
 
 def _read_heads_majority(fields: Fields) -> Majority | None:
-    return Majority.from_json(fields["heads_majority"]) if "heads_majority" in fields else None
+    name = "heads_majority"
+    return Majority.from_json(fields[name], name=name) if name in fields else None
+
+
+def _expand_double_majority(fields: dict[str, object], method: CountingMethod) -> dict[str, object]:
+    """Replace a majority `by = "both"` with the same rule twice."""
+    given = fields.get("majority")
+    rule = dict(cast("Fields", given)) if isinstance(given, dict) else {}
+    if "by" not in rule:
+        return fields
+    if rule.pop("by") != "both":
+        raise QuestionError(
+            'majority.by: must be "both", for a majority of heads and of weights; '
+            "for only one of them, write weighted = true or weighted = false"
+        )
+    if not method.is_motion:
+        raise QuestionError('majority.by: only a motion can need a majority by "both"')
+    if "heads_majority" in fields:
+        raise QuestionError('majority.by: write either by = "both" or heads_majority, not both')
+    return fields | {"majority": rule, "heads_majority": rule}
 
 
 def _read_ratios(fields: Fields, names: list[str]) -> tuple[tuple[str, tuple[int, int]], ...]:
@@ -403,10 +429,20 @@ def _check_yes_or_no(question: Question) -> None:
         )
 
 
+def check_weighting(question: Question, *, weighted: bool) -> None:
+    """Raise QuestionError for a double majority in a question that is not counted by weight."""
+    if question.heads_majority and not weighted:
+        raise QuestionError(
+            "heads_majority: a majority of both heads and weights needs weighted = true",
+            code="heads-majority-unweighted",
+        )
+
+
 def _check_rules(question: Question) -> None:
     """Raise QuestionError for a rule that cannot apply."""
-    if question.casting_vote and question.majority:
-        threshold = question.majority.threshold
+    check_weighting(question, weighted=question.weighted is not False)
+    for majority in question.stated_majorities if question.casting_vote else ():
+        threshold = majority.threshold
         if not threshold.more_than or threshold.numerator * 2 != threshold.denominator:
             raise QuestionError(
                 'casting_vote: a tie decides only where the majority is more_than = "1/2"',

@@ -64,6 +64,24 @@ class QuorumCheck:
 
 
 @dataclass(frozen=True, slots=True)
+class HeadsCount:
+    """A weighted motion counted again with one vote for each voter. See `Result` for the fields."""
+
+    counts: tuple[int, ...]
+    blank: int
+    void: int
+    base: int
+    needed: int
+    withheld: int = 0
+
+    def as_json(self) -> dict[str, object]:
+        """Return the canonical form, which always has all five fields."""
+        amounts = {"base": self.base, "blank": self.blank, "needed": self.needed, "void": self.void}
+        fields: dict[str, object] = {name: _json_integer(each) for name, each in amounts.items()}
+        return fields | {"counts": list(map(_json_integer, self.counts))}
+
+
+@dataclass(frozen=True, slots=True)
 class Tie:
     """A tie between choices at some step of a count.
 
@@ -150,6 +168,7 @@ class Result:
         casting_vote: "yes" or "no", once the chair has decided a tied motion.
         withheld: the votes of ballots that stay sealed, or with `withheld_at_most` an upper bound.
             Only `withheld.py` sets these two, and the canonical form lacks them.
+        heads: the count by heads, exactly if the question has `heads_majority`.
     """
 
     blank: int
@@ -175,6 +194,7 @@ class Result:
     casting_vote: str = ""
     withheld: int = 0
     withheld_at_most: bool = False
+    heads: HeadsCount | None = None
 
     @property
     def seats_by_choice(self) -> tuple[int, ...]:
@@ -207,6 +227,7 @@ class Result:
             "dropped": list(self.dropped),
             "withdrawn": list(self.withdrawn),
             "casting_vote": self.casting_vote,
+            "heads": self.heads and self.heads.as_json(),
             "seats": list(self.seats_by_choice) if question.counting_method.lists else [],
         }
         return fields | {name: value for name, value in optional.items() if value}
@@ -239,6 +260,7 @@ class Result:
                 dropped=_read_amounts(fields.get("dropped", ())),
                 withdrawn=_read_amounts(fields.get("withdrawn", ())),
                 casting_vote=_read_string(fields.get("casting_vote", "")),
+                heads=_read_heads(question, fields["heads"]) if question.heads_majority else None,
             )
             if result.canonical(question) == rfc8785.dumps(fields):
                 return result
@@ -331,6 +353,15 @@ def _read_quorum(fields: dict[str, Any]) -> QuorumCheck:
         for by in ("heads", "weight")
     )
     return QuorumCheck(heads, weight)
+
+
+def _read_heads(question: Question, fields: dict[str, Any]) -> HeadsCount:
+    counts = _read_amounts(fields["counts"])
+    if len(counts) != len(question.choices):
+        raise ValueError
+    return HeadsCount(
+        counts, *_read_amounts(fields[n] for n in ("blank", "void", "base", "needed"))
+    )
 
 
 def _read_tie(fields: dict[str, Any]) -> Tie:

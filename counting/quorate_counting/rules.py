@@ -126,20 +126,22 @@ class Majority:
         return self.threshold.as_json() | ({} if self.of == "yes+no" else {"of": self.of})
 
     @classmethod
-    def from_json(cls, value: object, *, elects: bool = False) -> "Majority":
+    def from_json(
+        cls, value: object, *, elects: bool = False, name: str = "majority"
+    ) -> "Majority":
         """Parse a majority. Raises QuestionError.
 
         `elects` says that ballots name people, so that "valid" is a clear name for a base.
         """
         if isinstance(value, dict) and "casting_vote" in value:
-            raise QuestionError("majority: write casting_vote = true on a line of its own")
-        fields = read_table(value, "majority", (*_COMPARISONS, "of"), '{ at_least = "2/3" }')
+            raise QuestionError(f"{name}: write casting_vote = true on a line of its own")
+        fields = read_table(value, name, (*_COMPARISONS, "of"), '{ at_least = "2/3" }')
         bases = _ELECTION_BASES | _BASES if elects else _BASES
-        of = fields.get("majority.of", "yes+no")
+        of = fields.get(f"{name}.of", "yes+no")
         if not isinstance(of, str) or of not in bases:
-            names = (f'"{name}"' for name in bases if not (elects and name.startswith("yes")))
-            raise QuestionError(f"majority.of: must be one of {', '.join(names)}")
-        return cls(_read_threshold(fields, "majority", default=MORE_THAN_HALF), bases[of])
+            names = (f'"{each}"' for each in bases if not (elects and each.startswith("yes")))
+            raise QuestionError(f"{name}.of: must be one of {', '.join(names)}")
+        return cls(_read_threshold(fields, name, default=MORE_THAN_HALF), bases[of])
 
 
 @dataclass(frozen=True, slots=True)

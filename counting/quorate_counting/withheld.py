@@ -12,33 +12,44 @@ The booth has the same rules in `booth/counting/withheld.js`.
 
 from dataclasses import replace
 
-from quorate_counting.answers import pack
+from quorate_counting.answers import Profile, pack
 from quorate_counting.counter import count
 from quorate_counting.decision import Context, without_winners
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
-from quorate_counting.result import Result
-from quorate_counting.rules import Headcount
+from quorate_counting.result import HeadsCount, Result
+from quorate_counting.rules import Headcount, Majority
 
 
 def with_withheld(
-    question: Question, result: Result, votes: int, *, at_most: bool = False
+    question: Question,
+    result: Result,
+    votes: int,
+    *,
+    at_most: bool = False,
+    ballots: int | None = None,
 ) -> Result:
     """Return a result with its withheld votes, and without an outcome that they could change.
 
     `votes` is the weight of the withheld ballots, or their number if the question counts heads.
-    `at_most` says that it is an upper bound.
+    `at_most` says that it is an upper bound. `ballots` is their number, for a majority by heads; by
+    default, any ballot that is void by heads may be a withheld one.
     """
     if not votes:
         return result
     void = max(0, result.void - votes) if result.decision else result.void  # see `Result.void`
     shown = replace(result, void=void, withheld=votes, withheld_at_most=at_most)
-    if could_change(question, result, votes):
+    if heads := result.heads:
+        ballots = _withheld_heads(heads, votes, ballots)
+        shown = replace(shown, heads=replace(heads, void=heads.void - ballots, withheld=ballots))
+    if could_change(question, result, votes, ballots):
         return replace(without_winners(shown), decision="undecided", dropped=())
     return shown
 
 
-def could_change(question: Question, result: Result, votes: int) -> bool:
+def could_change(
+    question: Question, result: Result, votes: int, ballots: int | None = None
+) -> bool:
     """Return whether this many withheld votes could change a question's outcome."""
     if not votes or result.decision == "no-quorum":
         return False
@@ -49,10 +60,14 @@ def could_change(question: Question, result: Result, votes: int) -> bool:
         return True
     counted = _outcome(question, result)
     return any(
-        _outcome(question, _recount(question, result, choice, votes)) != counted
+        _outcome(question, _recount(question, result, choice, votes, ballots)) != counted
         for choice in range(len(question.choices))
         if choice not in result.withdrawn
     )
+
+
+def _withheld_heads(heads: HeadsCount, votes: int, ballots: int | None) -> int:
+    return min(heads.void, votes if ballots is None else ballots)
 
 
 def _spread_could_change(question: Question, result: Result, votes: int) -> bool:
@@ -66,28 +81,39 @@ def _spread_could_change(question: Question, result: Result, votes: int) -> bool
         return False
     against = sum(result.counts) - sum(result.counts[each] for each in question.candidates)
     standing = len(question.candidates) - len(result.withdrawn)
-    needed = question.majority.threshold.needed(_base_with(question, result, votes))
+    needed = question.majority.threshold.needed(_base_with(question.majority, result.base, votes))
     return standing > question.seats and against < needed
 
 
-def _base_with(question: Question, result: Result, votes: int) -> int:
+def _base_with(majority: Majority | None, base: int, votes: int) -> int:
     """Return the majority's base with the withheld votes. All but `yes+no` have them already."""
-    majority = question.required_majority
-    return result.base + (votes if majority and majority.of == "yes+no" else 0)
+    return base + (votes if majority and majority.of == "yes+no" else 0)
 
 
-def _recount(question: Question, result: Result, choice: int, votes: int) -> Result:
+def _recount(
+    question: Question, result: Result, choice: int, votes: int, ballots: int | None
+) -> Result:
     """Count the totals again, with more votes for one choice."""
-    profile = {pack(question, (each,)): total for each, total in enumerate(result.counts)}
-    profile[pack(question, (choice,))] += votes
-    majority, base = question.required_majority, _base_with(question, result, votes)
+
+    def profile(counts: tuple[int, ...], more: int) -> Profile:
+        return {pack(question, (n,)): got + more * (n == choice) for n, got in enumerate(counts)}
+
+    majority, by_heads = question.required_majority, question.heads_majority
+    heads, heads_base = None, 0
+    if result.heads:
+        ballots = _withheld_heads(result.heads, votes, ballots)
+        heads = profile(result.heads.counts, ballots)
+        heads_base = _base_with(by_heads, result.heads.base, ballots)
     rules = replace(
         question,
         quorum=None,
         majority=majority and replace(majority, of="entitled"),  # which fixes the base
+        heads_majority=by_heads and replace(by_heads, of="entitled"),
         ties="none" if question.ties == "lot" else question.ties,  # other ballots, another lot
     )
-    return count(rules, profile, b"", Context(entitled=Headcount(base, base)))
+    bases = Headcount(heads_base, _base_with(majority, result.base, votes))
+    context = Context(entitled=bases, weighted=True, heads=heads)
+    return count(rules, profile(result.counts, votes), b"", context)
 
 
 def _outcome(question: Question, result: Result) -> object:

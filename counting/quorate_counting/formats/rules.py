@@ -67,6 +67,11 @@ class CountRules:
         fields |= {} if self.runoff is None else {"runoff": self.runoff}
         fields |= {"id": "1", "text": "?", "choices": ["a", "b"], "method": question.method}
         sample = Question.from_json(fields)
+        if sample.heads_majority:
+            raise QuestionError(
+                "majority: a ballot file has one figure for each answer, so it cannot be counted "
+                "by both heads and weights; count it once with its weights and once without"
+            )
         for ratio in self.ratios.values():
             read_ratio(ratio, "ratios")
         if not all(1 <= size <= MAX_LIST_SEATS for size in self.list_sizes.values()):

@@ -144,6 +144,7 @@ class Publication:
                 result,
                 withheld.weight if self.definition.is_weighted(question) else withheld.voters,
                 at_most=at_most,
+                ballots=withheld.voters,
             )
             for question, result in self.counted
         )

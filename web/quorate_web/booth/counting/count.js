@@ -7,7 +7,7 @@
 import { hasLists } from "../formats/questions.js";
 import { decide } from "./decision.js";
 import { countHighestAverages } from "./highest_averages.js";
-import { drawLot } from "./lot.js";
+import { SPOILT, drawLot } from "./lot.js";
 import { countMajorityJudgment } from "./majority_judgment.js";
 import { MEEK_UNIT, countMeek } from "./meek.js";
 import { countSchulze } from "./schulze.js";
@@ -18,9 +18,15 @@ import { addUp, countTotals, countYesNoAbstain } from "./totals.js";
 import { STV_UNIT, countInstantRunoff, countScottishStv } from "./transfers.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
-/** Each distinct valid answer with its total weight. @typedef {{answer: any[], weight: bigint}[]} Profile */
+/** Each distinct valid answer, or `SPOILT`, with its total weight. @typedef {{answer: any, weight: bigint}[]} Profile */
 /** @typedef {{voters: bigint, weight: bigint}} Headcount */
-/** `invalid`: the ballots that are not in the profile. @typedef {{entitled: Headcount, voted: Headcount, invalid: bigint, withdrawn: number[], presence?: Presence}} Context */
+/**
+ * `invalid`: the ballots that are not in the profile. `heads` and `invalidHeads`: the same with one
+ * vote for each voter, for a question with `heads_majority`.
+ *
+ * @typedef {{entitled: Headcount, voted: Headcount, invalid: bigint, withdrawn: number[], presence?: Presence,
+ *   heads?: Profile, invalidHeads?: bigint}} Context
+ */
 /** The attendance in a meeting. @typedef {Record<"members" | "present" | "represented" | "excluded" | "voting", Headcount>} Presence */
 /** @typedef {(question: Question, profile: Profile, lot: import("./seats.js").Lot) => Partial<Result>} Counter */
 /**
@@ -30,7 +36,7 @@ import { STV_UNIT, countInstantRunoff, countScottishStv } from "./transfers.js";
  *   Record<"elected" | "runoff" | "dropped" | "withdrawn", number[]> &
  *   Record<"counts" | "needed_by_choice", bigint[]> & Record<"pairs" | "grades", bigint[][]> &
  *   {order: number[][], rounds: import("./transfers.js").Round[], ties: import("./seats.js").Tie[],
- *   decision: string, quorum?: {met: boolean}}} Result
+ *   decision: string, quorum?: {met: boolean}, heads?: {counts: bigint[], needed: bigint}}} Result
  */
 
 /** @type {Map<string, Counter>} */
@@ -69,8 +75,10 @@ export async function count(question, profile, seed, context) {
   });
   const total = (/** @type {Profile} */ answers) => sum(answers.map(({ weight }) => weight));
   const slate = new Slate(question, context.withdrawn);
-  const given = profile.filter(({ answer }) => answer.length);
-  const standing = given.map(({ answer, weight }) => ({ answer: slate.translate(answer), weight })).filter(({ answer }) => answer.length);
+  const given = profile.filter(({ answer }) => answer === SPOILT || answer.length);
+  const standing = given
+    .map(({ answer, weight }) => ({ answer: answer === SPOILT ? [] : slate.translate(answer), weight }))
+    .filter(({ answer }) => answer.length);
   const counted = slate.restore({
     ...emptyResult(slate.originals.length),
     blank: total(profile) - total(given),

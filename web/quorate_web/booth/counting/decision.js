@@ -2,6 +2,7 @@
 /** A question's decision rules: quorum, majority, run-off and none of the above. See `quorate_counting.decision`. */
 
 import { candidatesOf, hasLists, isMotion, isYesOrNo, transfersSurplus } from "../formats/questions.js";
+import { SPOILT } from "./lot.js";
 import { fillSeats, groupByAmount, sum } from "./seats.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
@@ -108,9 +109,21 @@ function majorityOf({ majority, weighted }, forOrAgainst, result, { entitled, pr
 function decideMotion(question, result, context) {
   const [yes, no] = result.counts;
   const { base, needed } = majorityOf(question, yes + no, result, context);
-  const isTied = question.casting_vote && yes > 0n && yes === no && yes === needed - 1n;
-  const decision = yes >= needed ? "adopted" : "rejected";
-  return { base, needed, decision: isTied ? "tied" : decision };
+  const heads = question.heads_majority && countHeads(question, result, context);
+  const missed = [{ counts: result.counts, needed }, ...(heads ? [heads] : [])].filter((each) => each.counts[0] < each.needed);
+  const isTied = missed.every(({ counts: [pro, con], needed: least }) => pro > 0n && pro === con && pro === least - 1n);
+  const failure = question.casting_vote && isTied ? "tied" : "rejected";
+  return { base, needed, heads, decision: missed.length ? failure : "adopted" };
+}
+
+/** Count a motion again, with one vote for each voter. @param {Question} question @param {Result} result @param {Context} context */
+function countHeads(question, result, context) {
+  const { heads = [], invalidHeads = 0n } = context;
+  const voters = (/** @type {unknown} */ given) => sum(heads.filter(({ answer }) => JSON.stringify(answer) === JSON.stringify(given)).map(({ weight }) => weight));
+  const counts = question.choices.map((_, choice) => voters([choice]));
+  const totals = { counts, blank: voters([]), void: voters(SPOILT) + invalidHeads };
+  const byHeads = { ...question, majority: question.heads_majority, weighted: false };
+  return { ...totals, ...majorityOf(byHeads, counts[0] + counts[1], { ...result, ...totals, valid: sum(counts) }, context) };
 }
 
 /** @typedef {(question: Question, result: Result, lot: Lot, context: Context) => Partial<Result>} Rule */

@@ -6,6 +6,8 @@ import { compare, concat } from "../formats/bytes.js";
 import { kindOf } from "../formats/questions.js";
 
 const EQUAL_RANK = 255;
+/** Stands for the answer to a question that a paper ballot has spoilt. */
+export const SPOILT = 0;
 
 /**
  * Return each choice's place in the lot; the lowest wins.
@@ -30,9 +32,10 @@ export async function drawLot(question, profile, seed) {
 
 /**
  * @param {import("../formats/questions.js").Question} question
- * @param {any[]} answer
+ * @param {any[] | 0} answer
  */
 function pack(question, answer) {
+  if (answer === SPOILT) return Uint8Array.of(255, 255);
   if (kindOf(question) === "choosing") return Uint8Array.from(answer);
   if (kindOf(question) === "scoring") return Uint8Array.from(answer, (score) => score + 1);
   return Uint8Array.from(answer.flatMap(([first, ...equal]) => [first, ...equal.flatMap((each) => [EQUAL_RANK, each])]));

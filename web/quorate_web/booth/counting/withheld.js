@@ -14,13 +14,14 @@ import { sortByAmount } from "./seats.js";
  * @param {Question} question
  * @param {Result} result
  * @param {bigint} votes the weight of the withheld ballots, or their number if the question counts heads
+ * @param {bigint} [ballots] their number, for a majority by heads; by default, any ballot that is void by heads may be one
  */
-export async function couldChange(question, result, votes) {
+export async function couldChange(question, result, votes, ballots = votes) {
   if (!votes || result.decision === "no-quorum") return false;
   if (!["motion", "plurality"].includes(question.method) || spreadCouldChange(question, result, votes)) return true;
   for (const choice of question.choices.keys()) {
     if (result.withdrawn?.includes(choice)) continue;
-    if (outcomeOf(question, await recount(question, result, choice, votes)) !== outcomeOf(question, result)) return true;
+    if (outcomeOf(question, await recount(question, result, choice, votes, ballots)) !== outcomeOf(question, result)) return true;
   }
   return false;
 }
@@ -50,15 +51,24 @@ function spreadCouldChange({ choices, majority, none_of_the_above: none, runoff 
  * @param {Result} result
  * @param {number} choice
  * @param {bigint} votes
+ * @param {bigint} ballots
  */
-function recount(question, result, choice, votes) {
-  const profile = question.choices.map((_, each) => ({ answer: [each], weight: BigInt(result.counts[each]) + (each === choice ? votes : 0n) }));
+function recount(question, result, choice, votes, ballots) {
+  const profileOf = (/** @type {Result} */ { counts }, /** @type {bigint} */ more) =>
+    question.choices.map((_, each) => ({ answer: [each], weight: BigInt(counts[each]) + (each === choice ? more : 0n) }));
   const majority = question.majority ?? (question.method === "motion" ? { more_than: "1/2" } : undefined);
   const base = BigInt(result.base ?? 0) + (majority?.of ? 0n : votes); // a named base has the withheld votes already
   /** @type {Question} */
   const rules = { ...question, quorum: undefined, majority: majority && { ...majority, of: "entitled" }, ties: question.ties ?? "none" };
   const entitled = { voters: base, weight: base };
-  return count(rules, profile, new Uint8Array(), { entitled, voted: entitled, invalid: 0n, withdrawn: [] });
+  let heads;
+  if (question.heads_majority) {
+    const more = ballots < BigInt(result.heads.void) ? ballots : BigInt(result.heads.void);
+    heads = profileOf(result.heads, more);
+    entitled.voters = BigInt(result.heads.base) + (question.heads_majority.of ? 0n : more);
+    rules.heads_majority = { ...question.heads_majority, of: "entitled" };
+  }
+  return count(rules, profileOf(result, votes), new Uint8Array(), { entitled, voted: entitled, invalid: 0n, withdrawn: [], heads });
 }
 
 /** @param {Question} question @param {Result} result */
