@@ -152,6 +152,11 @@ class MeetingTerms(_Document):
     weight_unit: str = ""
 
     @property
+    def needs_format_6(self) -> bool:
+        """Whether they have a field that data format 5 lacks."""
+        return self.weighted is not None or self.has_electorate or bool(self.weight_unit)
+
+    @property
     def has_electorate(self) -> bool:
         """Whether the meeting has its own list of members, whose id is `meeting_id`."""
         return bool(self.codes) or self.audience == MEMBERS or self.officers_see_voters

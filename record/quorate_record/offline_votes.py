@@ -4,7 +4,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, Self, cast
 
+from quorate_counting.answers import Profile, pack
 from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_counting.rules import Headcount
 from quorate_proto.signing.encoding import (
     MAX_JSON_INT,
     FieldReader,
@@ -82,6 +85,36 @@ class Hands(NamedTuple):
 
     heads: tuple[int, ...] = ()
     weights: tuple[int, ...] = ()
+
+    @property
+    def voted(self) -> Headcount:
+        """All hands. Without `heads` their number is 0; without `weights` each weighs 1."""
+        return Headcount(sum(self.heads), sum(self.weights or self.heads))
+
+    def exceeds(self, voting: Headcount) -> bool:
+        """Return whether there are more hands, or more weight, than may vote."""
+        return sum(self.heads) > voting.voters or sum(self.weights) > voting.weight
+
+    def why_unfit(self, definition: Definition) -> str:
+        """Return why the totals do not fit a vote that has `measures_of`, or ""."""
+        question, measures = definition.questions[0], measures_of(definition)
+        given = {name: totals for name, totals in self._asdict().items() if totals}
+        if given.keys() != set(measures):
+            return f"this vote needs exactly the totals by {' and by '.join(measures)}"
+        if any(len(totals) != len(question.choices) + 1 for totals in given.values()):
+            return "there must be a total for each choice, and then one for blank votes"
+        if not question.blank and any(totals[-1] for totals in given.values()):
+            return "this question can't be left blank"
+        pairs = zip(self.heads, self.weights, strict=False)
+        if any(weight < heads or (weight and not heads) for heads, weight in pairs):
+            return "every hand weighs at least 1, and no weight comes without a hand"
+        return ""
+
+    def profile(self, question: Question, *, by_weight: bool) -> Profile:
+        """Return one measure of totals that fit, as a count takes it."""
+        answers = (*(pack(question, (choice,)) for choice in range(len(question.choices))), b"")
+        totals = zip(answers, self.weights if by_weight else self.heads, strict=True)
+        return {answer: total for answer, total in totals if total}
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form."""

@@ -229,7 +229,7 @@ class MeetingsApi(RollApi, AdminApi):
 
         If the terms have an electorate, `change_electorate` writes its members.
         """
-        if terms.weighted is not None or terms.has_electorate or terms.weight_unit:  # new fields
+        if terms.needs_format_6:  # an older node would call them invalid
             await self._check_format(DataFormat.SEALED_V4)
         fields = {
             "name": validation.text(name, "name"),

@@ -124,6 +124,8 @@ _KINDS = {
         "GetRelay",
         "GetEntitled",
         "ListAttendance",
+        "ListPaperMarks",
+        "ListRollCall",
         "ListMeetings",
         "ReadRecords",
         "GetPublicRecord",

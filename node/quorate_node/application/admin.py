@@ -24,6 +24,7 @@ from quorate_proto.signing.encoding import MemberError, from_base64
 from quorate_record.action_types import (
     Announce,
     AnnounceTo,
+    CountPapers,
     Delete,
     DropElectorate,
     Erase,
@@ -32,17 +33,21 @@ from quorate_record.action_types import (
     PutVote,
     SealedAction,
     Setting,
+    ShowOfHands,
     parse_action,
 )
 from quorate_record.meetings import MeetingTerms, VoteDraft
+from quorate_record.offline_votes import PaperStack
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import parse_definition
 from quorate_replication.state.collections import Page, paginate
+from quorate_replication.state.commands import hands, paper
 from quorate_replication.state.commands.officers import needs_newer_format
 from quorate_replication.state.commands.restored import awaits_statement
 from quorate_replication.state.commands.sealed import explain_refusal
 from quorate_replication.state.election import Election
+from quorate_replication.state.paper import Mark
 
 DRAFT_BYTES = limits.MAX_NAME_BYTES + MAX_TITLE_BYTES + 50  # the most that a list entry takes
 
@@ -109,6 +114,8 @@ class AdminApplication:
             raise NotCommitted(upgrade_advice(enabled + 1))
         action = parse_action(act.what, act.object)
         await self._check_meeting_document(action, act.attachment, timeout_s)
+        if isinstance(action, CountPapers):
+            _read_attachment(act.attachment, "stack", action.stack, PaperStack.read)
         if act.what == "casting-vote" and isinstance(action, SealedAction):
             rejection = await self.results.check_sealed_tie(action.fields, timeout_s)
             if rejection is not None:
@@ -181,6 +188,15 @@ class AdminApplication:
     async def why_refused(self, act: pb.Act) -> str:
         """Return the rule of sealed elections or electorates that an action violates."""
         return await self._replica.read(lambda state: explain_refusal(state, act, 0))
+
+    async def why_invalid(self, act: pb.Act) -> str:
+        """Return why a stack of papers, or a show of hands, does not fit its vote."""
+        action = parse_action(act.what, act.object)
+        if isinstance(action, CountPapers):
+            return await self._replica.read(lambda s: paper.why_invalid(s, action, act.attachment))
+        if isinstance(action, ShowOfHands):
+            return await self._replica.read(lambda state: hands.why_invalid(state, action))
+        return ""
 
     async def warnings(self, act: pb.Act) -> list[Message]:
         """Return warnings about the definition, terms or draft in an action, if it has one."""
@@ -344,6 +360,15 @@ class AdminApplication:
             timeout_s,
         )
 
+    async def paper_marks(self, name: str, timeout_s: float) -> Mapping[int, Mark] | None:
+        """Return an election's marks by number, or None if there is no such election."""
+
+        def query(state: Elections) -> Mapping[int, Mark] | None:
+            election = state.elections.get(name)
+            return None if election is None else dict(election.marks)
+
+        return await self._replica.read_latest(query, timeout_s)
+
     async def drafts(self, after: str, size: int, timeout_s: float) -> Page[tuple[str, bytes]]:
         """Return a page of draft elections as names and definitions."""
         every = await self._replica.read_latest(lambda s: list(s.drafts.in_order()), timeout_s)
@@ -389,6 +414,9 @@ def _definition_in(act: pb.Act) -> tuple[str, Definition] | None:
     if not isinstance(parsed, PutDraft) or not parsed.definition:
         return None
     definition = _read_attachment(act.attachment, "definition", parsed.definition, parse_definition)
+    if definition.roll_call or definition.by_hands:
+        field = "roll_call" if definition.roll_call else "by_hands"
+        raise invalid_field(field, "only a meeting's vote can have this")
     for number, question in enumerate(definition.questions):
         if needs_meeting(question):
             why = "only a meeting's vote can have a majority or a quorum of those present"

@@ -1,31 +1,43 @@
 """Check-ins, and the queries about general meetings.
 
-Rule 1: no query reveals a tally. The public ones reveal no name.
+Rule 1: no query reveals a tally before the close. The public ones reveal no name.
 Rule 2: reading a meeting costs the same however many attend, unless the attendance has changed
 since the last read.
 """
 
 from collections.abc import Callable, Sequence
+from itertools import islice
 from typing import NamedTuple, TypeVar
 
 import grpc
 
 from quorate_common.data_format import DataFormat
+from quorate_counting.answers import SPOILT, SPOILT_PACKED, unpack
+from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
 from quorate_node.application.erasure import erased_among
+from quorate_node.application.queries import fit_page
 from quorate_node.auth import audience
 from quorate_node.auth.audience import INSIDER, Reader, not_found
 from quorate_node.auth.tokens import Bearer, TokenIssuer
 from quorate_node.errors import Refusal, election_deleted, invalid_token
 from quorate_proto.internal import command_pb2 as commands
+from quorate_proto.internal.snapshot_pb2 import AnswerState
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1 import meeting_pb2 as pb
 from quorate_record.meetings import EntitledSet, VoteDraft, card_name
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.contest import ContestBox, roll_call_key
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.collections import Page, paginate
-from quorate_replication.state.commands.meetings import check_proxy, entitled_set, member_weight
+from quorate_replication.state.collections import Page, SortedView, paginate
+from quorate_replication.state.commands.meetings import (
+    check_proxy,
+    entitled_set,
+    is_guest,
+    may_attend,
+    member_weight,
+)
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.meetings.attendance import Event
 from quorate_replication.state.meetings.meeting import Meeting, Stage, Vote, parse_entitled
@@ -130,6 +142,7 @@ class MeetingApplication:
                 votes=[_vote(state, vote) for vote in meeting.votes],
                 current="" if current is None else current.name,
                 members_only=meeting.access.members_only,
+                shown=meeting.shown,
             )
             if meeting.began_us:
                 answer.begin_time.FromMicroseconds(meeting.began_us)
@@ -138,6 +151,8 @@ class MeetingApplication:
             if numbers:
                 answer.MergeFrom(live.numbers)
                 answer.entitled = b"" if current is None else current.entitled
+                if (election := state.elections.get(answer.current)) is not None:
+                    answer.on_paper.extend(sorted(election.marks))
             return answer
 
         return await self._query(name, reader, query, timeout_s)
@@ -178,7 +193,14 @@ class MeetingApplication:
                 raise election_deleted(grpc.StatusCode.NOT_FOUND)
             entitled = vote.entitled
             if request.current or not entitled:
-                entitled = entitled_set(state, meeting, VoteDraft.read(vote.draft).excluded).written
+                revision = None
+                if request.current and request.HasField("attendance_time"):
+                    time = request.attendance_time  # its methods reject a time out of range
+                    revision = meeting.attendance.revision_at(
+                        time.seconds * 1_000_000 + time.nanos // 1000
+                    )
+                excluded = VoteDraft.read(vote.draft).excluded
+                entitled = entitled_set(state, meeting, excluded, revision).written
             terms = meeting.terms.written
             return pb.GetEntitledResponse(entitled=entitled, terms=terms, draft=vote.draft)
 
@@ -196,6 +218,16 @@ class MeetingApplication:
             return journal[start:end], end if end < len(journal) else 0
 
         return await self._query(name, INSIDER, query, timeout_s)
+
+    async def roll_call(
+        self, name: str, after: int, size: int, timeout_s: float
+    ) -> tuple[Sequence[pb.RollCallVote], int]:
+        """Return a page of a roll call, and its last member, or 0 if no page follows."""
+        found = await self._replica.read_latest(lambda s: _roll_call(s, name), timeout_s)
+        members = list(islice(found.answers.keys_after(roll_call_key(after)), size + 1))
+        votes = map(found.vote_of, map(int, members[:size]))
+        page = fit_page(votes, limits.MAX_PAGE_BYTES, lambda each: each.ByteSize() + 4)
+        return page, page[-1].member if len(page) < len(members) else 0
 
     async def check_proxy(
         self, request: pb.CheckProxyRequest, timeout_s: float
@@ -246,7 +278,10 @@ class MeetingApplication:
             proxies = (
                 pb.Proxy(**of._asdict()) for of in sorted(meeting.attendance.proxies.values())
             )
-            numbers = pb.GetMeetingResponse(present=now.present, proxies=proxies)
+            others = meeting.attendance.present.difference(now.present)
+            guests = (number for number in others if is_guest(state, meeting, number))
+            present = sorted((*now.present, *guests))
+            numbers = pb.GetMeetingResponse(present=present, proxies=proxies)
             if len(self._live) >= MAX_CACHED_MEETINGS:
                 self._live.clear()
             live = self._live[meeting.name] = _Live(versions, _written(now.presence), numbers)
@@ -261,6 +296,33 @@ class MeetingApplication:
             mine.token, expiry_us = self._tokens.for_meeting(token)
             mine.token_expire_time.FromMicroseconds(expiry_us)
         return mine
+
+
+class _RollCall(NamedTuple):
+    """A frozen roll call. `on_paper` has the members whose ballots are marked."""
+
+    questions: Sequence[Question]
+    answers: SortedView[bytes]
+    on_paper: frozenset[int]
+
+    def vote_of(self, member: int) -> pb.RollCallVote:
+        packed = AnswerState.FromString(self.answers[roll_call_key(member)]).packed
+        vote = [
+            SPOILT if answer == SPOILT_PACKED else unpack(question, answer)
+            for question, answer in zip(self.questions, packed, strict=True)
+        ]
+        return pb.RollCallVote(member=member, vote=to_json(vote), on_paper=member in self.on_paper)
+
+
+def _roll_call(state: Elections, name: str) -> _RollCall:
+    """Return a vote's roll call, which is empty until the close. Raises Refusal."""
+    if state.meetings.of_vote(name) is None:
+        raise Refusal(grpc.StatusCode.NOT_FOUND, "no meeting has a vote of that name")
+    election = state.elections.get(name)
+    if not holds(election, ContestBox) or not election.box.closed:
+        return _RollCall((), SortedView[bytes](), frozenset())
+    on_paper = frozenset(mark.member for mark in election.marks.values())
+    return _RollCall(election.questions, election.box.roll_call.freeze(), on_paper)
 
 
 def _written(presence: Presence | None) -> bytes:
@@ -282,9 +344,14 @@ def _vote(state: Elections, vote: Vote) -> pb.MeetingVote:
     shown.state = pb.VOTE_STATE_OPENING if vote.turn else pb.VOTE_STATE_PREPARED
     if vote.turn:
         shown.open_time.FromMicroseconds(vote.opened_us)
+    if vote.hands_us:
+        shown.hands_time.FromMicroseconds(vote.hands_us)
     if (election := state.elections.get(vote.name)) is not None:
         shown.state, shown.ballots = _state_of(state, election), election.voted.voters
         shown.deleted = vote.is_deleted
+        if (paper := election.paper) is not None:
+            shown.takes_paper, shown.awaits_paper = True, paper.is_awaited
+            shown.paper_marks, shown.paper_ballots = paper.totals.marks, paper.totals.ballots
         if holds(election, SealedBox):
             shown.sealed = election.box.e
         if shown.state in (pb.VOTE_STATE_CLOSED, pb.VOTE_STATE_PUBLISHED):
@@ -317,7 +384,8 @@ def _mine(state: Elections, meeting: Meeting, bearer: Bearer) -> tuple[pb.MyMeet
         mine.needs_other_code = signed.roll.get(login.name) is not None
         return mine, meeting.stage
     voters, number = signed.voters, voter.number
-    mine.number, mine.is_member = number, bool(member_weight(state, meeting, number))
+    mine.number, mine.is_member = number, may_attend(state, meeting, number)
+    mine.is_guest = is_guest(state, meeting, number)
     mine.present = mine.is_member and number in attendance.present
     if number in attendance.proxies:
         mine.represented_by = _display_name(voters, attendance.proxies[number].holder)
@@ -339,12 +407,14 @@ def _ballots(
     for number in (*own, *(proxy.card for proxy in entitled.cards_of(voter.number))):
         member = entitled.voters[number]
         name = voter.name if number == member else card_name(number)
+        on_paper = election is not None and number in election.marks
         ballot = pb.MyBallot(
             member=member,
             card=0 if number == member else number,
             display_name=_display_name(voters, member),
             weight=entitled.weight_of(number),
-            voted=election is not None and name in election.participation,
+            voted=election is not None and name in election.participation and not on_paper,
+            on_paper=on_paper,
         )
         ballots.append(ballot)
     return ballots

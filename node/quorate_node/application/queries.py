@@ -8,7 +8,7 @@ Rule 1: equal answers are one entry, questions are separate, and entries are sor
 Nothing reveals who gave an answer, or when.
 Rule 2: a rare answer with several choices can be demanded from a voter and looked up later. Such
 answers are exported only if the definition announced it.
-Rule 3: nothing is exported of an election with few ballots.
+Rule 3: nothing is exported of an election with few ballots. A spoilt answer is left out.
 """
 
 import asyncio
@@ -20,13 +20,14 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from enum import Enum, auto
 from functools import lru_cache
-from itertools import chain, islice
+from heapq import merge
+from itertools import chain, groupby, islice
 from time import monotonic
 from typing import NamedTuple, TypeVar, cast
 
 import grpc
 
-from quorate_counting.answers import unpack
+from quorate_counting.answers import SPOILT_PACKED, unpack
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
@@ -38,6 +39,7 @@ from quorate_node.counting.child import encode_result, result_of
 from quorate_node.errors import Refusal, election_deleted, invalid_field, invalid_token
 from quorate_node.sealed.record.sync_task import ElectionProgress, RecordStore
 from quorate_proto.internal.command_pb2 import KeptResult
+from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import from_base64, to_json
 from quorate_proto.v1 import record_pb2 as pb
 from quorate_record.formats.tally import Outcome, results
@@ -56,6 +58,7 @@ from quorate_replication.state.commands.electorates import elections_of
 from quorate_replication.state.commands.erasure import has_erased_ballot
 from quorate_replication.state.commands.sealed import may_vote
 from quorate_replication.state.election import Election, holds
+from quorate_replication.state.paper import PaperTotals
 from quorate_replication.state.roll.voters import Voter, is_listed
 
 
@@ -77,7 +80,7 @@ async def sealed_result(
         return SealedResult()
     stage = progress.stage(now_us)
     if stage in (pb.SEALED_STAGE_PROVISIONAL, pb.SEALED_STAGE_FINAL):
-        result = _result(progress, view.terms, Outcome.read(await record_store.outcome(progress)))
+        result = _result(progress, view, Outcome.read(await record_store.outcome(progress)))
         return SealedResult(result, is_counted=True, casting_votes=progress.life.casting_votes)
     if stage == pb.SEALED_STAGE_COUNTED:
         return SealedResult(is_counted=True)
@@ -89,12 +92,13 @@ async def sealed_result(
     return SealedResult(waits_for=f"{progress.waits_for} has to open them{begins}, until {due}")
 
 
-def _result(progress: ElectionProgress, terms: Definition, outcome: Outcome) -> bytes:
+def _result(progress: ElectionProgress, view: "ElectionView", outcome: Outcome) -> bytes:
     """Return a sealed election's outcome in the format of all results."""
     board = progress.source.sealed.ballots
     voted = outcome.voted or Headcount(0 if board is None else board.count)
     electorate = outcome.electorate or Headcount()
-    return encode_result(progress.terms.e, terms, outcome.questions, voted, electorate)
+    named, counted = progress.terms.e, outcome.questions
+    return encode_result(named, view.terms, counted, voted, electorate, view.paper)
 
 
 def format_time(time_us: int) -> str:
@@ -112,6 +116,7 @@ class ElectionView:
     box: BoxSummary
     end_us: int
     closed: bool
+    """Whether online voting is over."""
     annulled_because: str
     """An officer's reason; empty unless it is annulled."""
     cluster_us: int
@@ -137,6 +142,15 @@ class ElectionView:
     """None in lists."""
     vote_draft: bytes = b""
     """Of a meeting's secret vote, whose definition has its name as the title."""
+    paper: PaperTotals | None = None
+    """None unless it allows paper ballots."""
+    awaits_paper: bool = False
+    deadline_us: int = 0
+
+    @property
+    def is_over(self) -> bool:
+        """Whether it takes no more ballots, not even on paper."""
+        return self.closed and not self.awaits_paper
 
     @property
     def title(self) -> str:
@@ -192,6 +206,7 @@ class VotersElection(NamedTuple):
     entry: Voter | None
     """The one that the login can vote with, if the election has an electorate."""
     needs_other_code: bool
+    on_paper: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -230,6 +245,9 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         electorate=election.electorate_id,
         members_only=state.access(election.name).members_only,
         vote_draft=b"" if vote is None else vote.draft,
+        paper=None if election.paper is None else election.paper.totals,
+        awaits_paper=election.awaits_paper,
+        deadline_us=min(election.deadline_us, limits.LATEST_US),
     )
 
 
@@ -280,13 +298,15 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
             continue
         entry = state.entry_for(election.electorate_id, bearer.message) if has_entry else None
         needs_other_code = has_entry and entry is None
+        on_paper = entry is not None and entry.number in election.marks
         found = VotersElection(
             view_of(state, election),
-            voted=voter.name in election.participation and not needs_other_code,
+            voted=voter.name in election.participation and not (needs_other_code or on_paper),
             excluded=is_excluded(state, election, voter),
             read_token=state.access(election.name).read_token,
             entry=entry,
             needs_other_code=needs_other_code,
+            on_paper=on_paper,
         )
         mine.append(found)
     return Page(mine, page.next_after)
@@ -305,29 +325,49 @@ class VoterSelection(NamedTuple):
     numbers: Sequence[int] = ()
     names: Sequence[str] = ()
     electorate: bytes = b""
+    guests: bool = False
+    """Only a meeting's guests. Otherwise a guest is listed only by number or name."""
+
+    def has(self, voter: Voter) -> bool:
+        """Return whether an entry is of a kind that is asked for."""
+        is_guest = bool(self.electorate) and voter.group == GUEST
+        is_named = bool(self.numbers or self.names) and not self.guests
+        return is_listed(voter) and (is_named or is_guest == self.guests)
 
 
 def list_voters(state: Elections, which: VoterSelection) -> Page[Voter]:
     """Return some voters by name."""
     signed = state.roll_of(which.electorate)
     if not (which.numbers or which.names):
-        return signed.roll.page(which.after, which.size)
+        return signed.roll.page(which.after, which.size, which.has)
+    return Page(list(filter(which.has, _named(state, which))), "")
+
+
+def _named(state: Elections, which: VoterSelection) -> list[Voter]:
+    """Return the entries with one of the numbers or names, voting cards too."""
+    signed = state.roll_of(which.electorate)
     found = chain(map(signed.voters.voter, which.numbers), map(signed.roll.get, which.names))
-    return Page(sorted(filter(is_listed, set(filter(None, found)))), "")
+    return sorted(set(filter(None, found)))
 
 
 def list_participants(state: Elections, name: str, which: VoterSelection) -> Page[Voter] | None:
-    """Like `list_voters`, but only those who have voted. None if officers may not see that."""
+    """Like `list_voters`, but only those with a ballot or a mark. None if that is secret.
+
+    A voting card is listed if it is asked for by number or name.
+    """
     election = state.elections.get(name)
     if election is None or election.deletion is not None:
         return None
     if holds(election, SealedBox) and not election.box.terms.officers_see_voters:
         return None
     if not (which.numbers or which.names):
-        roll = state.roll_of(which.electorate).roll
-        return roll.page_of(election.participation.keys_after(which.after), which.size)
-    voters = list_voters(state, which).records
-    return Page([voter for voter in voters if voter.name in election.participation], "")
+        numbers = state.roll_of(election.electorate_id).voters.numbers
+        marked = sorted(name for name in map(numbers.name_of, election.marks) if name > which.after)
+        names = groupby(merge(election.participation.keys_after(which.after), marked))
+        return state.roll_of(which.electorate).roll.page_of((name for name, _ in names), which.size)
+    marks = election.marks if which.electorate == election.electorate_id else {}
+    cast = election.participation
+    return Page([it for it in _named(state, which) if it.name in cast or it.number in marks], "")
 
 
 def list_excluded(state: Elections, name: str, which: VoterSelection) -> Page[Voter]:
@@ -396,6 +436,7 @@ class Stage(Enum):
     MISSING = auto()
     OPEN = auto()
     ANNULLED = auto()
+    AWAITS_PAPER = auto()
     COUNTING = auto()
     OPENING = auto()
     """The trustees have not finished opening the sealed ballots."""
@@ -439,6 +480,9 @@ class ResultQueries:
             return ResultLookup(Stage.MISSING)
         if view.annulled_because or not view.closed:
             return ResultLookup(Stage.ANNULLED if view.annulled_because else Stage.OPEN, view)
+        if view.awaits_paper:
+            waits_for = f"officers enter the paper ballots, until {format_time(view.deadline_us)}"
+            return ResultLookup(Stage.AWAITS_PAPER, view, waits_for=waits_for)
         if view.box.counts:
             return ResultLookup(Stage.AVAILABLE, view, view.box.counts, _simple_result(view))
         if view.box.e:
@@ -529,7 +573,7 @@ class ResultQueries:
             view = await self._replica.read_latest(lambda s: find(s, name, reader), timeout_s / 2)
         except NotCommitted:
             view = await self._replica.read(lambda state: find(state, name, reader))
-            if view is None or not view.closed:
+            if view is None or not view.is_over:
                 raise
         left_s = timeout_s - (monotonic() - started)
         with suppress(TimeoutError):
@@ -542,8 +586,8 @@ class ResultQueries:
         return view
 
     def _is_due(self, view: ElectionView) -> bool:
-        if not view.closed:
-            return self._clock_us() >= view.end_us
+        if not view.is_over:
+            return self._clock_us() >= (view.deadline_us if view.closed else view.end_us)
         return bool(view.box.definition) and not (view.box.counted or view.annulled_because)
 
 
@@ -576,6 +620,7 @@ def _counts(view: ElectionView, result: bytes) -> Sequence[int]:
 
 
 MIN_BALLOTS = 20
+_SPOILT = SPOILT_PACKED.decode("latin-1")
 
 
 class AnswerPage(NamedTuple):
@@ -637,15 +682,17 @@ def _find(election: Election | None, question_id: str) -> _Question | Refusal:
     contest = election.box
     if not contest.published or election.annulled_because:
         return _refused("there are no published results of this election")
-    if len(election.participation) < MIN_BALLOTS:
+    if election.voted.voters < MIN_BALLOTS:
         return _refused(
             f"there are fewer than {MIN_BALLOTS} ballots, so voters could be identified"
         )
-    for question, profile in zip(contest.terms.questions, contest.profiles, strict=True):
+    for question, profile in zip(contest.terms.questions, contest.profiles, strict=False):
         if question.id == question_id:
             if not (contest.terms.export or (question.kind == "choosing" and question.max == 1)):
                 return _refused("this election's definition does not allow exporting ballots")
-            return _Question(question, profile.freeze())
+            answers = profile.copy()
+            answers.delete_all([_SPOILT] if _SPOILT in answers else [])
+            return _Question(question, answers)
     return invalid_field("question_id", "is that of no question of this election")
 
 

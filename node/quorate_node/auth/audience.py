@@ -103,6 +103,8 @@ def is_hidden_from_key(state: Elections, election: Election[SealedBox], key: byt
     """Like `is_hidden_from`, for the voter with this ballot key; b"" for nobody."""
     if not state.access(election.name).members_only:
         return False
+    if election.paper is not None and key in election.paper.keys:
+        return False
     return not key or key not in state.roll_of(election.electorate_id).voters.keys
 
 

@@ -44,7 +44,7 @@ class StateCopy:
     def has_open_plain_election(self) -> bool:
         """Whether it holds running counts, from which a second copy could tell a vote."""
         return any(
-            not (election.box.is_sealed or election.is_closed(self.state.clock.now_us))
+            not (election.box.is_sealed or election.is_over(self.state.clock.now_us))
             for _, election in self.state.elections.in_order()
         )
 

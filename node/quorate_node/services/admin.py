@@ -30,6 +30,7 @@ from quorate_replication import Outcome
 from quorate_replication.state.ballot_box.contest import parse_definition
 
 MAX_HELD_LISTED = 200
+MAX_MARKS_LISTED = 800  # one takes up to 75 bytes, and a page has 64 KiB
 _ACT = outcome_table(pb.ActOutcome, ACCEPTED="DONE", REQUEST_ID_REUSED="ID_TAKEN")
 
 
@@ -79,6 +80,8 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
             reply.annulled_because = await self._application.why_annulled_by(act)
         if outcome is Outcome.ACT_REFUSED:
             reply.refused_because = await self._application.why_refused(act)
+        if outcome is Outcome.VOTE_INVALID:
+            reply.refused_because = await self._application.why_invalid(act)
         return reply
 
     @unary_rpc
@@ -133,6 +136,22 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         self._officers.check(context, REGISTRAR, OPERATOR)
         names = await self._application.held_elections(call_timeout(context))
         return pb.ListHeldElectionsResponse(names=names[:MAX_HELD_LISTED])
+
+    @unary_rpc
+    async def ListPaperMarks(
+        self, request: pb.ListPaperMarksRequest, context: Context
+    ) -> pb.ListPaperMarksResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        size, after = check_offset(request.page_size, request.page_token)
+        marks = await self._application.paper_marks(request.name, call_timeout(context))
+        if marks is None:
+            raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no election of that name")
+        numbers = sorted(number for number in marks if number > after)
+        listed = numbers[: min(size, MAX_MARKS_LISTED)]
+        return pb.ListPaperMarksResponse(
+            marks=(pb.PaperMark(number=number, **marks[number]._asdict()) for number in listed),
+            next_page_token=page_token(listed[-1] if len(listed) < len(numbers) else 0),
+        )
 
     @unary_rpc
     async def PutRecord(

@@ -102,6 +102,8 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
             answer.annulled_because = await self._application.why_annulled(ballot.election)
         elif outcome is Outcome.ELECTION_DELETED:
             answer.flaw = DELETED  # released clients record it beside the outcome's number
+        elif outcome is Outcome.ON_PAPER:
+            answer.flaw = "an officer has marked this voter for a paper ballot"  # likewise
         elif outcome is Outcome.VOTE_INVALID:
             answer.flaw = await self._application.vote_problem(ballot.election, ballot.vote)
 

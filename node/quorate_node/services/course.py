@@ -40,6 +40,7 @@ _CAST = {
     Outcome.ELECTION_CLOSED: 2,
     Outcome.ELECTION_ANNULLED: 2,
     Outcome.ALREADY_CAST: 4,
+    Outcome.ON_PAPER: 4,
 }
 REGISTER_UNDEFINED, UNREGISTER_UNDEFINED, CREATE_UNKNOWN, CAST_OTHER = 2, 2, 3, 5
 RESULT_AVAILABLE, RESULT_NO_ELECTION, RESULT_ONGOING = 0, 1, 2
@@ -93,7 +94,7 @@ class CourseService(voting_pb2_grpc.eVotingServicer):
         self, request: course.ElectionName, context: Context
     ) -> course.ElectionResult:
         found = await self._application.results.find(_text(request.name), call_timeout(context))
-        if found.stage in (Stage.OPEN, Stage.COUNTING, Stage.OPENING, Stage.UNPUBLISHED):
+        if found.stage not in (Stage.MISSING, Stage.ANNULLED, Stage.AVAILABLE):
             return course.ElectionResult(status=RESULT_ONGOING)
         view, counts = found.view, found.counts
         if view is None or found.stage is Stage.ANNULLED or not counts:

@@ -77,9 +77,13 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
     if view.deleted_us is not None:
         election.delete_time.CopyFrom(timestamp(view.deleted_us))
     is_public = bool(view.box.definition) and view.terms.turnout == "everyone"
-    may_know = officer or is_public or view.closed
+    may_know = officer or is_public or view.is_over
     if may_know and not view.annulled_because and view.eligible is not None:
         election.turnout.CopyFrom(_turnout(view, view.eligible))
+    if view.paper is not None:
+        numbers = view.paper._asdict() if may_know else {}
+        deadline = timestamp(view.deadline_us)
+        election.paper.CopyFrom(pb.Paper(awaited=view.awaits_paper, deadline=deadline, **numbers))
     return election
 
 
@@ -110,6 +114,7 @@ def _mine(found: VotersElection) -> pb.MyElection:
         excluded=found.excluded,
         read_token=found.read_token,
         needs_other_code=found.needs_other_code,
+        on_paper=found.on_paper,
     )
     if (entry := found.entry) is not None:
         mine.number, mine.weight, mine.ballot_key = entry.number, entry.weight, entry.ballot_key
@@ -187,6 +192,7 @@ _RESULTS = {
     Stage.MISSING: pb.GET_RESULTS_OUTCOME_ELECTION_NOT_FOUND,
     Stage.OPEN: pb.GET_RESULTS_OUTCOME_ELECTION_OPEN,
     Stage.ANNULLED: pb.GET_RESULTS_OUTCOME_ELECTION_ANNULLED,
+    Stage.AWAITS_PAPER: pb.GET_RESULTS_OUTCOME_AWAITS_PAPER,
     Stage.COUNTING: pb.GET_RESULTS_OUTCOME_COUNTING,
     Stage.OPENING: pb.GET_RESULTS_OUTCOME_BEING_OPENED,
     Stage.UNPUBLISHED: pb.GET_RESULTS_OUTCOME_NOT_PUBLISHED,
@@ -260,8 +266,8 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
             add_warnings(
                 election, await self._application.definition_warnings(view.terms, weights=officer)
             )
-            if officer and view.box.e:
-                add_warnings(election, await self._application.closing_warnings(view.box.e))
+        if officer and view.box.e and not view.is_over:
+            add_warnings(election, await self._application.closing_warnings(view.box.e))
         return pb.GetElectionResponse(
             election=election,
             definition=view.as_definition(),

@@ -117,6 +117,17 @@ class MeetingService(meeting_pb2_grpc.MeetingServiceServicer):
         return pb.ListAttendanceResponse(events=listed, next_page_token=page_token(following))
 
     @unary_rpc
+    async def ListRollCall(
+        self, request: pb.ListRollCallRequest, context: Context
+    ) -> pb.ListRollCallResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        size, after = check_offset(request.page_size, request.page_token)
+        votes, last = await self._meetings.roll_call(
+            request.vote, after, size, call_timeout(context)
+        )
+        return pb.ListRollCallResponse(votes=votes, next_page_token=page_token(last))
+
+    @unary_rpc
     async def CheckProxy(
         self, request: pb.CheckProxyRequest, context: Context
     ) -> pb.CheckProxyResponse:

@@ -99,7 +99,9 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
             if len(given) > MAX_LISTED_NUMBERS:
                 raise invalid_field(field, f"may have at most {MAX_LISTED_NUMBERS} entries")
         electorate = _check_electorate(request.electorate)
-        selection = VoterSelection(after, size, request.numbers, request.names, electorate)
+        selection = VoterSelection(
+            after, size, request.numbers, request.names, electorate, request.guests
+        )
         voted, excluded, asked = None, None, (selection, call_timeout(context))
         if request.voted_in:
             self._officers.check(context, REGISTRAR)

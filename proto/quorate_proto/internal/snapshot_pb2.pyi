@@ -56,6 +56,7 @@ class SnapshotRecord(_message.Message):
     STORE_PART_FIELD_NUMBER: _builtins.int
     ELECTORATE_FIELD_NUMBER: _builtins.int
     RETIRED_ELECTORATE_FIELD_NUMBER: _builtins.int
+    ROLL_CALL_FIELD_NUMBER: _builtins.int
     roster: _builtins.bytes
     """since version 4: a Roster (command.proto)"""
     roll_row: _builtins.bytes
@@ -132,6 +133,10 @@ class SnapshotRecord(_message.Message):
     def electorate(self) -> Global___ElectorateRecord:
         """since version 7, as is the next"""
 
+    @_builtins.property
+    def roll_call(self) -> Global___AnswerChunk:
+        """since version 7; `voter_name` is the member's number, with 16 digits"""
+
     def __init__(
         self,
         *,
@@ -165,12 +170,13 @@ class SnapshotRecord(_message.Message):
         store_part: Global___StorePart | None = ...,
         electorate: Global___ElectorateRecord | None = ...,
         retired_electorate: _builtins.bytes = ...,
+        roll_call: Global___AnswerChunk | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -512,6 +518,8 @@ class ElectionState(_message.Message):
     ELECTORATE_FIELD_NUMBER: _builtins.int
     ACCESS_FIELD_NUMBER: _builtins.int
     CORRECTIONS_FIELD_NUMBER: _builtins.int
+    PAPER_FIELD_NUMBER: _builtins.int
+    ENTERED_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     request_id: _builtins.bytes
@@ -523,6 +531,8 @@ class ElectionState(_message.Message):
     """since version 5: as in the voter's record, at the creation"""
     electorate: _builtins.bytes
     """since version 7, as are the next two: the id of its own, or of its meeting's"""
+    entered: _builtins.int
+    """the ballots that have no participant: unsealed papers, or hands"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -559,6 +569,10 @@ class ElectionState(_message.Message):
 
     @_builtins.property
     def corrections(self) -> Global___CorrectionsState: ...
+    @_builtins.property
+    def paper(self) -> Global___PaperState:
+        """since version 7, as is the next; if its definition allows paper ballots"""
+
     def __init__(
         self,
         *,
@@ -581,14 +595,98 @@ class ElectionState(_message.Message):
         electorate: _builtins.bytes = ...,
         access: Global___AccessState | None = ...,
         corrections: Global___CorrectionsState | None = ...,
+        paper: Global___PaperState | None = ...,
+        entered: _builtins.int = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "contest", b"contest", "corrections", b"corrections", "deletion", b"deletion", "eligible", b"eligible", "sealed", b"sealed"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "contest", b"contest", "corrections", b"corrections", "deletion", b"deletion", "eligible", b"eligible", "paper", b"paper", "sealed", b"sealed"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "annulled_because", b"annulled_because", "born_closed", b"born_closed", "choices", b"choices", "contest", b"contest", "corrections", b"corrections", "creator", b"creator", "creator_since", b"creator_since", "deletion", b"deletion", "electorate", b"electorate", "eligible", b"eligible", "end_us", b"end_us", "extensions", b"extensions", "groups", b"groups", "late_extensions", b"late_extensions", "name", b"name", "request_id", b"request_id", "sealed", b"sealed", "tally", b"tally"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "annulled_because", b"annulled_because", "born_closed", b"born_closed", "choices", b"choices", "contest", b"contest", "corrections", b"corrections", "creator", b"creator", "creator_since", b"creator_since", "deletion", b"deletion", "electorate", b"electorate", "eligible", b"eligible", "end_us", b"end_us", "entered", b"entered", "extensions", b"extensions", "groups", b"groups", "late_extensions", b"late_extensions", "name", b"name", "paper", b"paper", "request_id", b"request_id", "sealed", b"sealed", "tally", b"tally"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ElectionState: _TypeAlias = ElectionState  # noqa: Y015
+
+@_typing.final
+class PaperState(_message.Message):
+    """See quorate.v1.Paper."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    WAIT_S_FIELD_NUMBER: _builtins.int
+    IS_AWAITED_FIELD_NUMBER: _builtins.int
+    CLOSED_US_FIELD_NUMBER: _builtins.int
+    BALLOTS_FIELD_NUMBER: _builtins.int
+    LATE_MARKS_FIELD_NUMBER: _builtins.int
+    MARKS_FIELD_NUMBER: _builtins.int
+    MARKED_FIELD_NUMBER: _builtins.int
+    wait_s: _builtins.int
+    """from the end to the deadline"""
+    is_awaited: _builtins.bool
+    closed_us: _builtins.int
+    ballots: _builtins.int
+    late_marks: _builtins.int
+    marks: _builtins.int
+    @_builtins.property
+    def marked(self) -> _containers.RepeatedCompositeFieldContainer[Global___MarkState]:
+        """by number; none once it is annulled or deleted"""
+
+    def __init__(
+        self,
+        *,
+        wait_s: _builtins.int = ...,
+        is_awaited: _builtins.bool = ...,
+        closed_us: _builtins.int = ...,
+        ballots: _builtins.int = ...,
+        late_marks: _builtins.int = ...,
+        marks: _builtins.int = ...,
+        marked: _abc.Iterable[Global___MarkState] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballots", b"ballots", "closed_us", b"closed_us", "is_awaited", b"is_awaited", "late_marks", b"late_marks", "marked", b"marked", "marks", b"marks", "wait_s", b"wait_s"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___PaperState: _TypeAlias = PaperState  # noqa: Y015
+
+@_typing.final
+class MarkState(_message.Message):
+    """See quorate.v1.PaperMark."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NUMBER_FIELD_NUMBER: _builtins.int
+    MEMBER_FIELD_NUMBER: _builtins.int
+    WEIGHT_FIELD_NUMBER: _builtins.int
+    AT_US_FIELD_NUMBER: _builtins.int
+    LATE_FIELD_NUMBER: _builtins.int
+    KEY_FIELD_NUMBER: _builtins.int
+    COUNTED_FIELD_NUMBER: _builtins.int
+    number: _builtins.int
+    member: _builtins.int
+    weight: _builtins.int
+    at_us: _builtins.int
+    late: _builtins.bool
+    key: _builtins.bytes
+    counted: _builtins.bool
+    def __init__(
+        self,
+        *,
+        number: _builtins.int = ...,
+        member: _builtins.int = ...,
+        weight: _builtins.int = ...,
+        at_us: _builtins.int = ...,
+        late: _builtins.bool = ...,
+        key: _builtins.bytes = ...,
+        counted: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_us", b"at_us", "counted", b"counted", "key", b"key", "late", b"late", "member", b"member", "number", b"number", "weight", b"weight"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___MarkState: _TypeAlias = MarkState  # noqa: Y015
 
 @_typing.final
 class DeletionState(_message.Message):
@@ -1183,6 +1281,7 @@ class MeetingRecord(_message.Message):
     BEGAN_US_FIELD_NUMBER: _builtins.int
     ENDED_US_FIELD_NUMBER: _builtins.int
     ACCESS_FIELD_NUMBER: _builtins.int
+    SHOWN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     terms: _builtins.bytes
     """canonical JSON"""
@@ -1190,9 +1289,11 @@ class MeetingRecord(_message.Message):
     """as quorate.v1.MeetingState"""
     began_us: _builtins.int
     ended_us: _builtins.int
+    shown: _builtins.str
+    """the unopened vote that is before the members"""
     @_builtins.property
     def access(self) -> Global___AccessState:
-        """since version 7"""
+        """since version 7, as is the next"""
 
     def __init__(
         self,
@@ -1203,10 +1304,11 @@ class MeetingRecord(_message.Message):
         began_us: _builtins.int = ...,
         ended_us: _builtins.int = ...,
         access: Global___AccessState | None = ...,
+        shown: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["access", b"access"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "began_us", b"began_us", "ended_us", b"ended_us", "name", b"name", "stage", b"stage", "terms", b"terms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "began_us", b"began_us", "ended_us", b"ended_us", "name", b"name", "shown", b"shown", "stage", b"stage", "terms", b"terms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1258,6 +1360,7 @@ class MeetingVoteState(_message.Message):
     TURN_FIELD_NUMBER: _builtins.int
     OPENED_US_FIELD_NUMBER: _builtins.int
     PRESENCE_FIELD_NUMBER: _builtins.int
+    HANDS_US_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     draft: _builtins.bytes
     """canonical JSON, as is the next"""
@@ -1268,6 +1371,8 @@ class MeetingVoteState(_message.Message):
     opened_us: _builtins.int
     presence: _builtins.bytes
     """canonical JSON: the totals of `entitled`, once that is deleted"""
+    hands_us: _builtins.int
+    """since version 7: when its show of hands was entered"""
     def __init__(
         self,
         *,
@@ -1277,10 +1382,11 @@ class MeetingVoteState(_message.Message):
         turn: _builtins.int = ...,
         opened_us: _builtins.int = ...,
         presence: _builtins.bytes = ...,
+        hands_us: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["draft", b"draft", "entitled", b"entitled", "name", b"name", "opened_us", b"opened_us", "presence", b"presence", "turn", b"turn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["draft", b"draft", "entitled", b"entitled", "hands_us", b"hands_us", "name", b"name", "opened_us", b"opened_us", "presence", b"presence", "turn", b"turn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1407,7 +1513,9 @@ class ProfileChunk(_message.Message):
     QUESTION_FIELD_NUMBER: _builtins.int
     ENTRIES_FIELD_NUMBER: _builtins.int
     question: _builtins.int
-    """of the election before this record, counted from 0"""
+    """Of the election before this record, counted from 0. The numbers go on with one profile by heads for each
+    question that has `heads_majority`.
+    """
     @_builtins.property
     def entries(self) -> _containers.RepeatedCompositeFieldContainer[Global___ProfileEntry]:
         """in order of their bytes"""

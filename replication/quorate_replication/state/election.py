@@ -10,6 +10,7 @@ Rule 3: after the end their number never changes.
 In a meeting's vote they are fixed at the opening instead; see `commands/meetings.py`.
 """
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Generic, NamedTuple, Self, TypeGuard
 
@@ -22,9 +23,11 @@ from quorate_record.meetings import EntitledSet
 from quorate_replication.state import limits
 from quorate_replication.state.access import PUBLIC, Access
 from quorate_replication.state.ballot_box import BallotBox, VoteError, read_vote
+from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.collections import SortedMap
 from quorate_replication.state.meetings.meeting import parse_entitled
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.paper import Mark, Paper
 
 
 @dataclass(slots=True)
@@ -156,6 +159,10 @@ class Election(Generic[Box_co]):
     access: Access = PUBLIC
     """A meeting's vote has that of its meeting instead; see `StateStore.access`."""
     corrections: Corrections = field(default_factory=Corrections)
+    paper: Paper | None = None
+    """None unless its definition allows paper ballots."""
+    entered: int = 0
+    """The ballots that `participation` lacks: unsealed papers, or hands."""
 
     def copy(self) -> Self:
         """Return an independent copy. Large maps are copied on write."""
@@ -167,6 +174,7 @@ class Election(Generic[Box_co]):
             late=self.late.copy(),
             eligible=None if self.eligible is None else self.eligible.copy(),
             corrections=replace(self.corrections, disputed=self.corrections.disputed.copy()),
+            paper=None if self.paper is None else self.paper.copy(),
         )
 
     @property
@@ -192,18 +200,63 @@ class Election(Generic[Box_co]):
     @property
     def voted(self) -> Headcount:
         """How many have voted, and the weight of their ballots where that is known."""
-        ballots = len(self.participation) if self.deletion is None else self.deletion.ballots
+        cast = len(self.participation) + self.entered
+        ballots = cast if self.deletion is None else self.deletion.ballots
         return Headcount(ballots, self.box.total_weight(ballots))
 
     @property
     def is_untouched(self) -> bool:
-        """Whether no ballot has been counted or rejected as late."""
-        return not (self.participation or self.late)
+        """Whether no ballot has been counted, rejected as late, or handed out on paper."""
+        is_by_hands = isinstance(self.box, ContestBox) and self.box.terms.by_hands
+        return not (self.participation or self.late or self.marks or is_by_hands)
+
+    @property
+    def marks(self) -> Mapping[int, Mark]:
+        """The marks for paper ballots, by number."""
+        return {} if self.paper is None else self.paper.marks
+
+    @property
+    def awaits_paper(self) -> bool:
+        """Whether online voting is over, and it still takes marks and papers."""
+        return self.paper is not None and self.paper.is_awaited
+
+    @property
+    def deadline_us(self) -> int:
+        """When it takes no more paper; its end, if it takes none."""
+        return self.end_us + (0 if self.paper is None else self.paper.wait_s * 1_000_000)
+
+    @property
+    def closes_us(self) -> int:
+        """When the clock closes it. A meeting's vote without marks does not wait for paper."""
+        return self.end_us if self.entitled and not self.marks else self.deadline_us
+
+    @property
+    def due_us(self) -> int:
+        """When the cluster clock ends its present phase."""
+        return self.deadline_us if self.awaits_paper else self.end_us
+
+    def member_of(self, number: int) -> int:
+        """Return whose ballot a number casts: its own, unless it is a card of the entitled set."""
+        entitled = self.entitlement
+        return number if entitled is None else entitled.voters.get(number, number)
 
     def is_closed(self, cluster_us: int) -> bool:
-        """Return whether it is over by the cluster clock. It never reopens."""
+        """Return whether online voting is over by the cluster clock. It never reopens."""
         over = self.born_closed or bool(self.annulled_because) or cluster_us >= self.end_us
-        return over or self.box.closed
+        return over or self.box.closed or self.awaits_paper
+
+    def is_over(self, cluster_us: int) -> bool:
+        """Return whether it is closed, and awaits no paper either."""
+        return self.is_closed(cluster_us) and not self.awaits_paper
+
+    def takes_paper_at(self, reading_us: int) -> bool:
+        """Like `accepts_at`, for a mark or a paper. The cluster clock closes the box."""
+        return not (self.box.closed or self.annulled_because) and reading_us < self.closes_us
+
+    def stop_paper(self, at_us: int) -> None:
+        """Take no more marks and papers."""
+        if self.paper is not None:
+            self.paper.is_awaited, self.paper.closed_us = False, min(at_us, self.deadline_us)
 
     def accepts_at(self, cluster_us: int, reading_us: int) -> bool:
         """Return whether a request that its proposer read at `reading_us` is in time.
@@ -218,8 +271,14 @@ class Election(Generic[Box_co]):
         last = self.participation.get(voter)
         return last is not None and (last == request_id or self.box.was_replaced(voter, request_id))
 
-    def count(
-        self, voter: str, choice: str, request_id: bytes, vote: bytes = b"", weight: int = 1
+    def count(  # noqa: PLR0913, PLR0917 - a ballot, and its voter's weight and number
+        self,
+        voter: str,
+        choice: str,
+        request_id: bytes,
+        vote: bytes = b"",
+        weight: int = 1,
+        number: int = 0,
     ) -> Outcome:
         """Count a ballot: the answers in `vote`, or one named `choice` if `vote` is empty."""
         box, previous = self.box, self.participation.get(voter)
@@ -230,6 +289,8 @@ class Election(Generic[Box_co]):
             box.add(voter, packed, weight, previous)
         except VoteError:
             return Outcome.VOTE_INVALID if vote else Outcome.CHOICE_NOT_FOUND
+        if self.entitled and isinstance(box, ContestBox):
+            box.call_roll(self.member_of(number), packed)
         self.participation[voter] = request_id
         return Outcome.ACCEPTED
 
@@ -254,6 +315,9 @@ class Election(Generic[Box_co]):
         self.extensions = {}
         self.late = SortedMap[tuple[bytes, ...]]()
         self.late_extensions = ()
+        self.entered = 0
+        if self.paper is not None:
+            self.paper = Paper(self.paper.wait_s, closed_us=self.paper.closed_us)
         self.box.annul()
 
     def delete_ballots(self, deletion: Deletion) -> None:
@@ -262,6 +326,8 @@ class Election(Generic[Box_co]):
         self.participation = SortedMap[bytes]()
         self.late = SortedMap[tuple[bytes, ...]]()
         self.entitled = b""
+        if self.paper is not None:
+            self.paper.drop_marks()
         self.box.delete_ballots()
 
 

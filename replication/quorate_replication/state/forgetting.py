@@ -63,9 +63,19 @@ class Forgetting:
             election = self._elections.get(name)
             if election is None or election.box.is_sealed or not election.is_closed(now_us):
                 continue
-            # One without ballots adds nothing, because an officer can still remove it.
-            steps = 2 if election.annulled_because else int(bool(election.participation))
+            steps = _steps_of(election)
             self._total += steps - self._steps.pop(name, 0)
             if steps:
                 self._steps[name] = steps
             self.residue += 1
+
+
+def _steps_of(election: Election) -> int:
+    """Return what a closed election adds: one for its online ballots, and one for its papers.
+
+    One without either adds nothing, because an officer can still remove it.
+    """
+    if election.annulled_because:
+        return 2 if election.paper is None else 3
+    has_papers = election.paper is not None and election.box.closed and election.entered > 0
+    return bool(election.participation) + has_papers

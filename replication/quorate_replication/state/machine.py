@@ -94,10 +94,12 @@ class Elections(StateStore):
     def _close_due(self) -> None:
         """Close the elections that are over by the cluster clock, and log that."""
         for election in self.due_to_close():
+            if self.await_paper(election):
+                continue
             if holds(election, SealedBox):
                 close_sealed(self, election)
             elif holds(election, ContestBox):
-                self.close_contest(election)
+                self.close_contest(election, self.clock.now_us)
                 chain = audit_rows.chain_of(self, election.name)
                 audit_rows.log_event(self, "close", {"name": election.name}, chain=chain)
 

@@ -110,7 +110,7 @@ class Outcome(enum.IntEnum):
     ROLL_DIFFERS = 74
     """The roll has changed since the officer saw it."""
     HAS_CAST = 76
-    """The voter has cast a sealed ballot, so their keys stay until the board is attested."""
+    """The voter has cast a ballot, so their keys stay for now, and they get no paper."""
     ACT_REFUSED = 75
     """The action breaks a rule of sealed elections. The node explains which."""
 
@@ -151,6 +151,17 @@ class Outcome(enum.IntEnum):
     TOO_MANY_NOTICES = 132
     HAS_NOT_CAST = 133
     ALREADY_DISPUTED = 134
+
+    # Paper ballots and shows of hands. `quorate/v1/office.proto` explains all but the first.
+    ON_PAPER = 140
+    """A ballot's number is marked for paper."""
+    NO_PAPER = 141
+    ALREADY_MARKED = 142
+    HAS_OWN_KEYS = 143
+    TOO_MANY_MARKS = 144
+    TOO_MANY_PAPERS = 145
+    PAPERS_DIFFER = 146
+    TOO_MANY_HANDS = 147
 
     # The officers' store. `quorate/v1/store.proto` explains each.
     LEASE_NOT_HELD = 120

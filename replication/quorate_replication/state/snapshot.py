@@ -51,6 +51,7 @@ from quorate_replication.state.limits import (
 from quorate_replication.state.machine import Elections, FrozenElections
 from quorate_replication.state.meetings.meeting import Meeting
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.paper import Paper
 from quorate_replication.state.quotas import Creators
 from quorate_replication.state.roll.signed import Freeze, FrozenRollLog, SignedRoll, Signer
 
@@ -75,6 +76,7 @@ _RECORD_ORDER = {
     "former": 14,
     "replaced": 14,
     "answers": 14,
+    "roll_call": 14,
     "profile": 14,
     "relay": 15,
     "meeting": 16,
@@ -268,6 +270,8 @@ class SnapshotLoader:
             access=Access.load(record.access),
             corrections=_parsed(Corrections.load, record.corrections),
             deletion=_deletion(record.deletion) if record.HasField("deletion") else None,
+            paper=Paper.load(record.paper) if record.HasField("paper") else None,
+            entered=record.entered,
         )
         self.state.add_election(self._election)
 
@@ -301,10 +305,11 @@ class SnapshotLoader:
             raise SnapshotError("snapshot: answers to no question")
         for voter in record.replaced.voters:
             contest.replaced[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
-        for answer in record.answers.voters:
+        answers = contest.roll_call if record.HasField("roll_call") else contest.answers
+        for answer in (*record.answers.voters, *record.roll_call.voters):
             name = self._next_key(answer.voter_name)
             kept = pb.AnswerState(packed=answer.packed, weight=answer.weight)
-            contest.answers[name] = kept.SerializeToString(deterministic=True)
+            answers[name] = kept.SerializeToString(deterministic=True)
         for entry in record.profile.entries:
             packed = self._next_key(entry.packed.decode("latin-1"), blank=True)
             contest.profiles[question][packed] = entry.weight
@@ -327,7 +332,8 @@ class SnapshotLoader:
         return key
 
 
-_PARTS = {"participation": 1, "late": 2, "former": 3, "replaced": 4, "answers": 5, "profile": 6}
+_PART_ORDER = ("participation", "late", "former", "replaced", "answers", "roll_call", "profile")
+_PARTS = {kind: place for place, kind in enumerate(_PART_ORDER, 1)}
 _OUTCOMES = frozenset(map(int, Outcome))
 
 
@@ -611,6 +617,8 @@ def _election_record(election: Election) -> pb.ElectionState:
         electorate=election.electorate_id,
         access=election.access.save(),
         corrections=election.corrections.save(),
+        paper=None if election.paper is None else election.paper.save(),
+        entered=election.entered,
     )
     election.box.save(record)
     if election.eligible is not None:

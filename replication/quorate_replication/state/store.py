@@ -105,7 +105,7 @@ class StateStore:
         self.drafts = SortedMap[bytes]()
         """Definitions of elections that are not announced yet, by name."""
         self.elections = SortedMap[Election]()
-        self.relays = Relays(self._is_over)
+        self.relays = Relays(self._is_final)
         self.meetings = Meetings()
         self.office = OfficeStore()
         self.listing_version = object()
@@ -159,6 +159,7 @@ class StateStore:
         del self.elections[election.name]
         self.listing_version = object()
         self._unshared.discard(election.name)
+        self.uncounted.pop(election.name, None)
         self.eligible.forget(election.name)
         self.forgetting.residue += 1  # the log may hold ballots that it rejected
         self.meetings.reset_vote(election.name)
@@ -175,12 +176,12 @@ class StateStore:
         return election
 
     def end_moved(self, election: Election) -> None:
-        """Index an election's new end."""
-        self._ends.add(election.end_us, election.name)
+        """Index an election's new end, or its deadline once it awaits paper."""
+        self._ends.add(election.due_us, election.name)
         self.eligible.watch(election)
         self.forgetting.watch(election)
         if election.box.logs_close and not election.box.closed:
-            self._closings.add(election.end_us, election.name)
+            self._closings.add(election.due_us, election.name)
 
     def due_to_close(self) -> list[Election]:
         """Return the elections that have ended since the last call, in the order of their ends.
@@ -196,11 +197,27 @@ class StateStore:
     def _must_close(self, election: Election) -> bool:
         if election.annulled_because:
             return False
+        if election.awaits_paper:
+            return self.clock.now_us >= election.deadline_us
         return election.box.logs_close and not election.box.closed and self.is_closed(election)
 
-    def close_contest(self, election: Election[ContestBox]) -> None:
+    def await_paper(self, election: Election) -> bool:
+        """End only online voting, if paper may still come. Return false if it must close."""
+        if election.closes_us <= max(election.end_us, self.clock.now_us):
+            return False
+        election = self.mutable(election)
+        if election.paper is not None:
+            election.paper.is_awaited = True
+        if holds(election, ContestBox):
+            election.box.forget_answers()
+        self.end_moved(election)
+        self.eligible.ended(election.name)
+        return True
+
+    def close_contest(self, election: Election[ContestBox], at_us: int) -> None:
         """Close an election for good, and forget who answered what."""
         election = self.mutable(election)
+        election.stop_paper(at_us)
         election.box.close()
         self.forgetting.watch(election)
         self.eligible.ended(election.name)
@@ -311,7 +328,7 @@ class StateStore:
         """Return the sealed election that was announced under an id."""
         return self._sealed_named(self._ids.get(election_id, ""))
 
-    def _is_over(self, election_id: bytes) -> bool:
+    def _is_final(self, election_id: bytes) -> bool:
         election = self.by_id(election_id)
         return election is not None and bool(election.annulled_because or election.box.last_actions)
 
@@ -345,13 +362,18 @@ class StateStore:
         )
 
     def is_closed(self, election: Election) -> bool:
-        """Return whether an election is over by the cluster clock."""
+        """Return whether online voting is over by the cluster clock."""
         return election.is_closed(self.clock.now_us)
+
+    def is_over(self, election: Election) -> bool:
+        """Return whether an election takes no more ballots, not even on paper."""
+        return election.is_over(self.clock.now_us)
 
     def count_facts(self, election: Election[ContestBox]) -> CountFacts:
         """Return what an election's count needs besides its box. The close fixes all of it."""
         size = self.eligible.size(election)
-        return CountFacts(election.voted, size, election.box.withdrawn, election.presence)
+        paper = None if election.paper is None else election.paper.totals
+        return CountFacts(election.voted, size, election.box.withdrawn, election.presence, paper)
 
     def open_until(self, name: str) -> int | None:
         """Return the end of the election of that name; None if it is over, or there is none."""
@@ -373,8 +395,8 @@ class StateStore:
         return [election for _, election in self.elections.in_order()]
 
     def next_end_us(self) -> int | None:
-        """Return when the next election opens or ends, in microseconds, or None."""
-        times = (self._ends.first(self._is_open_until), self._openings.first(self._opens_at))
+        """Return when the next election opens, ends or reaches its deadline for paper, or None."""
+        times = (self._ends.first(self._is_due_at), self._openings.first(self._opens_at))
         return min((time_us for time_us in times if time_us is not None), default=None)
 
     def _opens_at(self, name: str, opens_us: int) -> bool:
@@ -382,5 +404,6 @@ class StateStore:
         waits = election is not None and not self.is_closed(election)
         return waits and opens_us > self.clock.now_us
 
-    def _is_open_until(self, name: str, end_us: int) -> bool:
-        return self.open_until(name) == end_us
+    def _is_due_at(self, name: str, due_us: int) -> bool:
+        election = self.elections.get(name)
+        return election is not None and not self.is_over(election) and election.due_us == due_us

@@ -30,6 +30,7 @@ from quorate_replication import Elections, Replica
 from quorate_replication.state.ballot_box.sealed import SIGNATURE_BYTES, SealedBox
 from quorate_replication.state.collections import SortedView
 from quorate_replication.state.commands.sealed import history_of
+from quorate_replication.state.paper import Mark
 from quorate_replication.state.roll.voters import unpack
 
 _T = TypeVar("_T")
@@ -93,6 +94,7 @@ class _FrozenBallots(NamedTuple):
 
     ballots: SortedView[bytes]
     voters: SortedView[bytes]
+    marks: Mapping[int, Mark]
 
 
 class DocumentBuilder:
@@ -253,7 +255,7 @@ class DocumentBuilder:
         try:
             return self._store.put(_rows(definition, cast))
         finally:
-            for view in cast:
+            for view in (cast.ballots, cast.voters):
                 deque(view.dismantle(), maxlen=0)
 
     async def _fetch_board(self, name: str, sealed: SealedBox) -> StoredBoard:
@@ -287,9 +289,9 @@ def _circumstances(state: Elections, e: bytes) -> dict[str, object]:
 def _freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:
     election = state.sealed(e)
     if election is None:
-        return _FrozenBallots(SortedView[bytes](), SortedView[bytes]())
+        return _FrozenBallots(SortedView[bytes](), SortedView[bytes](), {})
     voters = state.roll_of(election.electorate_id).roll.freeze()
-    return _FrozenBallots(election.participation.freeze(), voters)
+    return _FrozenBallots(election.participation.freeze(), voters, dict(election.marks))
 
 
 def _rows(definition: Definition, cast: _FrozenBallots) -> Iterator[bytes]:
@@ -300,5 +302,6 @@ def _rows(definition: Definition, cast: _FrozenBallots) -> Iterator[bytes]:
         if number:
             signature, c_0 = ballot[:SIGNATURE_BYTES], ballot[SIGNATURE_BYTES:]
             weight = definition.ballot_weight(number, voter.weight)
-            row = BoardRow(number, voter.ballot_key, c_0, signature, weight)
+            key = cast.marks[number].key if number in cast.marks else voter.ballot_key
+            row = BoardRow(number, key, c_0, signature, weight)
             yield row.written + b"\n"

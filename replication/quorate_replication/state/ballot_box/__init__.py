@@ -15,7 +15,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import ClassVar, NamedTuple, Protocol, Self, cast
 
-from quorate_counting.answers import check, pack
+from quorate_counting.answers import SPOILT, SPOILT_PACKED, check, pack
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_proto.internal import snapshot_pb2 as pb
@@ -126,22 +126,31 @@ _RANK = rf"(?:{_NUMBER}|\[{_NUMBER}(?:,{_NUMBER})*\])"
 _ANSWER = rf"\[(?:{_RANK}(?:,{_RANK})*)?\]"
 _VOTE = re.compile(rf"\[{_ANSWER}(?:,{_ANSWER})*\]".encode())
 """Matches only canonical JSON, so a vote need not be encoded again for comparison."""
+_PAPER = re.compile(rf"\[(?:{_ANSWER}|{SPOILT})(?:,(?:{_ANSWER}|{SPOILT}))*\]".encode())
 
 
 class VoteError(ValueError):
     """An invalid vote. The message never reveals a choice."""
 
 
-def read_vote(questions: Sequence[Question], vote: bytes) -> tuple[bytes, ...]:
-    """Return the answers of a vote (canonical JSON), each packed. Raises VoteError."""
-    if not _VOTE.fullmatch(vote):
+def read_vote(
+    questions: Sequence[Question], vote: bytes, *, on_paper: bool = False
+) -> tuple[bytes, ...]:
+    """Return the answers of a vote (canonical JSON), each packed. Raises VoteError.
+
+    Only an answer `on_paper` can be spoilt.
+    """
+    if not (_PAPER if on_paper else _VOTE).fullmatch(vote):
         raise VoteError("a vote is a list of answers, lists of whole numbers, in canonical JSON")
     given: list[object] = json.loads(vote)
     if len(given) != len(questions):
         raise VoteError(f"there are {len(questions)} questions, and {len(given)} answers")
     packed: list[bytes] = []
     for number, (question, answer) in enumerate(zip(questions, given, strict=True), 1):
-        if error := check(question, answer):
+        if answer == SPOILT:
+            packed.append(SPOILT_PACKED)
+        elif error := check(question, answer):
             raise VoteError(f"question {number}: {error}")
-        packed.append(pack(question, cast("Sequence[int]", answer)))
+        else:
+            packed.append(pack(question, cast("Sequence[int]", answer)))
     return tuple(packed)

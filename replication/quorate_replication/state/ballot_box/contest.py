@@ -1,7 +1,8 @@
 """The ballot box of an election that an officer announced with a definition.
 
 Rule 1: the profiles count how often each answer was given. They share no order with who voted.
-Rule 2: who answered what is kept only if voters may vote again, and only until the close.
+Rule 2: who answered what is kept only if voters may vote again, and only until online voting
+ends. A roll call keeps it by the member's number, until the ballots are deleted.
 Rule 3: withdrawals end at the close, so every count of a closed box has the same input.
 """
 
@@ -11,13 +12,17 @@ from functools import lru_cache
 from itertools import chain
 from typing import ClassVar, NamedTuple
 
+from quorate_counting import answers as packing
 from quorate_counting.answers import pack
+from quorate_counting.counter import count
 from quorate_counting.decision import Context
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
+from quorate_counting.result import Result
 from quorate_counting.rules import Headcount, Presence
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_proto.signing.encoding import from_json, to_json
+from quorate_record.offline_votes import Hands
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BoxSummary, VoteError
 from quorate_replication.state.collections import SortedMap, SortedView
@@ -27,6 +32,7 @@ from quorate_replication.state.limits import (
     batched,
     late_chunk,
 )
+from quorate_replication.state.paper import PaperTotals
 
 _CACHE_SIZE = 128
 """Parsed definitions, which every ballot needs. A long one takes a few hundred kilobytes."""
@@ -41,11 +47,21 @@ def parse_definition(definition: bytes) -> Definition:
     return read
 
 
+def profile_layout(terms: Definition) -> tuple[tuple[int, bool], ...]:
+    """Return for each profile the number of its question, and whether it adds up weights.
+
+    Each question has one. Those with a majority by heads have a second one, at the end.
+    """
+    own = enumerate(map(terms.is_weighted, terms.questions))
+    by_heads = ((at, False) for at, each in enumerate(terms.questions) if each.heads_majority)
+    return (*own, *by_heads)
+
+
 @lru_cache(_CACHE_SIZE)
-def _weighting(definition: bytes) -> tuple[bool, tuple[bool, ...]]:
-    """Return whether anything uses the voters' weights, and whether each question's count does."""
+def _weighting(definition: bytes) -> tuple[bool, tuple[tuple[int, bool], ...]]:
+    """Return whether anything uses the voters' weights, and the layout of the profiles."""
     terms = parse_definition(definition)
-    return terms.uses_weights, tuple(map(terms.is_weighted, terms.questions))
+    return terms.uses_weights, profile_layout(terms)
 
 
 class CountFacts(NamedTuple):
@@ -55,16 +71,21 @@ class CountFacts(NamedTuple):
     electorate: Headcount
     withdrawn: Mapping[str, Sequence[int]]
     presence: Presence | None = None
+    paper: PaperTotals | None = None
 
-    def context(self, terms: Definition, question: Question) -> Context:
-        """Return the facts as the count of one question takes them."""
-        return Context(
+    def count_question(
+        self, terms: Definition, question: Question, profiles: Sequence[packing.Profile], lot: bytes
+    ) -> Result:
+        """Count one question, given its one or two profiles."""
+        context = Context(
             entitled=self.electorate,
             voted=self.voted,
             weighted=terms.is_weighted(question),
             withdrawn=self.withdrawn.get(question.id, ()),
             presence=self.presence,
+            heads=profiles[1] if question.heads_majority else None,
         )
+        return count(question, profiles[0], lot, context)
 
 
 Profile = SortedMap[int]
@@ -73,7 +94,7 @@ Profile = SortedMap[int]
 
 @dataclass(slots=True)
 class ContestBox:
-    """A `BallotBox` with a definition and one profile for each question."""
+    """A `BallotBox` with a definition, and the profiles of `profile_layout`."""
 
     is_sealed: ClassVar[bool] = False
     logs_close: ClassVar[bool] = True
@@ -89,6 +110,8 @@ class ContestBox:
     """By voter, an `AnswerState` without the name. Kept only while they may vote again."""
     replaced: SortedMap[tuple[bytes, ...]] = field(default_factory=SortedMap[tuple[bytes, ...]])
     """By voter, the request ids of their replaced ballots, oldest first."""
+    roll_call: SortedMap[bytes] = field(default_factory=SortedMap[bytes])
+    """Like `answers`, by `roll_call_key`."""
     closed: bool = False
 
     result: bytes = b""
@@ -102,7 +125,7 @@ class ContestBox:
     def create(cls, definition: bytes) -> "ContestBox":
         """Return an empty box."""
         parsed = parse_definition(definition)
-        return cls(definition, [Profile() for _ in parsed.questions], parsed.opens_us)
+        return cls(definition, [Profile() for _ in profile_layout(parsed)], parsed.opens_us)
 
     def copy(self) -> "ContestBox":
         return replace(
@@ -110,6 +133,7 @@ class ContestBox:
             profiles=[profile.copy() for profile in self.profiles],
             answers=self.answers.copy(),
             replaced=self.replaced.copy(),
+            roll_call=self.roll_call.copy(),
         )
 
     @property
@@ -162,21 +186,61 @@ class ContestBox:
         weight = weight if _weighting(self.definition)[0] else 1
         if former := self.answers.get(voter):
             previous = pb.AnswerState.FromString(former)
-            self._add(previous.packed, previous.weight, -1)
-        self._add(packed, weight, 1)
+            self.tally(previous.packed, previous.weight, -1)
+        self.tally(packed, weight, 1)
         if self.terms.revote:
             kept = pb.AnswerState(packed=packed, weight=weight)
             self.answers[voter] = kept.SerializeToString(deterministic=True)
+
+    def tally(self, packed: Sequence[bytes], weight: int, ballots: int) -> None:
+        """Add equal ballots to the profiles, or take some out if their number is negative."""
+        self.weight += ballots * weight
+        layout = _weighting(self.definition)[1]
+        for profile, (question, by_weight) in zip(self.profiles, layout, strict=True):
+            key = packed[question].decode("latin-1")
+            total = profile.get(key, 0) + (ballots * weight if by_weight else ballots)
+            if total:
+                profile[key] = total
+            else:
+                del profile[key]
+
+    def call_roll(self, member: int, packed: Sequence[bytes]) -> None:
+        """Keep a member's answers, if this is a roll call."""
+        if self.terms.roll_call:
+            kept = pb.AnswerState(packed=packed).SerializeToString(deterministic=True)
+            self.roll_call[roll_call_key(member)] = kept
+
+    def set_hands(self, hands: Hands) -> None:
+        """Fill an empty box with the valid totals of a show of hands, and close it."""
+        (question,) = self.terms.questions
+        layout = _weighting(self.definition)[1]
+        for profile, (_, by_weight) in zip(self.profiles, layout, strict=True):
+            for answer, total in hands.profile(question, by_weight=by_weight).items():
+                profile[answer.decode("latin-1")] = total
+        self.weight = hands.voted.weight
+        self.close()
+
+    def profiles_of(self, question: int) -> list[packing.Profile]:
+        """Return a question's one or two profiles, as a count takes them."""
+        return [
+            {packed.encode("latin-1"): votes for packed, votes in profile.in_order()}
+            for profile, (of, _) in zip(self.profiles, _weighting(self.definition)[1], strict=True)
+            if of == question
+        ]
 
     def record(self, digest: bytes) -> None:
         """Store the result's digest, and publish it unless an officer must do that."""
         self.result = digest
         self.published = not self.terms.publish_by_hand
 
-    def close(self) -> None:
-        """Forget who answered what."""
-        self.closed = True
+    def forget_answers(self) -> None:
+        """Forget who answered what, once nobody can vote again."""
         self.answers = SortedMap[bytes]()
+
+    def close(self) -> None:
+        """Take no more ballots of any kind."""
+        self.closed = True
+        self.forget_answers()
 
     def annul(self) -> None:
         self.close()
@@ -186,12 +250,14 @@ class ContestBox:
     def delete_ballots(self) -> None:
         self.profiles = [Profile() for _ in self.profiles]
         self.replaced = SortedMap[tuple[bytes, ...]]()
+        self.roll_call = SortedMap[bytes]()
 
     def dismantle(self) -> Iterator[None]:
         views: Iterable[SortedView[int] | SortedView[bytes] | SortedView[tuple[bytes, ...]]]
         views = (
             self.answers.freeze(),
             self.replaced.freeze(),
+            self.roll_call.freeze(),
             *(p.freeze() for p in self.profiles),
         )
         return chain.from_iterable(view.dismantle() for view in views)
@@ -218,11 +284,10 @@ class ContestBox:
     def extra_records(self) -> Iterator[pb.SnapshotRecord]:
         for replaced in batched(self.replaced.in_order(), PARTICIPANTS_PER_RECORD):
             yield pb.SnapshotRecord(replaced=late_chunk(replaced))
-        for answered in batched(self.answers.in_order(), ANSWERED_PER_RECORD):
-            chunk = pb.AnswerChunk()
-            for name, kept in answered:
-                chunk.voters.add(voter_name=name).MergeFromString(kept)
+        for chunk in _answer_chunks(self.answers):
             yield pb.SnapshotRecord(answers=chunk)
+        for chunk in _answer_chunks(self.roll_call):
+            yield pb.SnapshotRecord(roll_call=chunk)
         for profile in self.profile_chunks():
             yield pb.SnapshotRecord(profile=profile)
 
@@ -236,13 +301,15 @@ class ContestBox:
                 )
                 yield pb.ProfileChunk(question=question, entries=entries)
 
-    def _add(self, packed: Sequence[bytes], weight: int, sign: int) -> None:
-        self.weight += sign * weight
-        weighted = _weighting(self.definition)[1]
-        for profile, answer, by_weight in zip(self.profiles, packed, weighted, strict=True):
-            key = answer.decode("latin-1")
-            total = profile.get(key, 0) + (sign * weight if by_weight else sign)
-            if total:
-                profile[key] = total
-            else:
-                del profile[key]
+
+def roll_call_key(member: int) -> str:
+    """Return a key that sorts as the member's number does."""
+    return f"{member:016d}"
+
+
+def _answer_chunks(answers: SortedMap[bytes]) -> Iterator[pb.AnswerChunk]:
+    for answered in batched(answers.in_order(), ANSWERED_PER_RECORD):
+        chunk = pb.AnswerChunk()
+        for name, kept in answered:
+            chunk.voters.add(voter_name=name).MergeFromString(kept)
+        yield chunk

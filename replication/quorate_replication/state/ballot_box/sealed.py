@@ -246,6 +246,8 @@ class SealedBox:
             audience=MEMBERS if terms.audience else PUBLIC,
             latecomers=terms.latecomers if terms.codes else None,
             officers_see_voters=terms.officers_see_voters,
+            paper_s=terms.paper_s,
+            weight_unit=terms.weight_unit,
         )
 
     def pack_choice(self, choice: str) -> Sequence[bytes]:

@@ -1,8 +1,8 @@
 """The signed actions `notice`, `disputed` and `disclose`, and what results state of corrections.
 
 Rule 1: a notice comes before the end, and stays for good.
-Rule 2: a dispute is about an entry that has a ballot. The ballot stays and counts, or the registrar
-could undo anybody's vote.
+Rule 2: a dispute is about an entry that has a ballot, or a mark for paper. That stays and counts,
+or the registrar could undo anybody's vote.
 """
 
 from typing import NamedTuple, cast
@@ -16,6 +16,7 @@ from quorate_record.formats.audit_log import Action
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.audit_rows import action_row
+from quorate_replication.state.commands.paper import ballot_weight
 from quorate_replication.state.commands.sealed import has_valid_ballot, history_of, log_if_allowed
 from quorate_replication.state.commands.voters import is_in_time
 from quorate_replication.state.election import Election, holds
@@ -121,6 +122,8 @@ def _check_dispute(state: StateStore, election: Election, number: int) -> Outcom
         return Outcome.VOTER_NOT_FOUND
     if number in election.corrections.disputed:
         return Outcome.ALREADY_DISPUTED
+    if number in election.marks:
+        return Outcome.ACCEPTED
     entitled = election.entitlement  # a login id may have returned to a meeting under a new number
     has_cast = entry.name in election.participation and (not entitled or number in entitled.voters)
     if has_cast and holds(election, SealedBox):
@@ -129,15 +132,7 @@ def _check_dispute(state: StateStore, election: Election, number: int) -> Outcom
 
 
 def _add_dispute(state: StateStore, election: Election, number: int) -> None:
-    entry = state.roll_of(election.electorate_id).voters.sealed_voter(number)
-    weight = 1 if entry is None else entry.weight
-    if holds(election, SealedBox):
-        weight = election.box.terms.ballot_weight(number, weight)
-    elif not (holds(election, ContestBox) and election.box.terms.uses_weights):
-        weight = 1
-    elif (entitled := election.entitlement) is not None:
-        weight = entitled.weight_of(number)
-    state.mutable(election).corrections.disputed[number] = weight
+    state.mutable(election).corrections.disputed[number] = ballot_weight(state, election, number)
 
 
 def disclose(state: StateStore, action: Disclose, *_: object) -> Outcome:

@@ -3,7 +3,7 @@
 Rule 1: a candidate withdraws only before the close. Ballots stay as they are, and later ones may
 still name the candidate. The count skips them.
 Rule 2: a casting vote follows the committed count, which it never changes. A motion has only one.
-Rule 3: an unsealed motion is counted again here, to see that it is tied. It has at most four
+Rule 3: an unsealed motion is counted again here, to see that it is tied. It has at most five
 distinct answers. Of a sealed one the state has only the outcome's hash, so the proposing node
 checks the tie, and so does every audit.
 
@@ -12,7 +12,6 @@ A sealed election keeps both actions only as rows of the audit log, which its hi
 
 from collections.abc import Collection, Mapping, Sequence
 
-from quorate_counting.counter import count
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.questions import Question
 from quorate_proto.internal import command_pb2 as pb
@@ -96,10 +95,12 @@ def has_open_tie(state: StateStore, election: Election[ContestBox]) -> bool:
 
 def _is_tied(state: StateStore, election: Election[ContestBox], motion: Question) -> bool:
     box = election.box
-    answers = box.profiles[box.terms.questions.index(motion)]
-    profile = {packed.encode("latin-1"): votes for packed, votes in answers.in_order()}
-    context = state.count_facts(election).context(box.terms, motion)
-    return awaits_casting_vote(motion, count(motion, profile, b"", context))  # it draws no lot
+    profiles, facts = (
+        box.profiles_of(box.terms.questions.index(motion)),
+        state.count_facts(election),
+    )
+    result = facts.count_question(box.terms, motion, profiles, b"")  # it draws no lot
+    return awaits_casting_vote(motion, result)
 
 
 def give_sealed_casting_vote(state: StateStore, act: pb.Act, row: Action) -> Outcome:

@@ -31,7 +31,7 @@ def check_deletion(state: StateStore, election: Election) -> Outcome:
     """Return ACCEPTED if an election is finished and still has its ballots, or the rejection."""
     if election.deletion is not None:
         return Outcome.ELECTION_DELETED
-    if not state.is_closed(election):
+    if not state.is_over(election):
         return Outcome.ELECTION_OPEN
     if holds(election, SealedBox) and election.box.last_actions is None:
         return Outcome.NOT_FINAL
@@ -48,15 +48,16 @@ def check_deletion(state: StateStore, election: Election) -> Outcome:
 def finish_us(state: StateStore, election: Election) -> int:
     """Return the time from which an election's retention period counts.
 
-    That is its end, or the end of its meeting, or when a sealed one became final. Before it is
-    finished, this is an estimate.
+    That is its end, the end of its paper ballots or of its meeting, or when a sealed one became
+    final. Before it is finished, this is an estimate.
     """
     meeting = state.meetings.of_vote(election.name)
     ended_us = 0 if meeting is None else meeting.ended_us
     if holds(election, SealedBox) and election.box.last_actions is not None:
         final = history_of(state, election.box).final_action
         return min(max(ended_us, 0 if final is None else final.at_us), limits.LATEST_US)
-    return min(ended_us or election.end_us, limits.LATEST_US)
+    closed_us = 0 if election.paper is None else election.paper.closed_us
+    return min(ended_us or closed_us or election.deadline_us, limits.LATEST_US)
 
 
 def expire_us(state: StateStore, election: Election) -> int | None:

@@ -9,13 +9,14 @@ Rule 3: an entry keeps its keys while a ballot depends on them: until the close,
 Rule 4: a meeting's electorate follows the member list, and a `change` brings a struck entry back.
 But it takes only additions and new keys while a secret vote has no board.
 Rule 5: nothing changes after the end.
+Rule 6: only a meeting has guests, whose weight is 1. No entry gets the key of a mark for paper.
 """
 
 from collections.abc import Sequence
 
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.electorate import ID_BYTES
+from quorate_proto.signing.electorate import GUEST, ID_BYTES
 from quorate_proto.signing.roll import Act, Add, Change, Reissue
 from quorate_record.action_types import DropElectorate
 from quorate_record.formats.signed_messages import Head
@@ -70,13 +71,24 @@ class _Rules:
         elections = elections_of(state, electorate)
         self._election = elections[0] if elections and not electorate.is_meeting else None
         self._running = [
-            each for each in elections if awaits_board(each) or not state.is_closed(each)
+            each for each in elections if awaits_board(each) or not state.is_over(each)
         ]
         self._is_frozen = self._election is not None or any(map(awaits_board, elections))
-        self._kinds = KINDS if self._election else (*KINDS, card_group(electorate.id))
+        self._kinds: tuple[str, ...] = (
+            KINDS if self._election else (*KINDS, card_group(electorate.id))
+        )
+        if electorate.is_meeting:
+            self._kinds += (GUEST,)
+        self._mark_keys = [each.paper.keys for each in elections if each.paper is not None]
         self._added = 0
 
     def check(self, change: Act, voter: Voter | None, _: int, /) -> Outcome:
+        if isinstance(change, Add | Reissue) and any(
+            change.ballot_key in keys or change.login_key in keys for keys in self._mark_keys
+        ):
+            return Outcome.KEY_TAKEN
+        if isinstance(change, Add | Change) and change.group == GUEST and change.weight != 1:
+            return Outcome.WEIGHT_INVALID
         if isinstance(change, Add):
             return self._check_addition(change)
         if voter is None:
@@ -104,7 +116,9 @@ class _Rules:
 
 
 def _has_ballot(election: Election, entry: Voter) -> bool:
-    """Return whether an entry has a ballot. A forged one gives way until the close."""
+    """Return whether an entry's keys have a ballot. A forged one gives way until the close."""
+    if entry.number in election.marks:
+        return False
     cast = election.participation.get(entry.name)
     if cast is not None and holds(election, SealedBox) and not election.box.closed:
         return is_signed_by_voter(election.box.e, entry.ballot_key, cast)
@@ -181,7 +195,7 @@ def _note_order(electorate: Electorate, changes: Sequence[Act]) -> None:
 def _count_corrections(state: StateStore, electorate: Electorate, changes: Sequence[Act]) -> None:
     """Count a batch in the open election. Nobody is added to a meeting's vote."""
     for election in elections_of(state, electorate):
-        if state.is_closed(election):
+        if state.is_over(election):
             continue
         counts = state.mutable(election).corrections
         for change in changes:

@@ -22,7 +22,7 @@ from quorate_record.meetings import is_card_group
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.collections import SortedMap
 from quorate_replication.state.commands.electorates import awaits_board, can_change, elections_of
-from quorate_replication.state.commands.meetings import may_cast, member_groups
+from quorate_replication.state.commands.meetings import may_attend, may_cast
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.meetings.meeting import Meeting, Stage
 from quorate_replication.state.outcome import Outcome
@@ -112,7 +112,7 @@ def _by_voter(election: Election) -> Iterator[SortedMap[Any]]:
 def obstacles(state: StateStore, voter: Voter, reading_us: int) -> Iterator[Obstacle]:
     """Yield what keeps a person from being erased. `reading_us` is the proposer's clock."""
     now_us = max(state.clock.now_us, reading_us)
-    running = [each for each in state.elections.values() if not state.is_closed(each)]
+    running = [each for each in state.elections.values() if not state.is_over(each)]
     for election in running:
         # A ballot that one clock found late is remembered, so that a repeat is not counted.
         if voter.name in election.participation or voter.name in election.late:
@@ -125,7 +125,7 @@ def obstacles(state: StateStore, voter: Voter, reading_us: int) -> Iterator[Obst
         if not electorate.name:
             yield Obstacle(Reason.ROLL_FROZEN, "")
         for election in elections_of(state, electorate) if entry.registered else ():
-            if awaits_board(election) and state.is_closed(election):
+            if awaits_board(election) and state.is_over(election):
                 yield Obstacle(Reason.ROLL_FROZEN, election.name)
     for election_id, _ in state.freezes if voter.registered and voter.number else ():
         sealed = state.by_id(election_id)
@@ -136,7 +136,7 @@ def _meeting_obstacles(state: StateStore, meeting: Meeting, name: str) -> Iterat
     voter, attendance = state.roll_of(meeting.electorate_id).roll.get(name), meeting.attendance
     if voter is None or not voter.number or meeting.stage is Stage.ENDED:
         return
-    if meeting.stage is Stage.OPEN and voter.group in member_groups(meeting):
+    if meeting.stage is Stage.OPEN and may_attend(state, meeting, voter.number):
         yield Obstacle(Reason.MEETING_OPEN, meeting.name)
     elif voter.number in attendance.proxies or voter.number in attendance.held:
         yield Obstacle(Reason.PROXY, meeting.name)

@@ -6,9 +6,10 @@ Rule 2: the chair signs the set of a revision that they have read. It is replaye
 so check-ins since then do not fail the opening. They count from the next vote on.
 Rule 3: that revision was current less than a minute ago, and is not older than the last vote's.
 From format 6, no officer has revoked a proxy since, which would fail the audit.
-Rule 4: at most one vote of a meeting is open.
+Rule 4: at most one vote of a meeting is open, or awaits paper.
 Rule 5: check-ins leave no row in the audit log.
 Rule 6: the members and cards of a meeting with an electorate are its entries, and not the roll's.
+Rule 7: a guest is an entry that checks in and holds proxies. It has no ballot, and is in no total.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -18,10 +19,10 @@ from typing import TypeVar
 
 from quorate_common.data_format import DataFormat
 from quorate_counting.decision import needs_meeting
-from quorate_counting.definition import MEMBERS
+from quorate_counting.definition import MEMBERS, Definition
 from quorate_counting.questions import Question
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.electorate import READ_TOKEN_BYTES
+from quorate_proto.signing.electorate import GUEST, READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import MAX_JSON_INT, to_json
 from quorate_record.action_types import (
     GiveProxy,
@@ -30,6 +31,9 @@ from quorate_record.action_types import (
     PutMeeting,
     PutVote,
     RevokeProxy,
+    ShowCode,
+    ShowOfHands,
+    ShowVote,
 )
 from quorate_record.meetings import (
     MAX_VOTE_US,
@@ -48,6 +52,7 @@ from quorate_replication.state.electorates import KINDS
 from quorate_replication.state.meetings.attendance import Event, Kind
 from quorate_replication.state.meetings.meeting import Meeting, Stage, Vote
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.paper import Paper
 from quorate_replication.state.store import StateStore
 
 MAX_STALE_US = 60_000_000
@@ -59,13 +64,13 @@ A = TypeVar("A", bound=MeetingAction)
 def on_meeting(
     change: Callable[[StateStore, Meeting, A, pb.Act, int], Outcome],
 ) -> Callable[[StateStore, A, pb.Act, pb.Batch], Outcome]:
-    """Make a handler that first finds the meeting, which must not have ended."""
+    """Make a handler that first finds the meeting. Only a show of hands can follow its end."""
 
     def handle(state: StateStore, action: A, act: pb.Act, batch: pb.Batch) -> Outcome:
         meeting = state.meetings.get(action.name)
         if meeting is None or meeting.terms.meeting_id != action.meeting_id:
             return Outcome.MEETING_NOT_FOUND
-        if meeting.stage is Stage.ENDED:
+        if meeting.stage is Stage.ENDED and not isinstance(action, ShowOfHands):
             return Outcome.MEETING_ENDED
         if (
             isinstance(action, OpenVote)
@@ -73,12 +78,12 @@ def on_meeting(
             and meeting.attendance.has_revocation_since(action.revision)
         ):
             return Outcome.ATTENDANCE_DIFFERS  # rule 3
-        return change(state, meeting, action, act, _now_us(state, batch))
+        return change(state, meeting, action, act, time_of(state, batch))
 
     return handle
 
 
-def _now_us(state: StateStore, batch: pb.Batch) -> int:
+def time_of(state: StateStore, batch: pb.Batch) -> int:
     """Return the time as the audit log has it. The cluster clock lags while the cluster is idle."""
     return min(max(state.clock.now_us, batch.clock_us, 0), MAX_JSON_INT)
 
@@ -179,10 +184,10 @@ def end(state: StateStore, meeting: Meeting, _: object, __: pb.Act, now_us: int)
     """End a meeting for good."""
     if meeting.stage is Stage.PLANNED:
         return Outcome.MEETING_NOT_OPEN
-    if _has_open_vote(state, meeting):
+    if has_open_vote(state, meeting):
         return Outcome.ANOTHER_VOTE_OPEN
     meeting = _drop_unannounced(state, meeting)
-    meeting.stage, meeting.ended_us = Stage.ENDED, now_us
+    meeting.stage, meeting.ended_us, meeting.shown = Stage.ENDED, now_us, ""
     return Outcome.ACCEPTED
 
 
@@ -212,6 +217,19 @@ def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, 
         ):
             return Outcome.MEETING_FULL
     state.meetings.set_votes(meeting, tuple(votes))
+    if not action.draft and meeting.shown == action.vote:
+        state.meetings.mutable(meeting).shown = ""
+    return Outcome.ACCEPTED
+
+
+def show_vote(state: StateStore, meeting: Meeting, action: ShowVote, *_: object) -> Outcome:
+    """Put an unopened vote before the members, or none."""
+    if action.vote:
+        if (vote := meeting.vote(action.vote)) is None:
+            return Outcome.DRAFT_NOT_FOUND
+        if vote.turn:
+            return Outcome.VOTE_OPENED
+    state.meetings.mutable(meeting).shown = action.vote
     return Outcome.ACCEPTED
 
 
@@ -235,23 +253,44 @@ def open_vote(
     if (rejection := _check_opening(state, meeting, vote, action, now_us)) is not None:
         return rejection
     draft = VoteDraft.read(vote.draft)
+    entitled = signed_set(state, meeting, draft, action)
+    if isinstance(entitled, Outcome):
+        return entitled
+    terms = draft.definition(meeting.terms, action.ends_us)
+    election = None if draft.secret else plain_election(state, terms, action, act)
+    if isinstance(election, Outcome):
+        return election
+    fix_entitled(state, meeting, vote._replace(opened_us=now_us), entitled, election)
+    return Outcome.ACCEPTED
+
+
+def signed_set(
+    state: StateStore, meeting: Meeting, draft: VoteDraft, action: OpenVote | ShowOfHands
+) -> EntitledSet | Outcome:
+    """Return the entitled set that the chair has signed (rule 2), or the rejection."""
     entitled = entitled_set(state, meeting, draft.excluded, action.revision)
     if entitled.digest != action.entitled:
         return Outcome.ATTENDANCE_DIFFERS
     if not entitled.presence.voting.voters:
         return Outcome.NOBODY_ENTITLED
-    if not _has_room(state, len(entitled.written)):
-        return Outcome.MEETING_FULL
-    election = None if draft.secret else _plain_election(state, meeting, draft, action, act)
-    if isinstance(election, Outcome):
-        return election
+    return entitled if _has_room(state, len(entitled.written)) else Outcome.MEETING_FULL
+
+
+def fix_entitled(
+    state: StateStore,
+    meeting: Meeting,
+    vote: Vote,
+    entitled: EntitledSet,
+    election: Election | None,
+) -> None:
+    """Make a vote the current one, with this set, and add its election if it has one yet."""
     meeting = _drop_unannounced(state, meeting)
     turn = 1 + max(each.turn for each in meeting.votes)
-    meeting.update(Vote(vote.name, vote.draft, entitled.written, entitled.presence, turn, now_us))
+    meeting.update(vote._replace(entitled=entitled.written, presence=entitled.presence, turn=turn))
+    meeting.shown = ""
     if election is not None:
         attach(state, election)
         state.add_election(election)
-    return Outcome.ACCEPTED
 
 
 def _check_opening(
@@ -261,7 +300,7 @@ def _check_opening(
         return Outcome.VOTE_OPENED
     if meeting.stage is not Stage.OPEN:
         return Outcome.MEETING_NOT_OPEN
-    if _has_open_vote(state, meeting):
+    if has_open_vote(state, meeting):
         return Outcome.ANOTHER_VOTE_OPEN
     if action.draft != _hash(vote.draft):
         return Outcome.DRAFT_CHANGED
@@ -280,24 +319,27 @@ def _is_recent(meeting: Meeting, revision: int, now_us: int) -> bool:
     return now_us - journal[revision].at_us <= MAX_STALE_US
 
 
-def _plain_election(
-    state: StateStore, meeting: Meeting, draft: VoteDraft, action: OpenVote, act: pb.Act
-) -> Election | Outcome:
+def plain_election(
+    state: StateStore, terms: Definition, action: OpenVote | ShowOfHands, act: pb.Act
+) -> Election[ContestBox] | Outcome:
     """Return the election of a vote that is not secret, or the rejection."""
-    definition = to_json(draft.definition(meeting.terms, action.ends_us).as_json())
+    definition = to_json(terms.as_json())
     if _hash(definition) != action.definition:
-        return Outcome.DRAFT_CHANGED  # the meeting's quorum has changed
+        return Outcome.DRAFT_CHANGED  # the meeting's terms have changed
     try:
         box = ContestBox.create(definition)
     except ValueError:
         return Outcome.MALFORMED
-    election: Election = Election(action.vote, "", act.id, box, action.ends_us, born_closed=False)
+    election = Election(action.vote, "", act.id, box, terms.ends_us, born_closed=False)
+    election.paper = Paper.allowing(terms.paper_s)
     room = state.quotas.check_all(election.text_bytes)
     return election if room is Outcome.ACCEPTED else room
 
 
-def _has_open_vote(state: StateStore, meeting: Meeting) -> bool:
-    return any(state.open_until(vote.name) is not None for vote in meeting.votes)
+def has_open_vote(state: StateStore, meeting: Meeting) -> bool:
+    """Return whether one of a meeting's votes still takes ballots, if only on paper."""
+    opened = filter(None, (state.elections.get(vote.name) for vote in meeting.votes))
+    return not all(map(state.is_over, opened))
 
 
 def _drop_unannounced(state: StateStore, meeting: Meeting) -> Meeting:
@@ -319,6 +361,7 @@ def entitled_set(
         state.roll_of(meeting.electorate_id).roll.signed_groups.of(member_groups(meeting)),
         lambda number: member_weight(state, meeting, number),
         excluded,
+        lambda number: is_guest(state, meeting, number),
     )
 
 
@@ -331,6 +374,17 @@ def member_weight(state: StateStore, meeting: Meeting, number: int) -> int:
     """Return the weight of the member with this number; 0 if there is no such member."""
     voter = state.roll_of(meeting.electorate_id).voters.sealed_voter(number)
     return voter.weight if voter is not None and voter.group in member_groups(meeting) else 0
+
+
+def is_guest(state: StateStore, meeting: Meeting, number: int) -> bool:
+    """Return whether a number is a guest's. On the cluster's roll, that is a group like any."""
+    entry = state.roll_of(meeting.electorate_id).voters.sealed_voter(number)
+    return bool(meeting.electorate_id) and entry is not None and entry.group == GUEST
+
+
+def may_attend(state: StateStore, meeting: Meeting, number: int) -> bool:
+    """Return whether a number is that of a member or a guest."""
+    return bool(member_weight(state, meeting, number)) or is_guest(state, meeting, number)
 
 
 def check_announcement(
@@ -387,7 +441,7 @@ def check_proxy(state: StateStore, meeting: Meeting, member: int, holder: int) -
     """Return ACCEPTED if a member may give a proxy to a holder, or the rejection."""
     if meeting.stage is Stage.ENDED:
         return Outcome.MEETING_ENDED
-    if not (member_weight(state, meeting, member) and member_weight(state, meeting, holder)):
+    if not (member_weight(state, meeting, member) and may_attend(state, meeting, holder)):
         return Outcome.NOT_A_MEMBER
     attendance = meeting.attendance
     if attendance.revision >= limits.MAX_EVENTS or len(attendance.proxies) >= limits.MAX_PRESENT:
@@ -428,6 +482,11 @@ def revoke_proxy(
 # ---------------------------------------------------------------------- check-ins
 
 
+def show_code(state: StateStore, meeting: Meeting, action: ShowCode, *_: object) -> Outcome:
+    """Accept the row that says that the door has shown somebody's code. Nothing else changes."""
+    return Outcome.ACCEPTED if may_attend(state, meeting, action.member) else Outcome.NOT_A_MEMBER
+
+
 def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome:
     """Record that a member arrives or leaves. A repeated request changes nothing."""
     meeting, at_door = state.meetings.get(command.meeting), command.HasField("member")
@@ -450,7 +509,7 @@ def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome
     meeting = state.meetings.mutable(meeting)
     meeting.requests[number] = (*known, request)[-limits.MAX_REMEMBERED_REQUESTS :]
     if command.present != (number in meeting.attendance.present):
-        now_us = _now_us(state, batch)
+        now_us = time_of(state, batch)
         meeting.attendance.move(number, now_us, present=command.present, at_door=at_door)
         state.attendance_version = object()
     return Outcome.ACCEPTED
@@ -462,7 +521,7 @@ def _check_move(
     if meeting.stage is not Stage.OPEN:
         return Outcome.MEETING_ENDED if meeting.stage is Stage.ENDED else Outcome.MEETING_NOT_OPEN
     attendance = meeting.attendance
-    if not member_weight(state, meeting, number):
+    if not may_attend(state, meeting, number):
         return Outcome.NOT_A_MEMBER
     if present == (number in attendance.present):
         return Outcome.ACCEPTED

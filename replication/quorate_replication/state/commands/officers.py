@@ -23,6 +23,7 @@ from quorate_record.action_types import (
     AnnounceTo,
     Annul,
     Close,
+    CountPapers,
     ElectionAction,
     Extend,
     PutDraft,
@@ -46,7 +47,9 @@ from quorate_replication.state.commands import (
     deletion,
     electorates,
     erasure,
+    hands,
     meetings,
+    paper,
     restored,
     sealed,
 )
@@ -55,6 +58,7 @@ from quorate_replication.state.commands.voters import extend, withdraw
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.electorates import Electorate
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.paper import Paper
 from quorate_replication.state.store import StateStore
 
 SIGNER_BYTES = 16
@@ -92,10 +96,15 @@ def apply_action(state: StateStore, act: pb.Act, batch: pb.Batch) -> Outcome:
     if outcome.is_acceptance:
         chain = chain or _chain_for(state, act.what, action, batch)
         state.audit_log.add(action_row(state, act, batch.clock_us), act.id, chain)
+    elif isinstance(action, CountPapers):
+        state.forgetting.residue += 1  # perhaps no close is to come that would purge its answers
     return outcome
 
 
-_NEVER_SHARED = frozenset({"draft", "notice", "disclose", "drop-electorate"})
+_NEVER_SHARED = frozenset(
+    {"draft", "notice", "disclose", "drop-electorate"}
+    | {"meeting-show", "meeting-code", "meeting-hands"}
+)
 _OF_A_MEETINGS_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
 
 
@@ -131,10 +140,9 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
         case AnnounceTo():
             return DataFormat.SEALED_V4
         case PutMeeting(terms=digest) if digest:
-            terms = MeetingTerms.read(act.attachment)
-            is_new = terms.weighted is not None or terms.has_electorate
+            is_new = MeetingTerms.read(act.attachment).needs_format_6
             return DataFormat.SEALED_V4 if is_new else DataFormat.OFFICERS
-        case PutVote(draft=digest) if digest and VoteDraft.read(act.attachment).count_every_ballot:
+        case PutVote(draft=digest) if digest and VoteDraft.read(act.attachment).needs_format_6:
             return DataFormat.SEALED_V4
         case SealedAction() if act.what == "announce":
             definition = FieldReader(from_json(act.attachment)).mapping("definition")
@@ -208,10 +216,11 @@ def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) ->
         del state.drafts[action.name]
         return Outcome.ACCEPTED
     try:
-        questions = parse_definition(definition).questions
+        terms = parse_definition(definition)
     except ValueError:
         return Outcome.MALFORMED
-    if sha256(definition).digest() != action.definition or any(map(needs_meeting, questions)):
+    is_for_meeting = terms.roll_call or terms.by_hands or any(map(needs_meeting, terms.questions))
+    if sha256(definition).digest() != action.definition or is_for_meeting:
         return Outcome.MALFORMED
     if present is None and len(state.drafts) >= limits.MAX_DRAFTS:
         return Outcome.TOO_MANY_DRAFTS
@@ -245,6 +254,7 @@ def _announce(
         born_closed=False,
         box=ContestBox.create(definition),
         access=Access(act.read_token if terms.audience == MEMBERS else b""),
+        paper=Paper.allowing(terms.paper_s),
     )
     room = state.quotas.check_all(election.text_bytes)
     if room is Outcome.ACCEPTED:
@@ -271,7 +281,7 @@ def _electorate_for(
 
 
 def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: pb.Batch) -> Outcome:
-    """End an election now. The proposer's clock counts if the cluster clock lags behind it."""
+    """End online voting now. The proposer's clock counts if the cluster clock lags behind it."""
     if state.is_closed(election):
         return Outcome.ELECTION_CLOSED
     if not holds(election, ContestBox) or not election.box.terms.close_by_hand:
@@ -280,7 +290,8 @@ def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: p
     now_us = max(state.clock.now_us, batch.clock_us)
     if limits.is_time(now_us):
         election.end_us = min(election.end_us, now_us)
-    state.close_contest(election)
+    if not state.await_paper(election):
+        state.close_contest(election, election.end_us)
     return Outcome.ACCEPTED
 
 
@@ -320,6 +331,9 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "disputed": _on_election(corrections.record_dispute),
     "disclose": corrections.disclose,
     "drop-electorate": electorates.drop,
+    "paper": _on_election(paper.mark),
+    "paper-ballots": _on_election(paper.count_papers),
+    "paper-done": _on_election(paper.finish),
     "meeting": meetings.put_meeting,
     "meeting-begin": meetings.on_meeting(meetings.begin),
     "meeting-end": meetings.on_meeting(meetings.end),
@@ -327,6 +341,9 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "meeting-open": meetings.on_meeting(meetings.open_vote),
     "meeting-proxy": meetings.on_meeting(meetings.give_proxy),
     "meeting-revoke": meetings.on_meeting(meetings.revoke_proxy),
+    "meeting-show": meetings.on_meeting(meetings.show_vote),
+    "meeting-code": meetings.on_meeting(meetings.show_code),
+    "meeting-hands": meetings.on_meeting(hands.enter),
 }
 SEALED_HANDLERS: Mapping[str, sealed.Handler] = {
     "freeze": sealed.freeze_roll,
@@ -338,6 +355,8 @@ SEALED_HANDLERS: Mapping[str, sealed.Handler] = {
     "casting-vote": decisions.give_sealed_casting_vote,
     "notice": corrections.post_sealed_notice,
     "disputed": corrections.record_sealed_dispute,
+    "paper": paper.mark_sealed,
+    "paper-done": paper.finish_sealed,
     "page": sealed.log_if_allowed,
     "lost": sealed.log_if_allowed,
     "go-on": sealed.log_if_allowed,

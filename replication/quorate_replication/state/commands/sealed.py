@@ -13,6 +13,8 @@ Rule 1: a signature is verified here only if the voter already has a ballot. Eac
 before signing a receipt, and no ballot with a bad signature reaches the board.
 Rule 2: if a voter has two ballots, both are verified and a forged one gives way. So a dishonest
 proposer cannot keep a voter from voting. Of two valid ballots the first stays.
+Rule 3: a number that is marked for paper casts only with its mark's key. That signature is always
+verified here, so the number of papers is that of the board.
 
 For each kind of attestation, the first majority that signs the same subject is committed. So all
 nodes hold the same signatures, and their records have the same bytes.
@@ -28,7 +30,7 @@ from typing import Any, cast
 from quorate_counting.definition import MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.ed25519 import KEY_BYTES, is_of_small_order, is_signed
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES, hash_read_token
 from quorate_proto.signing.encoding import (
     FieldReader,
@@ -75,6 +77,7 @@ from quorate_replication.state.election import Election
 from quorate_replication.state.electorates import KINDS
 from quorate_replication.state.meetings.meeting import Meeting
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.paper import Paper
 from quorate_replication.state.roll.signed import Freeze, Signers
 from quorate_replication.state.roll.voters import SealedVoter, Voter
 from quorate_replication.state.store import StateStore
@@ -87,9 +90,11 @@ class _Officers:
 
     def __init__(self, signers: Signers) -> None:
         self._signers = signers
+        self.is_replaying = True
+        """Rows of the log were verified once, and 10,000 marks would take seconds."""
 
     def signed(self, by: bytes, message: bytes, signature: bytes) -> bool:
-        return self._signers.signed(by, "", message, signature)
+        return self.is_replaying or self._signers.signed(by, "", message, signature)
 
 
 def history_of(state: StateStore, sealed: SealedBox) -> ElectionHistory:
@@ -141,12 +146,14 @@ def _restore_forbids(sealed: SealedBox, row: Action) -> str:
 def _audit(state: StateStore, sealed: SealedBox) -> ActionAuditor:
     """Return the election's audit, updated to the last row."""
     audit, known = state.audits.get(sealed.e, (None, 0))
+    officers = _Officers(state.signed.signers)
     if audit is None:
-        audit = ActionAuditor(sealed.terms, _Officers(state.signed.signers), (), _no_voter)
+        audit = ActionAuditor(sealed.terms, officers, (), _no_voter)
     audit.steps = sealed.step_hashes()
     for row in state.audit_log.chain_after(sealed.chain, known):
         if _may_be_about(sealed, row):
             _replay(audit, audit_log.read(row))
+    officers.is_replaying = False
     state.audits[sealed.e] = (audit, len(state.audit_log))
     return audit
 
@@ -176,7 +183,7 @@ def _ballot_of(state: StateStore, sealed: SealedBox, number: int, key: bytes) ->
     voter = signed.voters.voter(number)
     if sealed.roll is None or voter is None or election is None or election.deletion is not None:
         return None
-    if _key_of(voter, signed.log.rows, sealed.roll.count) != key:
+    if _casting_key(state, election, voter) != key:
         earlier = signed.log.rows[: sealed.roll.count] if sealed.terms.codes else ()
         return b"" if _has_had(number, key, earlier) else None
     held = election.participation.get(voter.name, b"")
@@ -197,10 +204,26 @@ def _has_had(number: int, key: bytes, rows: Sequence[bytes]) -> bool:
 
 def has_valid_ballot(state: StateStore, election: Election[SealedBox], voter: Voter) -> bool:
     """Return whether a voter has a ballot that is on the board, or will be."""
-    sealed, rows = election.box, state.roll_of(election.electorate_id).log.rows
-    key = _key_of(voter, rows, len(rows) if sealed.roll is None else sealed.roll.count)
-    held = election.participation.get(voter.name, b"")
-    return bool(held and key) and is_signed_by_voter(sealed.e, key, held)
+    key, held = _casting_key(state, election, voter), election.participation.get(voter.name, b"")
+    return bool(held and key) and is_signed_by_voter(election.box.e, key, held)
+
+
+def _casting_key(state: StateStore, election: Election[SealedBox], voter: Voter) -> bytes:
+    """Return the key of a voter's row on the board: their mark's, or their own at the close."""
+    if (mark := election.marks.get(voter.number)) is not None:
+        return mark.key
+    head, rows = election.box.roll, state.roll_of(election.electorate_id).log.rows
+    return _key_of(voter, rows, len(rows) if head is None else head.count)
+
+
+def why_key_is_unfit(state: StateStore, election: Election[SealedBox], key: bytes) -> str:
+    """Return why a new mark for paper cannot have this ballot key, or ""."""
+    if is_of_small_order(key):
+        return "anybody could sign with the mark's key"
+    of_marks = () if election.paper is None else election.paper.keys
+    if key in of_marks or key in state.roll_of(election.electorate_id).voters.keys:
+        return "the mark's key is that of an entry, or of another mark"
+    return ""
 
 
 def _key_of(voter: Voter, rows: Sequence[bytes], end: int) -> bytes:
@@ -241,12 +264,15 @@ def apply_sealed_action(
             apply_final_action(state, row.payload)
         elif act.what == "close-early":
             _apply_early_close(state, row)
+        elif act.what == "paper-done" and election is not None:
+            close_sealed(state, election, max(row.at_us, election.end_us))
     return outcome
 
 
 _REFUSALS = {
     "resume": "the election is not on hold after a restore",
     "drop-electorate": "an election or a meeting is announced with this electorate",
+    "paper-ballots": "the election is sealed, so its papers are cast as sealed ballots",
     "disclose": "it is a meeting's vote; make the whole meeting public instead",
 }
 _NO_ELECTORATE = (
@@ -275,7 +301,9 @@ def explain_refusal(state: StateStore, act: pb.Act, reading_us: int) -> str:
         election = state.sealed(from_base64(fields.get("election")))
         if election is None:
             return ""
-        return check_row(state, election.box, row, takes=False)
+        key = FieldReader(fields).data("key", KEY_BYTES) if act.what == "paper" else b""
+        unfit = why_key_is_unfit(state, election, key) if key else ""
+        return unfit or check_row(state, election.box, row, takes=False)
     except ValueError as error:
         return str(error)
 
@@ -398,6 +426,7 @@ def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
             checked=to_json(signatures_json(announcement.checked, "trustee")),
             act=row.written,
         ),
+        paper=Paper.allowing(terms.paper_s),
     )
     room = state.quotas.check_all(election.text_bytes)
     if room is Outcome.ACCEPTED:
@@ -476,10 +505,11 @@ def _check_meeting_vote(state: StateStore, terms: Definition, entitled: Entitled
 
 
 def _has_settings_of(terms: Definition, drafted: PlainDefinition, meeting: Meeting) -> bool:
-    """Return whether a vote has the codes and the readers of its meeting."""
+    """Return whether a vote has the codes, the readers, the paper and the unit of its meeting."""
     audience = hash_read_token(meeting.access.read_token) if drafted.audience == MEMBERS else b""
     expected = drafted.codes, audience, drafted.officers_see_voters
-    return (terms.codes, terms.audience, terms.officers_see_voters) == expected
+    is_alike = (terms.paper_s, terms.weight_unit) == (drafted.paper_s, drafted.weight_unit)
+    return is_alike and (terms.codes, terms.audience, terms.officers_see_voters) == expected
 
 
 def _has_meetings_charter(state: StateStore, terms: Definition) -> bool:
@@ -540,16 +570,17 @@ def close_early(state: StateStore, act: pb.Act, row: Action) -> Outcome:
 
 
 def _apply_early_close(state: StateStore, row: Action) -> None:
-    """Close an election, right after the officer's row was added.
+    """End online voting, right after the officer's row was added.
 
-    This is the ordinary close, at this point of the log. So every ballot that was accepted before
+    This is the ordinary end, at this point of the log. So every ballot that was accepted before
     is on the board, and no new one is accepted afterwards, whatever any clock says.
     """
     election = state.sealed(from_base64(row.payload["election"]))
     if election is not None:
         election = state.mutable(election)
         election.end_us = row.at_us
-        close_sealed(state, election, row.at_us)
+        if not state.await_paper(election):
+            close_sealed(state, election, row.at_us)
         state.eligible.ended(election.name)
 
 
@@ -580,9 +611,12 @@ def cast_sealed(state: StateStore, command: pb.CastSealed, batch: pb.Batch) -> O
     cast = command.signature + command.ballot
     present = election.participation.get(voter.name, b"")
     if present != cast:
-        outcome = _check_timing(state, election, batch)
+        on_paper = command.number in election.marks
+        outcome = _check_timing(state, election, batch, on_paper=on_paper)
         if outcome is not Outcome.ACCEPTED:
             return outcome
+        if on_paper and not is_signed_by_voter(election.box.e, voter.ballot_key, cast):
+            return Outcome.SIGNATURE_INVALID
         if present and (
             not is_signed_by_voter(election.box.e, voter.ballot_key, cast)
             or is_signed_by_voter(election.box.e, voter.ballot_key, present)
@@ -591,6 +625,8 @@ def cast_sealed(state: StateStore, command: pb.CastSealed, batch: pb.Batch) -> O
             return Outcome.ALREADY_CAST if good else Outcome.SIGNATURE_INVALID
         election = state.mutable(election)
         election.participation[voter.name] = cast
+        if on_paper and election.paper is not None:
+            election.paper.count(command.number)
         if not present and election.box.terms.version >= RULES_VERSION:
             election.box.weight += election.box.terms.ballot_weight(command.number, voter.weight)
     state.cast.append(_cast_by(command))
@@ -604,10 +640,9 @@ def stored_ballot(state: StateStore, e: bytes, number: int) -> AcceptedBallot | 
     voter = state.roll_of(election.electorate_id).voters.sealed_voter(number)
     if voter is None or voter.name not in election.participation:
         return None
-    held = election.participation[voter.name]
-    return AcceptedBallot(
-        e, number, voter.ballot_key, held[SIGNATURE_BYTES:], held[:SIGNATURE_BYTES]
-    )
+    held, mark = election.participation[voter.name], election.marks.get(number)
+    key = voter.ballot_key if mark is None else mark.key
+    return AcceptedBallot(e, number, key, held[SIGNATURE_BYTES:], held[:SIGNATURE_BYTES])
 
 
 def precheck_ballot(state: StateStore, command: pb.CastSealed) -> Outcome | None:
@@ -623,7 +658,7 @@ def precheck_ballot(state: StateStore, command: pb.CastSealed) -> Outcome | None
     present = election.participation.get(voter.name, b"")
     if present == command.signature + command.ballot:
         return Outcome.ACCEPTED
-    if election.is_closed(state.clock.now_us):
+    if state.is_over(election) if command.number in election.marks else state.is_closed(election):
         return Outcome.ELECTION_CLOSED
     stays = present and is_signed_by_voter(election.box.e, voter.ballot_key, present)
     return Outcome.ALREADY_CAST if stays else None
@@ -663,6 +698,10 @@ def _find_voter(
     voter = state.roll_of(election.electorate_id).voters.sealed_voter(command.number)
     if voter is None:
         return Outcome.NUMBER_UNKNOWN
+    if (mark := election.marks.get(command.number)) is not None:
+        if voter.ballot_key == command.key:  # only its holder learns of the mark
+            return Outcome.ON_PAPER
+        voter = voter._replace(ballot_key=mark.key)
     if voter.ballot_key != command.key:
         return Outcome.KEY_REPLACED
     if not may_vote(state, election, command.number, voter.group, voter.weight):
@@ -673,14 +712,17 @@ def _find_voter(
     return election, voter
 
 
-def _check_timing(state: StateStore, election: Election[SealedBox], batch: pb.Batch) -> Outcome:
+def _check_timing(
+    state: StateStore, election: Election[SealedBox], batch: pb.Batch, *, on_paper: bool
+) -> Outcome:
     """Check that the election is open for a new ballot.
 
     Unlike in other elections, a ballot that only the proposer's clock found late may be sent again.
     The voter has only this ballot, and one wrong or dishonest proposer could otherwise exclude them
     for good.
     """
-    if not election.accepts_at(state.clock.now_us, batch.clock_us):
+    is_in_time = election.accepts_at(state.clock.now_us, batch.clock_us)
+    if not (election.takes_paper_at(batch.clock_us) if on_paper else is_in_time):
         return Outcome.ELECTION_CLOSED
     is_open = election.box.is_announced
     if not is_open or min(state.clock.now_us, batch.clock_us) < election.box.opens_us:
@@ -727,7 +769,9 @@ def _has_signed_another(sealed: SealedBox, command: pb.Attest) -> bool:
 
 def close_sealed(state: StateStore, election: Election[SealedBox], reading_us: int = 0) -> None:
     """Append the closing row, and record the heads of the roll and the audit log after it."""
-    sealed = state.mutable(election).box
+    election = state.mutable(election)
+    election.stop_paper(max(state.clock.now_us, reading_us))
+    sealed = election.box
     log_event(state, "close", {"election": to_base64(sealed.e)}, reading_us, chain=sealed.chain)
     sealed.roll = state.roll_of(election.electorate_id).log.head
     sealed.actions = _audit_head(state, sealed)

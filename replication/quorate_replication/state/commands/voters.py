@@ -102,10 +102,12 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
     voter = _acting_in(state, election, bearer, voter)
     if voter is None or not (weight := _weight_of(election, voter, card)):
         return Outcome.NOT_ENTITLED if election.entitled or card else Outcome.GROUP_NOT_ALLOWED
-    if (rejection := _check_timing(state, election, name, request_id, batch)) is not None:
+    number = card or voter.number
+    rejection = Outcome.ON_PAPER if number in election.marks else None
+    if rejection := rejection or _check_timing(state, election, name, request_id, batch):
         return rejection
     vote = command.vote if batch.version >= DataFormat.OFFICERS else b""
-    return state.mutable(election).count(name, command.choice, request_id, vote, weight)
+    return state.mutable(election).count(name, command.choice, request_id, vote, weight, number)
 
 
 def rejection_after_deletion(state: StateStore, name: str, bearer: pb.Bearer) -> Outcome:

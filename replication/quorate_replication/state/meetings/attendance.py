@@ -2,7 +2,7 @@
 
 Rule 1: the journal only grows. Its length is the revision, so any earlier state can be replayed.
 Rule 2: a member has at most one proxy. Nobody both gives a proxy and holds one.
-Rule 3: a proxy counts while its holder is present and its member is not.
+Rule 3: a proxy counts while its holder is present and its member is not. A holder may be a guest.
 Rule 4: a member's arrival ends their proxy for good. A card serves one proxy only.
 """
 
@@ -78,6 +78,11 @@ class Attendance:
             earlier.append(event)
         return earlier
 
+    def revision_at(self, time_us: int) -> int:
+        """Return the revision just before the first event that is later than a time."""
+        later = (place for place, event in enumerate(self.journal) if event.at_us > time_us)
+        return next(later, self.revision)
+
     def has_revocation_since(self, revision: int) -> bool:
         """Return whether a proxy has ended since then, other than by its member's arrival."""
         return any(
@@ -131,13 +136,15 @@ class Attendance:
         members: Headcount,
         weight_of: Callable[[int], int],
         excluded: Iterable[int],
+        is_guest: Callable[[int], bool] = lambda _: False,
     ) -> EntitledSet:
         """Return who takes part in a vote. `weight_of` is 0 for somebody who is not a member."""
         present = _weighed(self.present, weight_of)
+        holders = {*present, *filter(is_guest, self.present - present.keys())}
         absent = (
             proxy.member
             for proxy in self.proxies.values()
-            if proxy.holder in present and proxy.member not in self.present
+            if proxy.holder in holders and proxy.member not in self.present
         )
         represented, barred = _weighed(absent, weight_of), _weighed(excluded, weight_of)
         proxies = tuple(self.proxies[member] for member in represented)
@@ -152,6 +159,7 @@ class Attendance:
             excluded=tuple(barred),
             presence=Presence(members, *map(_total, (present, represented, barred, voting))),
             weights={each: weight for each, weight in attending.items() if weight != 1},
+            guests=tuple(sorted({each.holder for each in proxies} - present.keys())),
         )
 
 

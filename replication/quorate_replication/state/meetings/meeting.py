@@ -49,6 +49,8 @@ class Vote(NamedTuple):
     turn: int = 0
     """Its place in the order of opening, from 1."""
     opened_us: int = 0
+    hands_us: int = 0
+    """When its show of hands was entered. It was held at `opened_us`."""
 
     @property
     def is_deleted(self) -> bool:
@@ -74,6 +76,8 @@ class Meeting:
     requests: dict[int, tuple[bytes, ...]] = field(default_factory=dict[int, tuple[bytes, ...]])
     """By member, short hashes of the latest requests that checked them in or out."""
     access: Access = PUBLIC
+    shown: str = ""
+    """The unopened vote that the chair has put before the members."""
 
     @property
     def electorate_id(self) -> bytes:
@@ -119,16 +123,18 @@ class Meeting:
                 began_us=self.began_us,
                 ended_us=self.ended_us,
                 access=self.access.save(),
+                shown=self.shown,
             )
         )
         for part in self._parts():
             yield pb.SnapshotRecord(meeting_part=part)
 
     def _parts(self) -> Iterator[pb.MeetingPart]:
-        for name, draft, entitled, presence, turn, opened_us in self.votes:
+        for name, draft, entitled, presence, turn, opened_us, hands_us in self.votes:
             saved = pb.MeetingVoteState(
                 name=name, draft=draft, entitled=entitled, turn=turn, opened_us=opened_us
             )
+            saved.hands_us = hands_us
             if presence is not None and not entitled:
                 saved.presence = to_json(presence.as_json())
             yield pb.MeetingPart(vote=saved)
@@ -215,7 +221,7 @@ class Meetings:
         """Add a meeting from a snapshot. Raises ValueError."""
         terms, stage = MeetingTerms.read(record.terms), Stage(record.stage)
         meeting = Meeting(record.name, terms, stage, record.began_us, record.ended_us)
-        meeting.access = Access.load(record.access)
+        meeting.access, meeting.shown = Access.load(record.access), record.shown
         self.add(meeting)
         return meeting
 
@@ -229,7 +235,7 @@ class Meetings:
             presence = EntitledSet.read(saved.entitled).presence if saved.entitled else None
             if saved.presence:
                 presence = Presence.from_json(from_json(saved.presence))
-            fixed = saved.entitled, presence, saved.turn, saved.opened_us
+            fixed = saved.entitled, presence, saved.turn, saved.opened_us, saved.hands_us
             self.set_votes(meeting, (*meeting.votes, Vote(saved.name, saved.draft, *fixed)))
         try:
             for each in part.events:

@@ -422,21 +422,21 @@ class Roll:
         found = (unpack(packed) for packed in self._voters.unordered() if public_key in packed)
         return (voter for voter in found if voter.public_key == public_key)
 
-    def page(self, after: str, size: int) -> Page[Voter]:
+    def page(
+        self, after: str, size: int, belongs: Callable[[Voter], bool] = is_listed
+    ) -> Page[Voter]:
         """Return up to `size` registered voters whose names come after `after`, in order."""
-        return self._page(self._voters.after(after), size)
+        return self._page(self._voters.after(after), size, belongs)
 
     def page_of(self, names: Iterable[str], size: int) -> Page[Voter]:
         """Like `page`, for the voters who have one of some sorted names."""
-        return self._page(filter(None, map(self._voters.get, names)), size)
+        return self._page(filter(None, map(self._voters.get, names)), size, is_listed)
 
-    def _page(self, voters: Iterable[bytes], size: int) -> Page[Voter]:
+    def _page(
+        self, voters: Iterable[bytes], size: int, belongs: Callable[[Voter], bool]
+    ) -> Page[Voter]:
         entries = ((packed, unpack(packed)) for packed in voters)
-        return paginate(
-            ((voter.name, voter, len(packed)) for packed, voter in entries),
-            size,
-            is_listed,
-        )
+        return paginate(((it.name, it, len(packed)) for packed, it in entries), size, belongs)
 
     def register(  # noqa: PLR0913 - two are rules of former versions
         self,

@@ -443,6 +443,14 @@ def test_the_numbers_of_all_outcomes_are_those_that_old_snapshots_hold() -> None
         "TOO_MANY_NOTICES": 132,
         "HAS_NOT_CAST": 133,
         "ALREADY_DISPUTED": 134,
+        "ON_PAPER": 140,
+        "NO_PAPER": 141,
+        "ALREADY_MARKED": 142,
+        "HAS_OWN_KEYS": 143,
+        "TOO_MANY_MARKS": 144,
+        "TOO_MANY_PAPERS": 145,
+        "PAPERS_DIFFER": 146,
+        "TOO_MANY_HANDS": 147,
     }
     assert {outcome for outcome in Outcome if outcome.is_acceptance} == {1, 2, 3}
 
