@@ -23,13 +23,18 @@ from quorate_client import (
 from quorate_client.sealed.withheld import apply_withholding
 from quorate_client.sync import download_record
 from quorate_client.validation import from_microseconds
-from quorate_counting.answers import Answer, pack
+from quorate_counting.answers import SPOILT, Answer, pack
 from quorate_counting.definition import Definition
 from quorate_counting.formats import BallotSet, Candidate, write_abif, write_blt
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, certificate
 from quorate_counting.publishing.export import write_certificate_page
 from quorate_counting.publishing.publication import Corrections, Publication
-from quorate_counting.publishing.sentences import Translate, capitalized, untranslated
+from quorate_counting.publishing.sentences import (
+    Translate,
+    capitalized,
+    format_weight,
+    untranslated,
+)
 from quorate_counting.publishing.sentences import outcome as describe_outcome
 from quorate_counting.rules import Headcount
 from quorate_counting.slate import Slate
@@ -202,8 +207,9 @@ def _answers(client: Client, name: str, question_id: str) -> Iterator[tuple[Answ
     for weight in record.weights():
         for opened in record.lists[len(definition.trustees), weight]:
             vote = ballots.read(definition, opened)
-            if isinstance(vote, ballots.Vote):  # invalid ballots are not counted
-                yield vote.answers[index], weight if is_weighted(definition.questions[index]) else 1
+            answer = vote.answers[index] if isinstance(vote, ballots.Vote) else SPOILT
+            if not isinstance(answer, int):  # invalid ballots and spoilt answers are not counted
+                yield answer, weight if is_weighted(definition.questions[index]) else 1
 
 
 def _audited_record(client: Client, name: str, e: bytes) -> Record:
@@ -271,6 +277,9 @@ def describe_irregularities(
         several = translate("Trackers that are there more than once, and count each time: {}.")
         yield several.format(len(outcome.duplicates))
     if outcome.withheld:
-        weights = ", ".join(map(str, outcome.withheld))
+        unit = election.definition.weight_unit
+        weights = ("; " if unit else ", ").join(
+            format_weight(each, unit, translate) for each in outcome.withheld
+        )
         few = translate("So few ballots had weight {} that they stay sealed, and don't count.")
         yield few.format(weights)

@@ -18,6 +18,7 @@ from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
 from quorate_counting.result import QuorumCheck
 from quorate_counting.rules import Headcount
+from quorate_counting.shares import WeightUnit
 from quorate_proto.v1.election_pb2 import Corrections, Election, Turnout
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_record.formats.definition import format_fingerprint
@@ -28,6 +29,8 @@ _RULES = {
     "revote": "voters may vote again, and their last ballot counts",
     "weighted": "a ballot counts as often as its voter's weight says",
     "export": "the ballots may be published, without names",
+    "roll_call": "it is a roll call: the minutes say who voted how",
+    "by_hands": "it was a show of hands",
 }
 _CODES = {
     ELECTION_CODES: "it has its own list of voters, who get codes for this election alone",
@@ -64,6 +67,10 @@ def _access_lines(
 ) -> Iterator[str]:
     if definition.codes:
         yield _CODES[definition.codes]
+    if definition.paper_s:
+        yield f"paper ballots count too, until {_wait(definition.paper_s)} after the end"
+    if definition.weight_unit:
+        yield f"weights are shares, in units of {definition.weight_unit}"
     if definition.latecomers:
         yield f"up to {definition.latecomers:,} forgotten members may be added"
     if members_only:
@@ -81,7 +88,12 @@ def ballot_lines(
     for number, question in enumerate(definition.questions, 1):
         yield ""
         yield from question_lines(number, question)
-        rules = describe_rules(question, weighted=bool(question.weighted), entitled=entitled)
+        rules = describe_rules(
+            question,
+            weighted=bool(question.weighted),
+            entitled=entitled,
+            weight_unit=definition.weight_unit,
+        )
         yield from (f"   {sentence}" for sentence in rules + describe_tie_rule(question))
 
 
@@ -208,11 +220,15 @@ def _classes(definition: SealedDefinition) -> str:
     if [each.weight for each in definition.classes] == [1]:
         return f"{count:,}"
     shown = [
-        f"{each.holders:,} with {each.weight:,}"
+        f"{each.holders:,} with {_weight(each.weight, definition.weight_unit)}"
         for each in definition.classes[:_MAX_WEIGHTS_LISTED]
     ]
     more = len(definition.classes) - len(shown)
     return f"{count:,}: {', '.join(shown)}{f', and {more} weights more' if more else ''}"
+
+
+def _weight(weight: int, unit: str) -> str:
+    return WeightUnit(unit).format(weight) if unit else f"{weight:,}"
 
 
 def voting_period(election: Election) -> str:
@@ -222,7 +238,7 @@ def voting_period(election: Election) -> str:
     if state == ElectionState.ANNOUNCED:
         words = f"open from {format_time(election.open_time.ToDatetime(UTC))} to {ends}"
     elif state != ElectionState.OPEN:
-        words = f"closed since {ends}"
+        words = f"closed since {ends}" + ", awaits paper ballots" * election.paper.awaited
     may = f"; {election.turnout.eligible:,} may vote" if election.HasField("turnout") else ""
     return f"{words}{may}"
 
@@ -253,7 +269,13 @@ def summary_json(election: Election) -> dict[str, object]:
         "annulled_because": election.annulled_because,
         "expire_time": _optional_time(election, "expire_time"),
         "delete_time": _optional_time(election, "delete_time"),
-    }
+    } | ({"paper": _paper_json(election)} if election.HasField("paper") else {})
+
+
+def _paper_json(election: Election) -> dict[str, object]:
+    paper = election.paper
+    fields = {name: getattr(paper, name) for name in ("awaited", "ballots", "late_marks", "marks")}
+    return fields | {"deadline": format_iso(paper.deadline.ToDatetime(UTC))}
 
 
 def _optional_time(election: Election, field: Literal["expire_time", "delete_time"]) -> str | None:
@@ -262,7 +284,9 @@ def _optional_time(election: Election, field: Literal["expire_time", "delete_tim
 
 
 def ballots_state(election: Election) -> str:
-    """Return when its ballots were or will be deleted, or "" if they are kept for ever."""
+    """Return that it awaits paper, or when its ballots were or will be deleted; often ""."""
+    if election.paper.awaited:
+        return "awaits paper"
     if election.HasField("delete_time"):
         return f"deleted {election.delete_time.ToDatetime(UTC):%Y-%m-%d}"
     if election.HasField("expire_time"):
@@ -308,7 +332,7 @@ def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
         yield "title", definition.title
     if election.sealed:
         yield "fingerprint", format_fingerprint(election.sealed)
-    yield "state", state_of(election)
+    yield "state", state_of(election) + ", awaits paper ballots" * election.paper.awaited
     if election.annulled_because:
         yield "reason", election.annulled_because
     opens, ends = (t.ToDatetime(UTC) for t in (election.open_time, election.end_time))
@@ -316,11 +340,7 @@ def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
     if election.HasField("open_time"):
         yield "opens", format_time(opens) + _countdown(clock, opens)
     yield "end", format_time(ends) + _countdown(clock, ends)
-    if election.HasField("turnout"):
-        yield (
-            "voted",
-            format_turnout(election.turnout, weighted=election.turnout.eligible_weight > 0),
-        )
+    yield from _turnout_rows(election, definition)
     if election.HasField("delete_time"):
         yield "ballots", f"deleted {format_time(election.delete_time.ToDatetime(UTC))}"
     elif election.HasField("expire_time"):
@@ -334,20 +354,37 @@ def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
     if election.creator:
         yield "creator", election.creator
     yield from (("group", group) for group in election.groups)
-    yield from _correction_rows(election)
+    yield from _correction_rows(election, definition.weight_unit)
     rules = rule_lines(definition, is_public=not election.members_only)
     yield from (("note", words) for words in rules)
     yield from (("note", warning) for warning in election.warnings)
 
 
-def _correction_rows(election: Election) -> Iterator[tuple[str, str]]:
+def _turnout_rows(election: Election, definition: Definition) -> Iterator[tuple[str, str]]:
+    turnout, paper = election.turnout, election.paper
+    if election.HasField("turnout") and (turnout.voted or not definition.by_hands):
+        weighted = turnout.eligible_weight > 0 and bool(
+            turnout.voted_weight or not definition.by_hands
+        )
+        yield "voted", format_turnout(turnout, weighted=weighted, unit=definition.weight_unit)
+    if paper.marks:
+        late = f" ({paper.late_marks:,} after the end)" * bool(paper.late_marks)
+        yield "paper", f"marks: {paper.marks:,}{late}, ballots entered: {paper.ballots:,}"
+    if paper.awaited:
+        until = format_time(paper.deadline.ToDatetime(UTC))
+        yield "paper", f"there is no result until an officer finishes the paper, or until {until}"
+        yield "paper", "see `quorate paper enter`; without any papers, `quorate paper finish`"
+
+
+def _correction_rows(election: Election, unit: str) -> Iterator[tuple[str, str]]:
     made = election.corrections
     if made.added:
         yield "added", f"{made.added:,} of at most {made.may_add:,} forgotten members"
     if made.rekeyed:
         yield "replaced", f"codes: {made.rekeyed:,}"
     if made.disputed:
-        weight = f", weight: {made.disputed_weight:,}" * (made.disputed_weight > made.disputed)
+        weight = f", {'shares' if unit else 'weight'}: {_weight(made.disputed_weight, unit)}"
+        weight *= made.disputed_weight > made.disputed
         yield "disputed", f"ballots: {made.disputed:,}{weight}; they still count"
     for end in made.extensions:
         yield "extended", f"to {format_time(end.ToDatetime(UTC))}"
@@ -383,8 +420,16 @@ def _quorum_lines(now: ElectionDetails) -> Iterator[str]:
             key = checks[question.id], question.quorum.counts
             sharing.setdefault(key, []).append(question.id)
     for (check, counted), ids in sharing.items():
-        measures = zip((check.heads, check.weight), _QUORUM_UNITS[counted], strict=True)
-        counts = "; ".join(f"{of.voted} {unit}, {of.needed} needed" for of, unit in measures if of)
+        (heads, votes), unit = _QUORUM_UNITS[counted], WeightUnit(now.definition.weight_unit)
+        measures = (
+            (check.heads, heads, WeightUnit()),
+            (check.weight, votes.replace("votes", "shares") if unit else votes, unit),
+        )
+        counts = "; ".join(
+            f"{each.format(of.voted)} {noun}, {each.format(of.needed)} needed"
+            for of, noun, each in measures
+            if of
+        )
         which = "" if len(ids) == len(now.definition.questions) else f" ({', '.join(ids)})"
         yield f"{'reached' if check.met else 'not reached'}: {counts}{which}"
 
@@ -408,13 +453,14 @@ def withdrawal_lines(
         yield from (f"{name} ({question_id})" if len(questions) > 1 else name for name in names)
 
 
-def format_turnout(turnout: Turnout, *, weighted: bool = False) -> str:
+def format_turnout(turnout: Turnout, *, weighted: bool = False, unit: str = "") -> str:
     """Return how many have voted, in words."""
     text = f"{turnout.voted} of {turnout.eligible}"
     if turnout.eligible:
         text += f" ({turnout.voted * 100 // turnout.eligible} %)"
     if weighted:
-        text += f", with {turnout.voted_weight} of {turnout.eligible_weight} votes"
+        voted, of = map(WeightUnit(unit).format, (turnout.voted_weight, turnout.eligible_weight))
+        text += f", with {voted} of {of} {'shares' if unit else 'votes'}"
     return text
 
 

@@ -15,14 +15,14 @@ def prose_lines(text: str) -> list[str]:
     return to_text(text).splitlines() if text else []
 
 
-def explanation_lines(question: Question) -> Iterator[str]:
+def explanation_lines(question: Question, weight_unit: str = "") -> Iterator[str]:
     """Yield what a voter should know before answering."""
     yield from prose_lines(question.description)
     if question.seats > 1 and question.counting_method.lists:
         yield f"The lists share {question.seats} seats in proportion to their votes."
     elif question.seats > 1:
         yield f"There are {question.seats} seats."
-    yield from describe_rules(question, weighted=bool(question.weighted))
+    yield from describe_rules(question, weighted=bool(question.weighted), weight_unit=weight_unit)
 
 
 def detail_lines(details: ChoiceDetails, fetch: Callable[[str], bytes] | None) -> Iterator[str]:

@@ -16,8 +16,9 @@ from quorate_counting.display import visible
 from quorate_counting.publishing.charts import best_first, marks, totals_chart
 from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sentences import CountWording, counts_label, outcome, round_step
-from quorate_counting.publishing.turnout import describe_turnout
+from quorate_counting.publishing.sections import wording
+from quorate_counting.publishing.sentences import CountWording, Translate, counts_label, round_step
+from quorate_counting.publishing.turnout import describe_counting, describe_turnout
 from quorate_counting.publishing.verdict import brief_verdict
 
 _WIDTH = 80
@@ -32,16 +33,22 @@ class CountTable:
     """A count in lines.
 
     `names`: the choices as they are to be shown. `decimals`: how many of the digits of votes are
-    decimals, where weights had some.
+    decimals, where weights had some. `words`: the count's wording with these names, if it has more
+    to say than question and result do.
     """
 
     def __init__(
-        self, question: Question, result: Result, names: Sequence[str], decimals: int = 0
+        self,
+        question: Question,
+        result: Result,
+        names: Sequence[str],
+        decimals: int = 0,
+        words: CountWording | None = None,
     ) -> None:
         self._question = question
         self._result = result
         self._names = [visible(name) for name in names]
-        self._words = CountWording(question, result, self._names, decimals)
+        self._words = words or CountWording(question, result, self._names, decimals)
 
     def lines(self) -> Iterator[str]:
         """Yield everything: ballots, what each choice has, rounds, and ties."""
@@ -51,7 +58,9 @@ class CountTable:
         elif self._result.order:
             yield from self._order()
         else:
-            yield from self._counts()
+            yield from self._counts(self._words, self._words.measured(counts_label(self._question)))
+        if by_heads := self._words.by_heads():
+            yield from self._counts(by_heads, "votes by heads")
         if self._result.grades:
             columns = [row[::-1] for row in self._result.grades]
             title = "votes" if self._question.counting_method.yes_or_no else "grades"
@@ -66,15 +75,15 @@ class CountTable:
     def _ballots(self) -> str:
         question, words = self._question, self._words
         seats = "" if question.counting_method.is_motion else f", {words.seats(question.seats)}"
-        return f"{question.method}{seats}: {words.ballots()}"
+        return f"{question.method}{seats}: {words.counted_by(words.ballots())}"
 
-    def _counts(self) -> Iterator[str]:
+    def _counts(self, words: CountWording, label: str) -> Iterator[str]:
         """Yield each choice's total, and its share where a rule depends on that."""
-        result, chart = self._result, totals_chart(self._words)
+        result, chart = words.result, totals_chart(words)
         has_shares = bool(result.decision or self._question.counting_method.lists)
         yield ""
         width = _RULED_NAME if has_shares else _NAME
-        yield from _row("", counts_label(self._question), width=width)
+        yield from _row("", label, width=width)
         for choice, row in zip(best_first(self._words), chart.rows, strict=True):
             share = f"{row.aside:>7}  " if has_shares else ""
             notes = [*row.marks]
@@ -183,28 +192,39 @@ def fit_width(text: str, width: int) -> str:
 def result_lines(publication: Publication) -> Iterator[str]:
     """Yield a whole result as lines of text."""
     counted = publication.counted
+
+    def words(question: Question, result: Result, name: Translate = str) -> CountWording:
+        return wording(publication, question, result, name=name, neutral=False)
+
     if len(counted) > 1:
         yield publication.title
         for number, (question, result) in enumerate(counted, 1):
             asked = _one_line(question.text)
-            summary = outcome(question, result)
+            summary = words(question, result).outcome()
             yield f"{number:>3}. {asked}{'' if asked.endswith(('?', '.', '!')) else ':'} {summary}"
     for number, (question, result) in enumerate(counted, 1):
         if len(counted) > 1:
             yield ""
             yield from f"{number}. {question.text}".splitlines()
-        yield brief_verdict(CountWording(question, result, question.choices))
+        yield brief_verdict(words(question, result))
         if dispute := describe_dispute(publication, question, result):
             yield dispute
-        yield from CountTable(question, result, question.choices).lines()
+        shown = words(question, result, visible)
+        yield from CountTable(question, result, question.choices, words=shown).lines()
     yield ""
+    yield from _election_lines(publication)
+
+
+def _election_lines(publication: Publication) -> Iterator[str]:
+    counted = publication.counted
     if len(counted) == 1:  # the outcome came first; what was asked comes here
         if publication.title != _one_line(counted[0][0].text):
             yield publication.title
         yield from counted[0][0].text.splitlines()
-    yield f"{publication.voted} {'ballot' if publication.voted == 1 else 'ballots'}"
-    if publication.electorate and publication.electorate.voters:
-        yield from describe_turnout(publication)
+    if not publication.definition.by_hands:
+        yield f"{publication.voted} {'ballot' if publication.voted == 1 else 'ballots'}"
+    has_electorate = publication.electorate and publication.electorate.voters
+    yield from (describe_turnout if has_electorate else describe_counting)(publication)
     yield from describe_corrections(publication, name=str)
     yield from publication.about_sealed
     if publication.digest:

@@ -3,10 +3,11 @@
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 
+from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
 from quorate_counting.disputes import Effect, effect_of
 from quorate_counting.publishing.publication import Corrections, Publication
-from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 
@@ -26,7 +27,7 @@ def describe_corrections(
     `describe_dispute` compares the disputed ballots with the margin.
     """
     made = publication.corrections
-    sentences = list(_counts(made, gettext, weighted=publication.definition.uses_weights))
+    sentences = list(_counts(made, publication.definition, gettext))
     sentences += _times(publication, gettext, format_time)
     for text, at_us in made.notices:
         sentence = gettext("Notice on the ballot: “{text}”")
@@ -37,7 +38,7 @@ def describe_corrections(
     return sentences
 
 
-def _counts(made: Corrections, gettext: Translate, *, weighted: bool) -> Iterator[str]:
+def _counts(made: Corrections, definition: Definition, gettext: Translate) -> Iterator[str]:
     if made.added:
         one = gettext("1 member was added after the announcement.")
         several = gettext("{} members were added after the announcement.")
@@ -50,8 +51,9 @@ def _counts(made: Corrections, gettext: Translate, *, weighted: bool) -> Iterato
         one = gettext("1 ballot is disputed: the member says that somebody else cast it.")
         several = gettext("{} ballots are disputed: the members say that somebody else cast them.")
         yield (one if ballots == 1 else several).format(ballots)
-        if weighted:
-            yield gettext("The disputed weight is {}.").format(made.disputed.weight)
+        if definition.uses_weights:
+            weight = format_weight(made.disputed.weight, definition.weight_unit, gettext)
+            yield gettext("The disputed weight is {}.").format(weight)
 
 
 def _times(
@@ -87,7 +89,10 @@ def describe_dispute(
         return gettext("Disputed ballots are in the count, and could have changed the outcome.")
     sentence = gettext("Disputed ballots are in the count, but could not have changed the outcome.")
     if margin:
-        sentence += " " + gettext("At least {} votes would have had to differ.").format(margin)
+        definition = publication.definition
+        unit = definition.weight_unit * definition.is_weighted(question)
+        votes = format_weight(margin, unit, gettext)
+        sentence += " " + gettext("At least {} votes would have had to differ.").format(votes)
     return sentence
 
 

@@ -8,12 +8,14 @@ each choice in each round:
    bidi-override characters are escaped.
 3. The CSV has every fact that the page and the terminal show.
 4. Every `amount` is a number. It is 0 in a row that only has a text.
+5. Weights are whole numbers. If they stand for shares, a row has their unit.
 """
 
 import csv
 import io
 import json
 from collections.abc import Iterator, Sequence
+from dataclasses import asdict
 from functools import cache
 from itertools import permutations
 
@@ -31,10 +33,12 @@ from quorate_counting.publishing.corrections import (
 from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections as sections  # noqa: PLC0414
+from quorate_counting.publishing.sections import wording
 from quorate_counting.publishing.sentences import CountWording, counts_label
+from quorate_counting.publishing.turnout import describe_counting
 from quorate_counting.publishing.verdict import outcome_json, verdict
 from quorate_counting.questions import Question
-from quorate_counting.result import Result
+from quorate_counting.result import HeadsCount, Result
 
 TEMPLATES = jinja2.PackageLoader("quorate_counting.publishing")
 """The macros and styles of results, which the voting site shares."""
@@ -51,7 +55,8 @@ def write_json(publication: Publication) -> bytes:
     A sealed election has `undecided`: the ids of the questions whose outcome withheld ballots could
     change. `outcomes` then says so too, while `result` stays as the nodes signed it.
 
-    `corrections` is present if officers have changed anything since the announcement.
+    `corrections` is present if officers have changed anything since the announcement. `paper` is
+    present if the election allowed paper, and `weight_unit` if its whole weights stand for shares.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
     has_withheld = any(each.withheld for each in publication.results)
@@ -59,7 +64,9 @@ def write_json(publication: Publication) -> bytes:
     if publication.about_sealed or has_withheld:
         document["undecided"] = [question.id for question in publication.undecided]
     if publication.definition.version > 1 or has_withdrawn or has_withheld:
-        document["outcomes"] = [outcome_json(*counted) for counted in publication.counted]
+        document["outcomes"] = [
+            outcome_json(*each, _wording(publication, *each)) for each in publication.counted
+        ]
     [(question, result), *more] = publication.counted
     if question.kind == "choosing" and not more:
         document["counts"] = [
@@ -73,11 +80,19 @@ def write_json(publication: Publication) -> bytes:
         "definition": publication.definition.as_json(),
         **_result_json(publication),
     }
+    if unit := publication.definition.weight_unit:
+        document["weight_unit"] = unit
+    if paper := publication.paper:
+        document["paper"] = asdict(paper) | {"missing": paper.missing}
     if publication.corrections:
         document["corrections"] = corrections_json(publication)
     if publication.about_sealed:
         document["about_sealed"] = list(publication.about_sealed)
     return (json.dumps(document, indent=2) + "\n").encode()
+
+
+def _wording(publication: Publication, question: Question, result: Result) -> CountWording:
+    return wording(publication, question, result, name=str, neutral=False)
 
 
 def _result_json(publication: Publication) -> dict[str, object]:
@@ -110,7 +125,9 @@ def write_csv(publication: Publication) -> bytes:
     writer.writerow(COLUMNS)
     for question, result in publication.counted:
         start = (question.id, " ".join(question.text.split()))
-        rows = list(_csv_rows(question, result))
+        rows = list(
+            _csv_rows(question, result, str(verdict(_wording(publication, question, result))))
+        )
         if dispute := describe_dispute(publication, question, result):
             rows.append(("", f"note: {dispute}", "", "", ""))
         for *labels, amount, elected in rows:
@@ -122,11 +139,19 @@ def write_csv(publication: Publication) -> bytes:
 
 def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
     """Yield the columns `what` and `amount`."""
-    yield "ballots", str(publication.voted)
+    if publication.has_heads:
+        yield "ballots", str(publication.voted)
+    if paper := publication.paper:
+        yield "paper ballots", str(paper.ballots)
+        yield "late marks for paper", str(paper.late_marks)
+        yield "missing papers", str(paper.missing)
+    yield from ((f"note: {sentence}", "0") for sentence in describe_counting(publication))
+    if unit := publication.definition.weight_unit:
+        yield f"weight unit: {unit}", "0"
     if electorate := publication.electorate:
         yield "entitled", str(electorate.voters)
         if publication.definition.uses_weights and electorate.weight:
-            if publication.voted_weight is not None:
+            if publication.voted_weight is not None and publication.has_weights:
                 yield "weight of the ballots", str(publication.voted_weight)
             yield "weight of those entitled", str(electorate.weight)
     for sentence in (*describe_corrections(publication, name=str), *publication.about_sealed):
@@ -135,7 +160,7 @@ def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
         yield f"SHA-256: {publication.digest}", "0"
 
 
-def _csv_rows(question: Question, result: Result) -> Iterator[Sequence[str]]:
+def _csv_rows(question: Question, result: Result, outcome: str) -> Iterator[Sequence[str]]:
     """Yield the columns `round`, `what`, `choice`, `amount` and `elected`."""
     words, places = CountWording(question, result, question.choices), _places(result)
     for name, votes in _totals(result):
@@ -153,6 +178,7 @@ def _csv_rows(question: Question, result: Result) -> Iterator[Sequence[str]]:
         what = f"preferred to: {question.choices[other]}"
         yield "", what, question.choices[one], words.figure(result.pairs[one][other]), ""
     yield from _csv_round_rows(question, result, words)
+    yield "", f"outcome: {outcome}", "", "", ""
     yield from _csv_rule_rows(words)
     yield "", f"method: {question.method}", "", "", ""
     if not question.counting_method.is_motion:
@@ -170,14 +196,14 @@ def _totals(result: Result) -> Iterator[tuple[str, int]]:
 
 
 def _csv_rule_rows(words: CountWording) -> Iterator[Sequence[str]]:
-    """Yield the verdict, and the figures of the question's rules."""
+    """Yield the decision, and the figures of the question's rules."""
     result, names = words.result, words.names
-    yield "", f"outcome: {verdict(words)}", "", "", ""
     for what, word in (("decision", result.decision), ("casting vote", result.casting_vote)):
         if word:
             yield "", f"{what}: {word}", "", "", ""
     amounts = [("base", "", result.base), ("needed", "", result.needed)] if result.needed else []
     amounts += [("needed", *each) for each in zip(names, result.needed_by_choice, strict=False)]
+    amounts += _heads_amounts(result.heads, names) if result.heads else []
     if quorum := result.quorum:
         for by, attendance in (("heads", quorum.heads), ("weight", quorum.weight)):
             if attendance:
@@ -190,6 +216,14 @@ def _csv_rule_rows(words: CountWording) -> Iterator[Sequence[str]]:
             yield "", "seats won", name, str(seats), ""
     for choice in (*result.runoff, *result.dropped, *result.withdrawn):
         yield "", marks(words, choice)[-1], names[choice], "", ""
+
+
+def _heads_amounts(heads: HeadsCount, names: Sequence[str]) -> list[tuple[str, str, int]]:
+    totals = {"blank": heads.blank, "void": heads.void, "base": heads.base, "needed": heads.needed}
+    return [
+        *(("by heads: votes", *each) for each in zip(names, heads.counts, strict=True)),
+        *((f"by heads: {what}", "", amount) for what, amount in totals.items()),
+    ]
 
 
 def _csv_round_rows(

@@ -50,6 +50,11 @@ class PaperCount:
     late_marks: int = 0
     """The marks that came after online voting had ended."""
 
+    @property
+    def missing(self) -> int:
+        """The marks without a paper."""
+        return self.marks - self.ballots
+
 
 @dataclass(frozen=True, slots=True)
 class Publication:
@@ -154,6 +159,23 @@ class Publication:
     def undecided(self) -> tuple[Question, ...]:
         """The questions whose outcome withheld ballots could change."""
         return tuple(each for each, result in self.counted if result.decision == "undecided")
+
+    @property
+    def has_heads(self) -> bool:
+        """Whether `voted` is known. A show of hands may have only weights."""
+        return bool(self.voted) or not self.definition.by_hands
+
+    @property
+    def has_weights(self) -> bool:
+        """Whether a rule uses weights, and they are known. A show of hands may have only heads."""
+        definition = self.definition
+        if not definition.by_hands:
+            return definition.uses_weights
+        return any(
+            definition.is_weighted(each)
+            or (each.quorum and each.quorum.counts == "ballots" and each.quorum.by != "heads")
+            for each in definition.questions
+        )
 
     @property
     def title(self) -> str:

@@ -7,7 +7,7 @@ a share of a named base.
 from collections.abc import Iterator, Sequence
 from math import gcd
 
-from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Base, Headcount, Majority, Quorum, Threshold
 
@@ -57,6 +57,13 @@ _ATTENDANCE = {  # by heads, by a share of the weight, and by a fixed weight
         _("a weight of {} must be present or represented"),
     ),
 }
+_ATTENDANCE_IN_SHARES = {  # by a fraction of them, and by a fixed amount
+    "present": (_("{} of all shares must be present"), _("{} shares must be present")),
+    "represented": (
+        _("{} of all shares must be present or represented"),
+        _("{} shares must be present or represented"),
+    ),
+}
 _TIE_RULES = {
     "lot": _("If the votes leave a tie, the computer draws lots."),
     "ballot-order": _("If the votes leave a tie, the choice that is earlier on the ballot wins."),
@@ -67,13 +74,14 @@ _TIE_RULES = {
 }
 
 
-def describe_rules(
+def describe_rules(  # noqa: PLR0913 - all but the question are optional
     question: Question,
     *,
     weighted: bool = False,
     entitled: Headcount | None = None,
     gettext: Translate = untranslated,
     names: Sequence[str] = (),
+    weight_unit: str = "",
 ) -> list[str]:
     """Return a sentence for each of a question's rules; none if the most votes simply win.
 
@@ -83,12 +91,20 @@ def describe_rules(
         entitled: the electorate, if it is known. The quorum is then also given as a number.
         gettext: translates a text.
         names: the choices as displayed, if that differs from `question.choices`.
+        weight_unit: the definition's. Weights are then worded as shares.
     """
     shown = dict(zip(question.choices, names or question.choices, strict=True))
-    sentences = [*_majority_rules(question, gettext), *_choice_rules(question, shown, gettext)]
+    sentences = [
+        *_majority_rules(question, gettext, weight_unit),
+        *_choice_rules(question, shown, gettext, weight_unit * weighted),
+    ]
     if question.quorum:
-        sentences += describe_quorum(question.quorum, entitled, gettext)
-    if weighted:
+        sentences += describe_quorum(question.quorum, entitled, gettext, weight_unit=weight_unit)
+    if question.heads_majority:
+        return sentences
+    if weighted and weight_unit:
+        sentences.append(gettext("Each ballot counts with its voter's share."))
+    elif weighted:
         sentences.append(gettext("Each ballot counts with its voter's weight."))
     elif question.weighted is False:
         sentences.append(gettext("Each voter has one vote."))
@@ -121,13 +137,18 @@ def describe_withdrawal(question: Question, gettext: Translate = untranslated) -
 
 
 def describe_quorum(
-    quorum: Quorum, entitled: Headcount | None = None, gettext: Translate = untranslated
+    quorum: Quorum,
+    entitled: Headcount | None = None,
+    gettext: Translate = untranslated,
+    weight_unit: str = "",
 ) -> list[str]:
     """Return the sentences for a quorum. With `entitled`, they give the number needed."""
     threshold, rules = quorum.threshold, list[str]()
-    amount = share(threshold, gettext)
+    amount = share(threshold, gettext, weight_unit=weight_unit * (quorum.by == "weight"))
     if quorum.counts != "ballots":
         heads, part, weight = _ATTENDANCE[quorum.counts]
+        if weight_unit:
+            part, weight = _ATTENDANCE_IN_SHARES[quorum.counts]
         weight = part if threshold.denominator else weight
         wordings = {"heads": [heads], "weight": [weight], "both": [heads, weight]}[quorum.by]
         return [gettext("Quorum: {}.").format(gettext(each).format(amount)) for each in wordings]
@@ -135,16 +156,22 @@ def describe_quorum(
         rule = gettext("{} of the voters must vote")
         rules.append(rule.format(amount))
     if quorum.by != "heads":
-        rule = gettext("ballots with a total weight of {} must be cast")
-        if threshold.denominator:
-            rule = gettext("{} of the total weight must be cast")
-        rules.append(rule.format(amount))
+        part = gettext("{} of the total weight must be cast")
+        weight = gettext("ballots with a total weight of {} must be cast")
+        if weight_unit:
+            part, weight = gettext("{} of all shares must vote"), gettext("{} shares must vote")
+        rules.append((part if threshold.denominator else weight).format(amount))
     if entitled and threshold.denominator:
-        totals = {"heads": entitled[:1], "weight": entitled[1:], "both": entitled[:]}[quorum.by]
+        both = (entitled.voters, ""), (entitled.weight, weight_unit)
+        totals = {"heads": both[:1], "weight": both[1:], "both": both[:]}[quorum.by]
         numbers = gettext("{rule}, that is {needed} of {total}")
         rules = [
-            numbers.format(rule=rule, needed=threshold.needed(total), total=total)
-            for rule, total in zip(rules, totals, strict=True)
+            numbers.format(
+                rule=rule,
+                needed=format_weight(threshold.needed(total), unit, gettext),
+                total=format_weight(total, unit, gettext),
+            )
+            for rule, (total, unit) in zip(rules, totals, strict=True)
         ]
     return [
         *(gettext("Quorum: {}.").format(rule) for rule in rules),
@@ -152,7 +179,13 @@ def describe_quorum(
     ]
 
 
-def share(threshold: Threshold, gettext: Translate = untranslated, *, short: bool = False) -> str:
+def share(
+    threshold: Threshold,
+    gettext: Translate = untranslated,
+    *,
+    short: bool = False,
+    weight_unit: str = "",
+) -> str:
     """Return a threshold in words: "at least two thirds", "more than 5%", "at least 20".
 
     `short` leaves out "at least", except before "half", where it matters most.
@@ -161,7 +194,7 @@ def share(threshold: Threshold, gettext: Translate = untranslated, *, short: boo
     if top == bottom:
         return gettext("{}%").format(_PERCENT)
     if not bottom:
-        amount = str(top)
+        amount = format_weight(top, weight_unit, gettext)
     elif bottom == _PERCENT:
         amount = gettext("{}%").format(top)
     else:
@@ -185,9 +218,14 @@ def of_base(question: Question, base: Base, amount: str, gettext: Translate) -> 
     return gettext(bases[base]).format(amount)
 
 
-def _majority_rules(question: Question, gettext: Translate) -> Iterator[str]:
+def _majority_rules(question: Question, gettext: Translate, weight_unit: str) -> Iterator[str]:
     majority, method = question.required_majority, question.counting_method
     if majority is None:
+        return
+    if question.heads_majority:
+        yield from _double_majority(
+            question, majority, question.heads_majority, gettext, weight_unit
+        )
         return
     needed = majority_share(question, majority, gettext)
     if method.is_motion:
@@ -212,7 +250,25 @@ def _majority_rules(question: Question, gettext: Translate) -> Iterator[str]:
         yield gettext("In a tie, the motion is rejected.")
 
 
-def _choice_rules(question: Question, shown: dict[str, str], gettext: Translate) -> Iterator[str]:
+def _double_majority(
+    question: Question, weights: Majority, heads: Majority, gettext: Translate, weight_unit: str
+) -> Iterator[str]:
+    yield gettext("To be adopted, the motion needs two majorities.")
+    label = gettext("By shares: {}") if weight_unit else gettext("By weight: {}")
+    differ = _ABSTENTIONS[weights.of] != _ABSTENTIONS[heads.of]
+    for each, majority in ((label, weights), (gettext("By heads: {}"), heads)):
+        yield each.format(majority_share(question, majority, gettext)) + "."
+        if differ:
+            yield gettext(_ABSTENTIONS[majority.of])
+    if not differ:
+        yield gettext(_ABSTENTIONS[heads.of])
+    if question.casting_vote:
+        yield gettext("In a tie, the chair has a casting vote.")
+
+
+def _choice_rules(
+    question: Question, shown: dict[str, str], gettext: Translate, weight_unit: str
+) -> Iterator[str]:
     if question.none_of_the_above:
         rule = gettext("A candidate must be ahead of “{}” to be elected.")
         if question.counting_method.transfers_surplus:
@@ -226,7 +282,9 @@ def _choice_rules(question: Question, shown: dict[str, str], gettext: Translate)
             yield rule.format(option=shown[name], pro=pro, con=con)
         if question.option_quorum:
             rule = gettext("At least {votes} votes must rank an option above “{default}”.")
-            yield rule.format(votes=question.option_quorum, default=default)
+            yield rule.format(
+                votes=format_weight(question.option_quorum, weight_unit, gettext), default=default
+            )
     if question.no_opinion:
         yield gettext("A choice that a ballot leaves unranked is not compared with the others.")
     if question.threshold:

@@ -5,11 +5,12 @@ The voting site, the desk, the exported page and the certificate all draw these 
 """
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from quorate_counting.display import isolated
 from quorate_counting.publishing.charts import Chart, round_charts, totals_chart
 from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
+from quorate_counting.publishing.figures import describe_figures
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import (
@@ -43,6 +44,8 @@ class Section:
         description: the ballot's text below the question, which may be a motion's wording.
         dispute: whether disputed ballots could have changed the outcome, if there are any.
         corrections: the election's corrections, which follow its turnout.
+        figures: the totals in one line.
+        heads: the second chart of a motion that needs two majorities.
     """
 
     text: str
@@ -61,6 +64,8 @@ class Section:
     description: str = ""
     dispute: str = ""
     corrections: Sequence[str] = ()
+    figures: str = ""
+    heads: Chart | None = None
 
 
 def sections(
@@ -70,6 +75,29 @@ def sections(
     return [_section(publication, *counted, gettext, name) for counted in publication.counted]
 
 
+def wording(  # noqa: PLR0913 - the last three are optional
+    publication: Publication,
+    question: Question,
+    result: Result,
+    gettext: Translate = untranslated,
+    name: Translate = isolated,
+    *,
+    neutral: bool = True,
+) -> CountWording:
+    """Return the wording of one question, with weights as shares if the election has a unit."""
+    return CountWording(
+        question,
+        result,
+        [name(each) for each in display_names(question, gettext)],
+        gettext=gettext,
+        name=name,
+        neutral=neutral,
+        weighted=publication.definition.is_weighted(question),
+        weight_unit=publication.definition.weight_unit,
+        paper=bool(publication.paper and publication.paper.ballots),
+    )
+
+
 def _section(
     publication: Publication,
     question: Question,
@@ -77,13 +105,15 @@ def _section(
     gettext: Translate,
     name: Translate,
 ) -> Section:
-    names = [name(each) for each in display_names(question, gettext)]
-    words = CountWording(question, result, names, gettext=gettext, name=name, neutral=True)
-    weighted = publication.definition.is_weighted(question)
+    words = wording(publication, question, result, gettext, name)
     final = [tie for tie in result.ties if tie.step == "elect" or not tie.chosen or not tie.round]
     title = capitalized(method(question, gettext))
     has_seats = not (question.counting_method.is_motion or question.default_option)
-    ballots = words.ballots()
+    ballots, heads = words.counted_by(words.ballots()), None
+    if by_heads := words.by_heads():
+        ballots = gettext("{}; by heads: {}").format(ballots, by_heads.ballots())
+        heads = replace(totals_chart(by_heads), title=gettext("Votes by heads"))
+    chart = totals_chart(words)
     return Section(
         text=question.text,
         description=question.description,
@@ -93,13 +123,21 @@ def _section(
         tone=_tone(question, result),
         turnout=describe_turnout(publication, gettext),
         method=f"{title}, {words.seats(question.seats)}" if has_seats else title,
-        ballots=gettext("{}, counted by weight").format(ballots) if weighted else ballots,
-        chart=totals_chart(words),
+        ballots=ballots,
+        chart=chart if result.pairs else replace(chart, title=words.measured(chart.title)),
+        heads=heads,
+        figures=describe_figures(words),
         rounds=round_charts(words) if result.rounds[1:] else (),
         tables=wide_tables(words),
         final_ties=[words.tie(tie) for tie in final],
         other_ties=[words.tie(tie) for tie in result.ties if tie not in final],
-        rules=describe_rules(question, weighted=weighted, gettext=gettext, names=names),
+        rules=describe_rules(
+            question,
+            weighted=words.weighted,
+            gettext=gettext,
+            names=words.names,
+            weight_unit=words.weight_unit,
+        ),
         labels={
             "choice": gettext("Choice"),
             "corrections": gettext("Changes after the announcement"),

@@ -4,7 +4,8 @@ The texts are English format strings. For another language, pass a `gettext` fun
 """
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import asdict, replace
 
 from quorate_counting.questions import (
     MOTION_CHOICES,
@@ -16,6 +17,7 @@ from quorate_counting.questions import (
 )
 from quorate_counting.registry import RoundStep
 from quorate_counting.result import Result, Round, Tie
+from quorate_counting.shares import WeightUnit
 
 Translate = Callable[[str], str]
 
@@ -92,6 +94,16 @@ def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> st
     )
 
 
+def format_weight(
+    weight: int, weight_unit: str, gettext: Translate = untranslated, decimals: int = 0
+) -> str:
+    """Format a weight as its share, if there is a unit. Its last `decimals` digits are decimals."""
+    denominator = WeightUnit(weight_unit).value.denominator
+    if "/" in weight_unit:
+        return f"{decimal(weight, decimals, gettext)}/{denominator}"
+    return decimal(weight, decimals + len(str(denominator)) - 1, gettext)
+
+
 def counts_label(question: Question, gettext: Translate = untranslated) -> str:
     """Return the label of the result's `counts`."""
     return gettext(question.counting_method.counts_label)
@@ -125,9 +137,12 @@ class CountWording:
 
     `neutral` is for pages and mail. It says "chosen", which suits people and things alike, unless
     the question asks who. Programs may read the other forms, so those keep "is elected".
+
+    The figures of a `weighted` question are shares if there is a `weight_unit`. `paper` says that
+    some ballots were on paper, so that void answers may be spoilt ones.
     """
 
-    def __init__(  # noqa: PLR0913 - the last four are optional
+    def __init__(  # noqa: PLR0913 - all but three are optional
         self,
         question: Question,
         result: Result,
@@ -137,7 +152,14 @@ class CountWording:
         *,
         name: Translate = untranslated,
         neutral: bool = False,
+        weighted: bool = False,
+        weight_unit: str = "",
+        paper: bool = False,
     ) -> None:
+        self.neutral = neutral
+        self.weighted = weighted or result.heads is not None
+        self.weight_unit = weight_unit
+        self._paper = paper
         self.question = question
         self.result = result
         self.names = names
@@ -156,7 +178,43 @@ class CountWording:
         """Return who is elected or what is decided. `capital` leaves a name's spelling alone."""
         template, values = self._decision() or self._winners()
         sentence = (capitalized(template) if capital else template).format(*values)
-        return sentence + self._open_seats() + self._last_tie_break()
+        return sentence + self._measures() + self._open_seats() + self._last_tie_break()
+
+    def _measures(self) -> str:
+        """Return what follows a motion's figures if they are shares, or one of two counts."""
+        heads, gettext = self.result.heads, self.gettext
+        if not self.question.counting_method.is_motion or self.result.decision in _NOTHING_DECIDED:
+            return ""
+        if heads is None:
+            return self.measured("") if self.weight_unit else ""
+        return self.measured("") + gettext("; {} yes, {} no by heads").format(*heads.counts[:2])
+
+    def measured(self, label: str) -> str:
+        """Return a label such as "Votes", and what they are measured in unless that is heads."""
+        if not self.weighted:
+            return label
+        gettext = self.gettext
+        return (gettext("{} by shares") if self.weight_unit else gettext("{} by weight")).format(
+            label
+        )
+
+    def by_heads(self) -> "CountWording | None":
+        """Return the wording of a motion's second count, if it has one."""
+        if (heads := self.result.heads) is None:
+            return None
+        question = replace(
+            self.question, majority=self.question.heads_majority, heads_majority=None
+        )
+        result = replace(self.result, heads=None, valid=sum(heads.counts), **asdict(heads))
+        return CountWording(question, result, self.names, gettext=self.gettext, paper=self._paper)
+
+    def counted_by(self, text: str) -> str:
+        """Return a text such as `ballots()`, and what it is measured in unless that is heads."""
+        gettext = self.gettext
+        if not self.weighted:
+            return text
+        shares, weight = gettext("{}, counted by shares"), gettext("{}, counted by weight")
+        return (shares if self.weight_unit else weight).format(text)
 
     def _decision(self) -> tuple[str, Sequence[str]] | None:
         """Return the template and values of an outcome that elects nobody."""
@@ -273,13 +331,20 @@ class CountWording:
         one, several = gettext("{} valid vote"), gettext("{} valid votes")
         sentence = [(one if valid == "1" else several).format(valid)]
         sentence.append(gettext("{} blank").format(self.figure(result.blank)))
-        if result.void:
-            sentence.append(gettext("{} void").format(self.figure(result.void)))
-        if result.withheld:
-            sentence.append(gettext("{} withheld").format(self.withheld()))
+        sentence += self.uncounted()
         if result.quota:
             sentence.append(gettext("quota {}").format(self.figure(result.quota // result.unit)))
         return ", ".join(sentence)
+
+    def uncounted(self) -> Iterator[str]:
+        """Yield the void and the withheld votes, if there are any."""
+        result, gettext = self.result, self.gettext
+        if result.void:
+            is_spoilt = self._paper and not result.withdrawn
+            void = gettext("{} spoilt") if is_spoilt else gettext("{} void")
+            yield void.format(self.figure(result.void))
+        if result.withheld:
+            yield gettext("{} withheld").format(self.withheld())
 
     def round(self, number: int, each: Round, name: str = "") -> str:
         """Return a round's name and step. `name` overrides the name of the choice in it."""
@@ -326,8 +391,19 @@ class CountWording:
 
     def figure(self, amount: int, unit: int = 1, sign: str = "") -> str:
         """Format an amount with its decimals. `unit` is the value of one vote."""
-        digits = decimal(abs(amount), self._decimals + len(str(unit)) - 1, self.gettext)
+        decimals = self._decimals + len(str(unit)) - 1
+        digits = format_weight(
+            abs(amount), self.weight_unit * self.weighted, self.gettext, decimals
+        )
         return f"{'-' if amount < 0 else sign}{digits}"
+
+    def heads(self, amount: int) -> str:
+        """Format a number of voters, whatever the question counts."""
+        return decimal(amount, self._decimals, self.gettext)
+
+    def weight(self, amount: int) -> str:
+        """Format a weight, whatever the question counts."""
+        return format_weight(amount, self.weight_unit, self.gettext, self._decimals)
 
     def factor(self, keep: int) -> str:
         """Format a keep factor."""

@@ -1,21 +1,61 @@
-"""The wording of an election's turnout."""
+"""The wording of an election's turnout, and of how its votes were given."""
+
+from collections.abc import Iterator
 
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.publishing.publication import PaperCount, Publication
+from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
 
 
 def describe_turnout(publication: Publication, gettext: Translate = untranslated) -> list[str]:
-    """Return a sentence on the turnout, and one on its weight if a rule uses weights."""
-    voted, electorate, weight = publication.voted, publication.electorate, publication.voted_weight
+    """Return the turnout by heads, by weight if a rule uses weights, and `describe_counting`."""
+    return [*_turnout(publication, gettext), *describe_counting(publication, gettext)]
+
+
+def _turnout(publication: Publication, gettext: Translate) -> Iterator[str]:
+    definition, voted = publication.definition, publication.voted
+    electorate, weight = publication.electorate, publication.voted_weight
     if not electorate or not electorate.voters:
         one, several = gettext("{} ballot was cast."), gettext("{} ballots were cast.")
-        return [(one if voted == 1 else several).format(voted)]
-    quorums = [each.quorum.threshold for each in publication.definition.questions if each.quorum]
-    turnouts = [(gettext("{} of {} voters voted ({})."), voted, electorate.voters)]
-    if publication.definition.uses_weights and weight is not None and electorate.weight:
-        turnouts.append((gettext("By weight, that is {} of {} ({})."), weight, electorate.weight))
-    return [
-        sentence.format(part, whole, percentage(part, whole, quorums, gettext))
-        for sentence, part, whole in turnouts
-    ]
+        if not definition.by_hands:
+            yield (one if voted == 1 else several).format(voted)
+        return
+    quorums = [each.quorum.threshold for each in definition.questions if each.quorum]
+
+    def turnout(sentence: str, part: int, whole: int, unit: str = "") -> str:
+        figures = (format_weight(each, unit, gettext) for each in (part, whole))
+        return sentence.format(*figures, percentage(part, whole, quorums, gettext))
+
+    if publication.has_heads:
+        yield turnout(gettext("{} of {} voters voted ({})."), voted, electorate.voters)
+    if publication.has_weights and weight is not None and electorate.weight:
+        sentence = gettext("By weight, that is {} of {} ({}).")
+        if definition.weight_unit:
+            sentence = gettext("{} of {} shares voted ({}).")
+        elif not publication.has_heads:
+            sentence = gettext("A weight of {} of {} voted ({}).")
+        yield turnout(sentence, weight, electorate.weight, definition.weight_unit)
+
+
+def describe_counting(publication: Publication, gettext: Translate = untranslated) -> list[str]:
+    """Return the sentences on a show of hands, a roll call and paper ballots; often none."""
+    if publication.definition.by_hands:
+        return [gettext("The vote was taken by show of hands.")]
+    sentences = list(describe_paper(publication.paper, gettext)) if publication.paper else []
+    if publication.definition.roll_call:
+        sentences.append(gettext("This was a roll call: the minutes say who voted how."))
+    return sentences
+
+
+def describe_paper(paper: PaperCount, gettext: Translate = untranslated) -> Iterator[str]:
+    """Yield the number of paper ballots, and of late marks and missing papers if there are any."""
+    one, several = gettext("1 ballot was on paper."), gettext("{} ballots were on paper.")
+    yield (one if paper.ballots == 1 else several).format(paper.ballots)
+    if paper.late_marks:
+        one = gettext("1 voter was marked for paper after online voting had ended.")
+        several = gettext("{} voters were marked for paper after online voting had ended.")
+        yield (one if paper.late_marks == 1 else several).format(paper.late_marks)
+    if paper.missing:
+        one = gettext("1 voter was marked for paper, but their paper is missing.")
+        several = gettext("{} voters were marked for paper, but their papers are missing.")
+        yield (one if paper.missing == 1 else several).format(paper.missing)

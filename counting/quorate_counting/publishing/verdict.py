@@ -9,6 +9,8 @@ from a method's name.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from quorate_counting.decision import missed_majorities
+from quorate_counting.publishing.figures import with_measures
 from quorate_counting.publishing.rules import majority_share, share
 from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, counts_label
 from quorate_counting.questions import NO, YES, Question
@@ -42,7 +44,8 @@ def verdict(words: CountWording) -> Verdict:
     if result.decision == "undecided":
         return Verdict(headline, (*_withheld(words), *_withdrawals(words), *_quorum(words)))
     reasons = (
-        *_majority(words),
+        *_weighting(words),
+        *(_both_majorities(words) if result.heads else _majority(words)),
         *_motion_tie(words),
         *_default_option(words),
         *_vacancies(words),
@@ -63,17 +66,20 @@ def brief_verdict(words: CountWording) -> str:
 def announcement(words: CountWording) -> str:
     """Return the headline, with any standing tie and the votes that were not counted."""
     ties = (words.tie(tie) for tie in words.result.ties if not tie.chosen)
-    return " ".join((verdict(words).headline, *ties, *_withdrawals(words), *_withheld(words)))
+    more = (*_weighting(words), *_missed(words), *ties, *_withdrawals(words), *_withheld(words))
+    return " ".join((verdict(words).headline, *more))
 
 
-def outcome_json(question: Question, result: Result) -> dict[str, object]:
+def outcome_json(
+    question: Question, result: Result, words: CountWording | None = None
+) -> dict[str, object]:
     """Return the decision, the winners' names and the verdict in English, for programs."""
     return {
         "id": question.id,
         "decision": result.decision or None,
         "casting_vote": result.casting_vote or None,
         "elected": [question.choices[choice] for choice in result.elected],
-        "sentence": str(verdict(CountWording(question, result, question.choices))),
+        "sentence": str(verdict(words or CountWording(question, result, question.choices))),
     }
 
 
@@ -92,17 +98,27 @@ def _quorum(words: CountWording) -> Iterator[str]:
             "The quorum was {share} of the total weight of {of}, that is {needed}; "
             "{voted} was cast."
         )
+    if words.weight_unit:
+        weight = f"{_shares_quorum(quorum, gettext)} {gettext('Shares that voted: {voted}.')}"
     if quorum.counts != "ballots":
-        heads, weight = _attendance_quorum(quorum, gettext, is_one=is_one)
-    for sentence, attendance in ((heads, check.heads), (weight, check.weight)):
+        heads, weight = _attendance_quorum(quorum, words, is_one=is_one)
+    measures = ((heads, check.heads, words.heads), (weight, check.weight, words.weight))
+    for sentence, attendance, figure in measures:
         if attendance:
-            voted, needed, of = map(words.figure, attendance)
+            voted, needed, of = map(figure, attendance)
             amount = share(quorum.threshold, gettext, short=True)
             yield sentence.format(share=amount, of=of, needed=needed, voted=voted)
 
 
-def _attendance_quorum(quorum: Quorum, gettext: Translate, *, is_one: bool) -> tuple[str, str]:
+def _shares_quorum(quorum: Quorum, gettext: Translate) -> str:
+    if quorum.threshold.denominator:
+        return gettext("The quorum was {share} of all {of} shares, that is {needed}.")
+    return gettext("The quorum was {needed} shares.")
+
+
+def _attendance_quorum(quorum: Quorum, words: CountWording, *, is_one: bool) -> tuple[str, str]:
     """Return the sentences on a meeting's quorum, by heads and by weight."""
+    gettext = words.gettext
     heads = gettext("The quorum was {needed} members.")
     if is_one:
         heads = gettext("The quorum was 1 member.")
@@ -110,10 +126,40 @@ def _attendance_quorum(quorum: Quorum, gettext: Translate, *, is_one: bool) -> t
     if quorum.threshold.denominator:
         heads = gettext("The quorum was {share} of {of} members, that is {needed}.")
         weight = gettext("The quorum was {share} of the total weight of {of}, that is {needed}.")
+    if words.weight_unit:
+        weight = _shares_quorum(quorum, gettext)
     there = gettext("Present or represented: {voted}.")
     if quorum.counts == "present":
         there = gettext("Present: {voted}.")
     return f"{heads} {there}", f"{weight} {there}"
+
+
+def _weighting(words: CountWording) -> Iterator[str]:
+    """Say that a headline's figures are weights, unless it does so itself or programs read it."""
+    is_unsaid = words.neutral and not (words.weight_unit or words.result.heads)
+    if words.weighted and is_unsaid and words.question.counting_method.is_motion:
+        yield words.gettext("Votes are counted by weight.")
+
+
+def _both_majorities(words: CountWording) -> Iterator[str]:
+    yield from _missed(words)
+    yield from with_measures(words, lambda each: next(_majority(each)))
+
+
+def _missed(words: CountWording) -> Iterator[str]:
+    """Yield which of a rejected motion's two majorities it lacks."""
+    result, gettext = words.result, words.gettext
+    if not result.heads or result.decision != "rejected" or result.casting_vote:
+        return
+    first, *more = missed_majorities(result)
+    if more:
+        yield gettext("Both majorities were missed.")
+    elif first is result.heads:
+        yield gettext("The majority by heads was missed.")
+    elif words.weight_unit:
+        yield gettext("The majority by shares was missed.")
+    else:
+        yield gettext("The majority by weight was missed.")
 
 
 def _majority(words: CountWording) -> Iterator[str]:
@@ -141,6 +187,8 @@ def _motion_tie(words: CountWording) -> Iterator[str]:
         return
     if result.decision == "tied":
         yield gettext("The chair's casting vote will decide.")
+    elif result.heads:
+        return
     elif 0 < result.counts[YES] == result.counts[NO] and question.required_majority == Majority():
         yield gettext("A tied motion is rejected.")
 

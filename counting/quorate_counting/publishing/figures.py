@@ -1,0 +1,40 @@
+"""A count's figures in one line, for lists of votes and for the minutes."""
+
+from collections.abc import Callable, Iterator
+
+from quorate_counting.publishing.charts import totals_chart
+from quorate_counting.publishing.sentences import CountWording
+
+
+def describe_figures(words: CountWording) -> str:
+    """Return each choice's total, and the blank and void votes: "Ann 5, Ben 3, 1 blank."."""
+    return " ".join(with_measures(words, _figures))
+
+
+def with_measures(words: CountWording, describe: Callable[[CountWording], str]) -> Iterator[str]:
+    """Yield a sentence on each of a question's counts. Weighted ones begin with their measure."""
+    gettext = words.gettext
+    label = gettext("By shares: {}") if words.weight_unit else gettext("By weight: {}")
+    yield label.format(describe(words)) if words.weighted else describe(words)
+    if by_heads := words.by_heads():
+        yield gettext("By heads: {}").format(describe(by_heads))
+
+
+def _figures(words: CountWording) -> str:
+    question, result, gettext = words.question, words.result, words.gettext
+    if question.counting_method.is_motion:
+        labels = gettext("{} yes"), gettext("{} no"), gettext("{} abstained")
+        totals = zip(labels, result.counts, strict=False)
+        parts = [label.format(words.figure(votes)) for label, votes in totals]
+    else:
+        chart = totals_chart(words)
+        parts = [
+            f"{row.name} ({row.note})" if row.note else f"{row.name} {row.figure}"
+            for row in chart.rows
+            if row.figure
+        ]
+        if question.kind != "choosing" and not question.counting_method.yes_or_no:
+            parts[:1] = [f"{chart.title}: {first}" for first in parts[:1]]
+    if result.blank:
+        parts.append(gettext("{} blank").format(words.figure(result.blank)))
+    return ", ".join((*parts, *words.uncounted())) + "."
