@@ -19,7 +19,7 @@ from typing import cast
 from quorate_proto.signing.encoding import from_json
 from quorate_record.audit import roll
 from quorate_record.audit.audit import audit
-from quorate_record.audit.outcome import closest_margin
+from quorate_record.audit.outcome import describe_closest_margin
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report
 from quorate_record.evidence import (
@@ -165,10 +165,10 @@ def _check_attachments(request: AuditRequest, record: Record, report: Report) ->
         else:
             report.add_note(f"{name} proves no fault: {verdict.reason}.")
     if dropped:
-        votes = sum(weight for _, weight in dropped)
+        votes = record.definition.format_weight(sum(weight for _, weight in dropped))
         report.add_note(
-            f"Ballots that were dropped, as shown here: {len(dropped)}, worth {votes:,} votes."
-            + "".join(f" The closest decision was by {by:,}." for by in closest_margin(record))
+            f"Ballots that were dropped, as shown here: {len(dropped)}, worth {votes} votes."
+            + describe_closest_margin(record)
         )
     for name, written in request.letters.items():
         try:

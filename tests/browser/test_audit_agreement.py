@@ -13,7 +13,7 @@ from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from support import second_reader
 from support.booth import Booth
-from support.sealed.electorates import HONEST, WRONG, honest_record
+from support.sealed import electorates, paper
 from support.sealed.insiders import (
     ALLOWED,
     FORGERIES,
@@ -24,15 +24,18 @@ from support.sealed.insiders import (
 )
 from support.trust.versions import FOLDER, MAKERS
 
+HONEST, WRONG = electorates.HONEST | paper.HONEST, electorates.WRONG | paper.WRONG
 AUDIT = """
 const { findings, results } = await t.verifyElection(given.record);
 return [findings.map(({ code }) => code), Boolean(results)];
 """
 CORRECTIONS = """
-const { findings, corrections } = await t.verifyElection(given.record);
+const { findings, corrections, paper } = await t.verifyElection(given.record);
 const { disputedWeight, notices = [], ...counts } = corrections ?? {};
 const texts = notices.map(({ text }) => text);
-return [findings, { ...counts, disputed_weight: disputedWeight, notices: texts }];
+const { lateMarks, ...papers } = paper ?? {};
+const made = { ...counts, disputed_weight: disputedWeight, notices: texts };
+return [findings, made, paper && { ...papers, late_marks: lateMarks }];
 """
 HALF = {"more_than": "1/2"}
 FIELDS = {
@@ -42,6 +45,7 @@ FIELDS = {
     "default_option": ["A", "Z"],
     "details": [{}, {"A": {}}, {"A": {"statement": "?", "statement_file": "0" * 64}}],
     "grades": [["x", "y", "z"], ["x", "x", "y"], ["Yes", "Abstain", "No"]],
+    "heads_majority": [HALF, HALF | {"of": "yes+no"}, {"more_than": "1/1"}, {"at_least": "2/3"}],
     "list_sizes": [[1], [1, 2, 3]],
     "majority": [HALF, HALF | {"of": "ballots"}, {"more_than": "1/1"}, {"at_least": "2/3"}],
     "max": [2],
@@ -77,17 +81,27 @@ def test_both_refuse_a_wrong_record_that_everybody_signed(booth: Booth, name: st
 
 @pytest.mark.parametrize("name", HONEST)
 def test_three_readers_accept_an_honest_electorate(booth: Booth, name: str) -> None:
-    record = honest_record(name)
+    after, options = HONEST[name]
+    record = forge(after, **options)
     report, _ = audit(archive.read(record))
     assert (report.findings, second_reader.wrong(record)) == ([], "")
-    assert booth.run(CORRECTIONS, record=record) == [[], report.corrections.as_json()]
+    numbers = report.corrections.as_json(), report.paper and report.paper.as_json()
+    assert booth.run(CORRECTIONS, record=record) == [[], *numbers]
+
+
+def test_the_booth_says_what_became_of_a_mark(booth: Booth) -> None:
+    script = """const look = async (n) => (await t.checkRecord(given.record, null, n)).paper;
+    return Promise.all(given.numbers.map(look));"""
+    early, final = map(paper.honest_record, ("marks before the board", "paper by post"))
+    assert booth.run(script, record=early, numbers=[1, 50]) == ["", "marked"]
+    assert booth.run(script, record=final, numbers=[1, 3, 6]) == ["cast", "", "none"]
 
 
 def test_the_booth_finds_a_latecomers_number_once_there_is_a_board(booth: Booth) -> None:
     script = """const look = (number) => t.checkRecord(given.record, null, number);
     const state = (n) => look(n).then(({ checks }) => checks[0].state, ({ code }) => code);
     return Promise.all([48, 49, 50].map(state));"""
-    early, final = map(honest_record, ("a dispute before the board", "corrections"))
+    early, final = map(electorates.honest_record, ("a dispute before the board", "corrections"))
     assert booth.run(script, record=early) == ["not-yet"] * 3
     assert booth.run(script, record=final) == ["number-unknown", "found", "missing"]
 
@@ -133,13 +147,16 @@ def test_both_accept_the_same_definitions(booth: Booth) -> None:
     asked = {"id": "q", "text": "?", "choices": ["A", "B", "C"], "max": 1}
     questions = [Question.from_json(asked | each).as_json() for each in variants]
     changes = [
-        {"questions": [question | {field: value}]}
+        {"questions": [question | {field: value}], "version": 3 + (field == "heads_majority")}
         for question, field in product(questions, FIELDS)
         for value in FIELDS[field]
     ]
     changes += [{"questions": [each], "padded": 64} for each in questions]
     changes += [{"padded": 64}, {"padded": 130}, {"groups": ["b", "a"]}, {"opens": usual["ends"]}]
     changes += [{"questions": questions[:2]}, {"classes": usual["classes"][::-1]}]
+    units = ["0.001", "0.5", "0.0000000001", "1/1", "1/1000", "1/1000000000", "1/3\n", "", 1]
+    changes += [{"weight_unit": each, "version": version} for each in units for version in (3, 4)]
+    changes += [{"paper": 60, "version": 4}]
     definitions = [to_json(usual | each).decode() for each in changes]
     found = booth.run(
         """const { isConsistent } = await import("/audit/definition.js");

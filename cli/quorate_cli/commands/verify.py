@@ -30,6 +30,7 @@ from quorate_record.voters.verify import (
     check_abstention,
     check_ballot,
     complaint,
+    describe_mark,
     mismatched_weight,
     parse_voter_number,
 )
@@ -157,15 +158,19 @@ def check_number(
         console.print_note(
             "the record has errors; see `quorate record fetch`, then `quorate audit`"
         )
+    mark = describe_mark(parsed, number)
     document = {
         "number": number,
+        "on_paper": bool(mark),
         "voted": check.state == CheckState.MISSING,
         "state": check.state.value,
     }
     if check.state == CheckState.NOT_YET:
+        if mark:
+            console.print_note(mark)
         raise Rejected("ELECTION_OPEN", f"not known before the end: {report.reached}")
-    lines = [check.what]
-    if check.state == CheckState.MISSING:
+    lines = [mark or check.what]
+    if check.state == CheckState.MISSING and not mark:
         lines = [
             f"there is a ballot of number {number}",
             "If you cast none, somebody has your code or key: tell the registrar.",

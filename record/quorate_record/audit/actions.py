@@ -146,6 +146,11 @@ def is_preamble(definition: Definition, row: Action) -> bool:
     return is_own and row.what in ("meeting-proxy", "meeting-revoke")
 
 
+def read_mark(members: FieldReader) -> tuple[int, bytes]:
+    """Return the number and the key of a `paper` row. Raises ValueError."""
+    return members.integer("number", 1), members.data("key", PUBLIC_KEY_BYTES)
+
+
 class Signers(Protocol):
     """Verifies officers' signatures."""
 
@@ -355,7 +360,7 @@ class ActionAuditor:
 
     def _paper(self, row: Action, members: FieldReader) -> Iterator[str]:
         """Check all but the entry and its keys, which only the electorate shows (`audit.paper`)."""
-        number, key = members.integer("number", 1), members.data("key", PUBLIC_KEY_BYTES)
+        number, key = read_mark(members)
         history = self.history
         if reason := self._why_no_paper(row):
             yield f"marks a voter for paper {reason}"

@@ -36,7 +36,8 @@ from quorate_record.audit.meeting import (
     roll_problems,
     terms_problems,
 )
-from quorate_record.audit.outcome import audit_outcome, closest_margin, report_progress
+from quorate_record.audit.outcome import audit_outcome, describe_closest_margin, report_progress
+from quorate_record.audit.paper import paper_problems, paper_report
 from quorate_record.audit.reader import Record, read_record
 from quorate_record.audit.report import Corrections, Report, format_utc
 from quorate_record.audit.roll import RollAuditor, RollEntry
@@ -46,6 +47,7 @@ from quorate_record.formats.charter import Charter, is_signed_by_chair
 from quorate_record.formats.definition import FINGERPRINT_BYTES, format_fingerprint
 from quorate_record.formats.setup import announcement_extras, announcement_gaps
 from quorate_record.formats.signed_messages import Head
+from quorate_record.meetings import is_card_group
 
 
 def board_problems(record: Record, people: Mapping[int, RollEntry]) -> Iterator[tuple[int, str]]:
@@ -64,8 +66,9 @@ def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) ->
     if person is None or person.is_removed:
         yield f"number {row.number} is not on the roll"
         return
-    if row.key != person.ballot_key:
-        yield f"the key is not the current key of number {row.number}"
+    if row.key != record.marks.get(row.number, person.ballot_key):
+        whose = "that of the paper mark" if row.number in record.marks else "the current key"
+        yield f"the key is not {whose} of number {row.number}"
     if row.weight != (weight := definition.ballot_weight(row.number, person.weight)):
         yield f"number {row.number} has weight {weight}, not {row.weight}"
     late = person.since >= definition.roll.count
@@ -130,9 +133,9 @@ def audit(
     if record.board is not None:
         for place, problem in board_problems(record, roll.people):
             report.add_finding(f"{archive.BOARD_ROWS}, row {place + 1}", problem, coverage.board)
-        report.add_check(
-            "ballots", len(record.rows), "each is signed by a different voter on the roll"
-        )
+        proves = "each is signed by a different voter on the roll"
+        by_mark = ", or by the key of their paper mark" if record.marks else ""
+        report.add_check("ballots", len(record.rows), proves + by_mark)
     audit_layers(record, report)
     for name in missing_accounts(record):
         report.add_finding(name, "is missing, although the layer has other weights")
@@ -143,6 +146,8 @@ def audit(
     report_progress(record, history, steps, report)
     if record.definition.codes:
         _report_corrections(record, roll, history, report)
+    if record.definition.paper_s:
+        _audit_paper(record, roll, history, coverage, report)
     if report.is_other:
         report.clear_blame()
     return report, record
@@ -215,14 +220,21 @@ def _audit_roll(record: Record, coverage: Coverage, report: Report) -> RollAudit
             record.roll_name, "has rows after the definition's, and there is no board yet"
         )
     record.people = roll.people
-    persons = len(record.persons())
-    report.add_check("voters", persons, "a registrar signed for each of them")
-    if cards := len(roll.people) - persons:
+    _report_roll(record, roll, report)
+    return roll
+
+
+def _report_roll(record: Record, roll: RollAuditor, report: Report) -> None:
+    persons = record.persons()
+    report.add_check("voters", len(persons), "a registrar signed for each of them")
+    others = [roll.people[number] for number in roll.people.keys() - persons.keys()]
+    if cards := sum(is_card_group(each.group) for each in others):
         report.add_note(f"Voting cards of meetings on the roll, which are not people: {cards:,}.")
+    if guests := len(others) - cards:
+        report.add_note(f"Guests on the roll, who hold proxies and are no members: {guests:,}.")
     if not record.definition.codes and (roll.reissued or roll.added_late):
         since = f"lost letters replaced {roll.reissued}, voters added {roll.added_late}"
         report.add_note(f"Since the freeze: {since}.")
-    return roll
 
 
 def _report_corrections(
@@ -240,14 +252,34 @@ def _report_corrections(
     else:
         report.add_note(str(report.corrections))
     if weight:
+        total = record.definition.format_weight(weight)
         report.add_note(
-            f"Disputed ballots still count. Their total weight is {weight:,}."
-            + "".join(f" The closest decision was by {by:,}." for by in closest_margin(record))
+            f"Disputed ballots still count. Their total weight is {total}."
+            + describe_closest_margin(record)
         )
     for ends_us in history.extensions:
         report.add_note(f"An officer moved the end to {format_utc(ends_us)}.")
     for row, text in zip(history.notices, notices, strict=True):
         report.add_note(f'Notice of {format_utc(row.at_us)}: "{text}"')
+
+
+def _audit_paper(
+    record: Record, roll: RollAuditor, history: ElectionHistory, coverage: Coverage, report: Report
+) -> None:
+    report.paper = paper = paper_report(record, history)
+    if record.board is None:
+        report.add_note(f"Voters marked for a paper ballot so far: {paper.marks:,}.")
+        return
+    for problem in paper_problems(record, history, roll.keys):
+        report.add_finding(archive.ACTIONS, problem, coverage.board)
+    report.add_check("marks", paper.marks, "an officer signed each, and none has an online ballot")
+    report.add_note(str(paper))
+    if paper.ballots:
+        report.add_note("Paper ballots rest on the tellers' word, and on the stored papers.")
+    if paper.marks and history.papers is None:
+        report.add_note("The time for paper ran out before an officer said that all was entered.")
+    if paper.warning:
+        report.add_note(paper.warning)
 
 
 def _action_auditor(record: Record, steps: list[bytes]) -> ActionAuditor:

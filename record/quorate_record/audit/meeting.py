@@ -4,6 +4,7 @@
 The checks here show that the set names its members and cards truthfully.
 
 Rule 1: whoever is present or represented is a member on the roll, with that weight. No card is.
+Each guest is on it as a guest.
 Rule 2: each card is on the roll as a card of this meeting, and an officer has signed that it stands
 for this member, in the hands of this holder, and for nobody else.
 Rule 3: the totals, on which quorums and majorities rest, follow from the set and the roll.
@@ -20,6 +21,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 
 from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.rules import Headcount, Presence
+from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_base64, to_json
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import Definition
@@ -53,6 +55,9 @@ def roll_problems(
         yield f"number {strangers[0]} is present or represented, and is not a member"
         return
     yield from card_problems(entitled, find)
+    for number in entitled.guests:
+        if (found := find(number)) is None or found[0] != GUEST:
+            yield f"number {number} holds a proxy as a guest, and is not a guest"
     if entitled.weights != {each: weights[each] for each in attending if weights[each] != 1}:
         yield "the entitled set has other weights than the roll"
     parts = (entitled.present, represented, entitled.excluded, entitled.voters.values())
@@ -109,7 +114,10 @@ def terms_problems(definition: Definition, entitled: EntitledSet, written: bytes
         "groups": list(definition.groups),
         "id": to_base64(entitled.meeting_id),
         "officers_see_voters": definition.officers_see_voters or None,
+        "paper": bool(definition.paper_s) or None,
     }
+    if definition.weight_unit:
+        expected["weight_unit"] = definition.weight_unit
     stated = {"codes": LASTING_CODES, **terms}
     for name, value in expected.items():
         if _encoded(stated.get(name)) != _encoded(value):

@@ -100,31 +100,39 @@ def report_progress(
             "that key can read how each voter voted."
         )
     if record.withheld():
-        weights = ", ".join(map(str, record.withheld()))
+        weights = ", ".join(map(record.definition.format_weight, record.withheld()))
         report.add_note(f"So few ballots had a weight of {weights} that they stay sealed.")
     for name, times in Counter(name for name, _ in history.seen).items():
         steps_seen = "a step" if times == 1 else f"{times} steps"
         report.add_note(f"Auditor {name} saw {steps_seen} when it was published.")
 
 
-def closest_margin(record: Record) -> list[int]:
-    """Return a list with the smallest winning margin in votes; empty if no question has one."""
-    if record.outcome is None:
-        return []
+def describe_closest_margin(record: Record) -> str:
+    """Return a space and a sentence with the smallest winning margin, or "" if there is none."""
+    margins = list(_margins(record))
+    if not margins:
+        return ""
+    margin, is_weight = min(margins)
+    by = record.definition.format_weight(margin) if is_weight else f"{margin:,}"
+    return f" The closest decision was by {by}."
+
+
+def _margins(record: Record) -> Iterator[tuple[int, bool]]:
+    """Yield each winning margin, and whether it is a weight."""
     try:
-        results = tally.results(record.definition, record.outcome)
+        results = tally.results(record.definition, record.outcome) if record.outcome else []
     except ValueError:
-        return []
-    margins: list[int] = []
-    for question, result in zip(record.definition.questions, results, strict=True):
+        return
+    for question, result in zip(record.definition.questions, results, strict=False):
         lost = [votes for at, votes in enumerate(result.counts) if at not in result.elected]
-        if question.counting_method.is_motion and result.needed:
-            margins.append(
-                max(result.counts[YES] - result.needed + 1, result.needed - result.counts[YES])
-            )
+        is_weight = tally.is_weighted(question)
+        if question.counting_method.is_motion:
+            for each in (result, result.heads):
+                if each and each.needed:
+                    surplus = each.counts[YES] - each.needed
+                    yield max(surplus + 1, -surplus), is_weight and each is result
         elif question.counting_method.most_votes_win and result.elected and lost:
-            margins.append(min(result.counts[at] for at in result.elected) - max(lost))
-    return [min(margins)] if margins else []
+            yield min(result.counts[at] for at in result.elected) - max(lost), is_weight
 
 
 def _progress(record: Record, history: ElectionHistory, layers_off: int) -> str:
@@ -215,7 +223,7 @@ def _with_withheld(record: Record, results: Iterable[Result]) -> Iterator[Result
     withheld = withheld_ballots(record)
     for question, result in zip(record.definition.questions, results, strict=True):
         votes = withheld.weight if tally.is_weighted(question) else withheld.voters
-        yield with_withheld(question, result, votes)
+        yield with_withheld(question, result, votes, ballots=withheld.voters)
 
 
 def _notes(record: Record, outcome: Outcome) -> Iterator[str]:

@@ -4,6 +4,7 @@ Merkle roots are cached, because the audit often compares them with signed ones.
 """
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from hashlib import sha256
@@ -11,7 +12,10 @@ from typing import TypeVar
 
 from quorate_counting import Headcount
 from quorate_proto.signing import merkle
+from quorate_proto.signing.electorate import GUEST
+from quorate_proto.signing.encoding import FieldReader
 from quorate_record.audit import officers as certificates
+from quorate_record.audit.actions import read_mark
 from quorate_record.audit.officers import Officers
 from quorate_record.audit.report import Report
 from quorate_record.audit.roll import RollEntry
@@ -105,20 +109,32 @@ class Record:
         return cast
 
     @cached_property
+    def marks(self) -> Mapping[int, bytes]:
+        """The key of each number that is marked for paper, in the log that the board covers."""
+        marks: dict[int, bytes] = {}
+        for row in self.actions[: self.board.actions.count if self.board else None]:
+            if self.definition.paper_s and row.what == "paper" and row.is_about(self.definition.e):
+                with suppress(ValueError):  # the audit of the log reports it
+                    marks.setdefault(*read_mark(FieldReader(row.payload)))
+        return marks
+
+    @cached_property
     def _roots(self) -> Mapping[tuple[int, int], bytes]:
         return {place: merkle.root(entries) for place, entries in self.lists.items()}
 
     def persons(self) -> dict[int, RollEntry]:
-        """Return the roll without meetings' voting cards, unless their group may vote here."""
+        """Return the roll without meetings' guests and voting cards, unless they may vote here."""
         return {
             number: entry
             for number, entry in self.people.items()
-            if not is_card_group(entry.group) or entry.group in self.definition.voter_groups
+            if entry.group in self.definition.voter_groups
+            or not (is_card_group(entry.group) or (self.definition.codes and entry.group == GUEST))
         }
 
     def voters_by_key(self) -> dict[bytes, RollEntry]:
-        """Return the voters by ballot key. In an electorate, replaced keys are included."""
-        return {
+        """Return the voters by ballot key. In an electorate, replaced and marks' keys count too."""
+        marked = {key: self.people[n] for n, key in self.marks.items() if n in self.people}
+        return marked | {
             key: entry
             for entry in self.people.values()
             for key in (entry.ballot_key, *(entry.former_keys if self.definition.codes else ()))

@@ -60,6 +60,47 @@ class Corrections:
         return asdict(self) | {"notices": list(self.notices)}
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PaperReport:
+    """The paper ballots of an election. The last three numbers are 0 before the board.
+
+    Attributes:
+        marks: the voters who are marked for paper.
+        late_marks: those marked after online voting had ended.
+        ballots: the marks with a ballot on the board.
+        missing: the other marks.
+        exposed: the online ballots that are opened with papers, and with too few others to hide
+            among.
+    """
+
+    marks: int
+    late_marks: int
+    ballots: int
+    missing: int
+    exposed: int
+
+    def __str__(self) -> str:
+        return (
+            f"Paper: voters marked {self.marks:,} (after online voting had ended: "
+            f"{self.late_marks:,}), paper ballots {self.ballots:,}, papers missing "
+            f"{self.missing:,}."
+        )
+
+    @property
+    def warning(self) -> str:
+        """A warning about the secrecy of online votes, or ""."""
+        if not self.exposed:
+            return ""
+        return (
+            f"Few voted online beside the papers of their weight: {self.exposed:,}. Tellers know "
+            "the papers, so they may work out these votes from the opened ballots."
+        )
+
+    def as_json(self) -> dict[str, object]:
+        """Return it as JSON values."""
+        return asdict(self)
+
+
 @dataclass(slots=True)
 class Report:
     """The result of an audit.
@@ -72,6 +113,7 @@ class Report:
         results: a sentence for each question.
         outcomes: the same as data, as in the JSON of `quorate election result`.
         corrections: None if the election has no electorate.
+        paper: None if it allows no paper ballots.
     """
 
     e: bytes = b""
@@ -87,6 +129,7 @@ class Report:
     notes: list[str] = field(default_factory=list[str])
     outcomes: list[dict[str, object]] = field(default_factory=list[dict[str, object]])
     corrections: Corrections | None = None
+    paper: PaperReport | None = None
 
     @property
     def is_good(self) -> bool:
@@ -186,6 +229,7 @@ def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
         "good": report.is_good,
         "notes": _notes(report, now_us),
         "outcomes": report.outcomes,
+        "paper": report.paper and report.paper.as_json(),
         "parties": report.parties,
         "printed": format_fingerprint(report.e) if report.e else "",
         "reached": report.reached,

@@ -26,7 +26,7 @@ from typing import NamedTuple
 
 from quorate_common.files.reading import MIB
 from quorate_proto.signing.ed25519 import is_of_small_order, is_signed
-from quorate_proto.signing.electorate import OWN_KEYS, electorate_message
+from quorate_proto.signing.electorate import GUEST, OWN_KEYS, electorate_message
 from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_json
 from quorate_proto.signing.roll import (
     EMPTY_HASH,
@@ -76,13 +76,14 @@ class RollAuditor:
 
     `people` are the voters by number. `reissued` and `added_late` count since the definition's
     head. In a meeting's electorate they leave out cards, and added members, who cannot vote here.
-    `unknown` has the indexes of batches whose signer's certificate is missing.
+    `unknown` has the indexes of batches whose signer's certificate is missing. `keys` are all login
+    and ballot keys so far.
     """
 
     def __init__(self, definition: Definition, officers: Officers) -> None:
         self._definition = definition
         self._officers = officers
-        self._keys: set[bytes] = set()
+        self.keys: set[bytes] = set()
         self._before, self._seq = EMPTY_HASH, 0
         self.people: dict[int, RollEntry] = {}
         self.reissued = self.added_late = 0
@@ -91,7 +92,7 @@ class RollAuditor:
         self._weights = {each.weight for each in definition.classes}
         self._kinds = set(definition.voter_groups)
         if definition.meeting:
-            self._kinds.add(card_group(definition.meeting.entitled.meeting_id))
+            self._kinds |= {GUEST, card_group(definition.meeting.entitled.meeting_id)}
 
     def problems(self, rows: Sequence[bytes], first: int = 0) -> Iterator[tuple[int, str]]:
         """Apply more rows, and yield the index and the reason for each invalid one.
@@ -264,11 +265,11 @@ class RollAuditor:
 
     def _register_keys(self, *keys: bytes) -> Iterator[str]:
         for key in keys:
-            if key in self._keys:
+            if key in self.keys:
                 yield "a key is on the roll twice"
             if is_of_small_order(key):
                 yield "a key that anybody can sign for"
-            self._keys.add(key)
+            self.keys.add(key)
 
 
 MAX_LIST_BYTES = 256 * MIB

@@ -21,6 +21,7 @@ from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MAX_LATECOMERS, MAX_PAPER_S
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import MAX_TEXT_BYTES
+from quorate_counting.shares import WeightUnit
 from quorate_proto.signing.ed25519 import is_of_small_order
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_base64, to_json
@@ -228,6 +229,11 @@ class Definition:
     def class_of(self, on_roll: int) -> int:
         """Return the weight of a ballot outside a meeting, given its voter's weight on the roll."""
         return 1 if self.by_heads else on_roll
+
+    def format_weight(self, weight: int) -> str:
+        """Return a ballot's weight, or a sum of them, as people read it."""
+        has_shares = self.weight_unit and needs_weights(self.questions)
+        return WeightUnit(self.weight_unit).format(weight) if has_shares else f"{weight:,}"
 
     def withheld(self, cast: Mapping[int, int]) -> list[int]:
         """Return the weights that stay sealed, given the number of ballots of each."""

@@ -31,7 +31,7 @@ from quorate_record.audit.actions import SECOND_US, ElectionHistory, KeyLoss
 from quorate_record.audit.audit import audit
 from quorate_record.audit.layers import election_history, has_lost_key, step_hashes
 from quorate_record.audit.reader import Record
-from quorate_record.audit.report import Corrections
+from quorate_record.audit.report import Corrections, PaperReport
 from quorate_record.crypto.onion import LayerInput, open_layer
 from quorate_record.evidence import Evidence, ReceiptEvidence, evidence_hash, verify_evidence
 from quorate_record.formats import archive, signed_messages
@@ -49,6 +49,7 @@ class AuditedRecord:
     history: ElectionHistory
     steps: Sequence[bytes]
     corrections: Corrections | None = None
+    paper: PaperReport | None = None
 
     @classmethod
     def read(cls, files: Mapping[str, bytes], definition: Definition) -> "AuditedRecord":
@@ -60,7 +61,7 @@ class AuditedRecord:
             rest = f", and {more} more; `quorate audit` lists all" if more else ""
             raise RefusedError(f"something is wrong with the record: {where} {what}{rest}")
         steps = step_hashes(record)
-        return cls(record, election_history(record, steps), steps, report.corrections)
+        return cls(record, election_history(record, steps), steps, report.corrections, report.paper)
 
     @property
     def turn(self) -> int:

@@ -166,6 +166,20 @@ _IF_CONFIRMED = (
     "Were you told that this very ballot was cast? Then use the file with its receipt, and tell "
     "the election officers at once."
 )
+_IF_UNASKED = "If you did not ask for paper, tell the election officers at once."
+
+
+def describe_mark(record: Record, number: int) -> str:
+    """Return what became of a voter's paper mark, or "" if their number has none."""
+    if number not in record.marks:
+        return ""
+    paper = ""
+    if has_voted(record, number):
+        paper = " A paper was entered under it. Papers are shuffled, so it need not be yours."
+    elif record.board is not None:
+        paper = " No paper was entered under it."
+    marked = f"Number {number} is marked for a paper ballot, so only paper counts for it."
+    return f"{marked}{paper} {_IF_UNASKED}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -174,7 +188,7 @@ class Verification:
 
     `vote` has one line for each question. `never_accepted` means that the ballot has no receipt and
     is not on the board. `number_voted` means that the board has some ballot with the voter's
-    number.
+    number. `mark` describes the number's paper mark, if it has one.
     """
 
     title: str
@@ -185,6 +199,7 @@ class Verification:
     report: Report
     never_accepted: bool = False
     number_voted: bool = False
+    mark: str = ""
 
     @property
     def is_good(self) -> bool:
@@ -199,6 +214,7 @@ class Verification:
             "good": self.is_good,
             "looks": [{"state": step.state.value, "what": step.what} for step in self.checks],
             "never_accepted": self.never_accepted,
+            "on_paper": bool(self.mark),
             "reached": self.report.reached,
             "title": self.title,
             "tracker": self.tracker,
@@ -214,10 +230,13 @@ class Verification:
         for step in self.checks[:1] if self.never_accepted else self.checks:
             yield from wrapped(f"{step.state:<{_WIDTH}}{step.what}", _WIDTH)
         if self.never_accepted:
-            other = _OTHER_CAST if self.number_voted else _NONE_CAST
+            other = self.mark or (_OTHER_CAST if self.number_voted else _NONE_CAST)
             for paragraph in (_NEVER_ACCEPTED, other, _IF_CONFIRMED):
                 yield ""
                 yield from wrapped(paragraph)
+        elif self.mark:
+            yield ""
+            yield from wrapped(self.mark)
         if self.vote:
             yield ""
             yield f"Your vote is in the last list under the tracker {self.tracker}:"
@@ -256,6 +275,7 @@ def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> V
         report,
         never_accepted=never_accepted(ballot, record),
         number_voted=has_voted(record, number),
+        mark=describe_mark(record, number),
     )
 
 

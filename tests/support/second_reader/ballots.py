@@ -4,7 +4,7 @@ from collections import Counter
 from itertools import pairwise
 from typing import Any
 
-from support.second_reader import meeting
+from support.second_reader import meeting, paper
 from support.second_reader.basis import (
     all_signed,
     b64,
@@ -51,11 +51,16 @@ class Ballots(Beginning):
             if who["group"] in self.groups and self.weight(who) in weights
         }
         entitled = meeting.ballots(d["meeting"]) if "meeting" in d else entitled
+        marks = paper.keys_of(self.rows) if "paper" in d else {}
+        if "paper" in d:
+            markable = {each for each in entitled if self.people[each]["group"] != "own-keys"}
+            paper.check_board(self.rows, self.ballots, markable, self.keys)
         for row in self.ballots:
             shape = {"ballot": d["padded"] + 48 * self.n, "key": 32, "number": "p"}
             fits(row, {**shape, "signature": 64, "weight": "p"}, "row")
             who = self.people[row["number"]]
-            must(row["key"] == who["ballot_key"] and not who["gone"], "a voter")
+            key = marks.get(row["number"], who["ballot_key"])
+            must(row["key"] == key and not who["gone"], "a voter")
             must(entitled.get(row["number"]) == row["weight"], "may not vote")
             must(self.admits_late or not who["late"], "came too late")
             message = tag("ballot") + self.e + raw(row["key"]) + sha(raw(row["ballot"]))

@@ -1,5 +1,6 @@
 """The archive's contents, the definition, the officers, and the roll."""
 
+import re
 from collections import Counter
 from contextlib import suppress
 from typing import Any
@@ -98,6 +99,9 @@ class Beginning:
         if "key_holder" in d:
             must(d["key_holder"] == "officer" and len(d["trustees"]) == 1, "the key holder")
         newest = d.keys() & {"by_heads", "codes"} or ("meeting" in d and d["small"] == "accept")
+        newest = newest or "weight_unit" in d or any("heads_majority" in q for q in d["questions"])
+        unit = d.get("weight_unit", "0.1")
+        must(re.fullmatch(r"0\.0{0,8}1|1/[1-9][0-9]{0,8}", unit) and unit != "1/1", "weight_unit")
         version = 4 if newest else 3 if new else 1 + ("other_cas" in d)
         must(d["version"] == version, "another version")
         if "by_heads" in d:
@@ -226,7 +230,7 @@ class Beginning:
             self.people[number] = {**act, "gone": False, "own": False, "version": 1, "late": late}
         else:
             who = self.people[number]
-            may_return = "codes" in self.d and who["group"] in electorate.KINDS
+            may_return = "codes" in self.d and who["group"] in (*electorate.KINDS, "guest")
             returns = may_return and act["act"] == "change"
             must(not who["gone"] or returns, "an act after a strike")
             who["gone"] = act["act"] == "strike"

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from support.second_reader import electorate, meeting
+from support.second_reader import electorate, meeting, paper
 from support.second_reader.ballots import Ballots
 from support.second_reader.basis import (
     b64,
@@ -36,6 +36,7 @@ class Deeds(Ballots):
         self.withdrawn: dict[str, list[int]] = {name: [] for name in self.questions}
         self.decided: set[str] = set()  # by a casting vote
         self.notices, self.disputed = 0, set[int]()
+        self.marks = 0
         self.days = self.d["opening_days"]
         self.complete = 0  # the last step that is known to be complete
         outcome = self.files.get("outcome.json")
@@ -67,6 +68,7 @@ class Deeds(Ballots):
                     self.complete = max(self.complete, self.steps.index(raw(row["object"]["step"])))
         if "codes" in self.d:
             electorate.check_log(self.d, self.e, self.rows, self.files)
+            paper.keys_of(self.rows)
         if "meeting" in self.d:
             must("announce" in self.state, "a meeting's vote without its announcement")
             meeting.check_log(self.d, self.rows[: self.rows.index(self.announced)])
@@ -118,7 +120,25 @@ class Deeds(Ballots):
         self.decided.add(said["question"])
 
     def is_voting(self, row: Any) -> bool:
-        return not self.closed and "close-early" not in self.state and row["at"] < self.ends
+        is_over = self.closed or self.state & {"close-early", "paper-done"}
+        return not is_over and row["at"] < self.ends
+
+    def awaits_paper(self, row: Any) -> bool:
+        waits = "paper" in self.d and (self.marks or "meeting" not in self.d)
+        is_over = self.closed or "paper-done" in self.state
+        return bool(waits) and not is_over and row["at"] < self.ends + self.d["paper"] * 10**6
+
+    def on_paper(self, row: Any, _: Any) -> None:
+        must("paper" in self.d and row["at"] >= self.d["opens"] and self.final is None, "a mark")
+        must(self.is_voting(row) or self.awaits_paper(row), "a mark too late")
+        self.marks += 1
+        self.ballot_keys.add(row["object"]["key"])
+
+    def on_paper_done(self, row: Any, said: Any) -> None:
+        must(row["at"] >= self.d["opens"] and self.final is None, "paper-done at another time")
+        must(self.awaits_paper(row) and not self.is_voting(row), "paper-done at another time")
+        must(said["papers"] <= said["marks"] == self.marks, "the numbers of paper-done")
+        self.state.add("paper-done")
 
     def on_close_early(self, row: Any, _: Any) -> None:
         must(self.d.get("close_by_hand") and "announce" in self.state, "an early close")
@@ -127,7 +147,7 @@ class Deeds(Ballots):
         self.ends = row["at"]
 
     def on_close(self, row: Any, _: Any) -> None:
-        must(not self.closed and row["at"] >= self.ends, "a close")
+        must(not (self.closed or self.awaits_paper(row)) and row["at"] >= self.ends, "a close")
         self.closed = True
 
     def on_restored(self, _: Any, said: Any) -> None:

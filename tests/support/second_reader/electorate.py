@@ -16,6 +16,7 @@ def id_of(d: Any) -> bytes:
 def check_definition(d: Any) -> None:
     must(d["codes"] in ("election", "lasting") and d.get("officers_see_voters", True), "settings")
     must(d["latecomers"] <= (0 if "meeting" in d else 100_000), "latecomers")
+    must(d.get("paper", 0) <= 90 * 86_400, "paper")
     is_flat = [each["weight"] for each in d["classes"]] == [1]
     must(is_flat or "meeting" in d or meeting.uses_weights(d), "weights that nothing uses")
 
@@ -23,8 +24,8 @@ def check_definition(d: Any) -> None:
 def check_changes(d: Any, changes: list[tuple[Any, bool]]) -> None:
     """Each change comes with whether it is after `D.electorate`."""
     kinds = {act["number"]: act["group"] for act, _ in changes if act["act"] == "add"}
-    cards = ["quorate-card:" + id_of(d).hex()] if "meeting" in d else []
-    must(set(kinds.values()) <= {*KINDS, *cards}, "a kind")
+    others = ["guest", "quorate-card:" + id_of(d).hex()] if "meeting" in d else []
+    must(set(kinds.values()) <= {*KINDS, *others}, "a kind")
     for act, _ in changes:
         kind = kinds[act["number"]]
         must(act.get("group", kind) == kind, "a change of kind")
@@ -68,6 +69,8 @@ def check_terms(d: Any, terms: Any) -> None:
     must(terms["groups"] == d["groups"] and terms.get("codes", "lasting") == d["codes"], "terms")
     must(terms.get("audience") == ("members" if "audience" in d else None), "the audience")
     must(terms.get("officers_see_voters") is d.get("officers_see_voters"), "who sees voters")
+    must(terms.get("paper") is (True if "paper" in d else None), "paper in the terms")
+    must(d.get("weight_unit") in (None, terms.get("weight_unit")), "the unit in the terms")
     limit = terms.get("max_proxies", 0)
     held = Counter(holder for _, holder, _ in d["meeting"]["entitled"]["proxies"])
     must(type(limit) is int and max(held.values(), default=0) <= limit <= 100, "too many proxies")

@@ -203,10 +203,13 @@ class Record(Deeds):
     def vote(self, entry: bytes) -> Any:
         try:
             said = parse(entry.rstrip(b" "))
-            fits(said, {"tracker": "s", "vote": [["n"]]})
+            fits(said, {"tracker": "s", "vote": ["any"]})
             letters = set("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")
             must(len(said["tracker"]) == 32 and set(said["tracker"]) <= letters, "a tracker")
             for question, answer in zip(self.d["questions"], said["vote"], strict=True):
+                if "paper" in self.d and jcs(answer) == b"0":
+                    continue
+                fits(answer, ["n"])
                 must(answer == sorted(set(answer)), "ascending")
                 must(all(choice < len(question["choices"]) for choice in answer), "a choice")
                 blank = not answer and question.get("blank", True)

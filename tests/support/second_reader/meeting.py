@@ -33,11 +33,13 @@ def check_definition(d: Any) -> None:
     must(entitled["version"] == 1 and meeting.get("by_heads", True), "a version, by_heads")
     represented = [member for member, _, _ in proxies]
     weighed = [member for member, _ in entitled["weights"]]
-    for numbers in (present, represented, weighed, entitled["excluded"]):
+    guests, holders = entitled.get("guests", []), {holder for _, holder, _ in proxies}
+    must("guests" not in entitled or (guests and "codes" in d), "guests")
+    for numbers in (present, guests, represented, weighed, entitled["excluded"]):
         must(numbers == sorted(set(numbers)), "the order of numbers")
-    named = present + represented + [card for _, _, card in proxies]
+    named = present + guests + represented + [card for _, _, card in proxies]
     must(len(set(named)) == len(named), "a member and their card")
-    must(all(holder in present for _, holder, _ in proxies), "an absent holder")
+    must(holders - set(present) == set(guests), "an absent holder, or an idle guest")
     held = Counter(ballots(meeting).values())
     must(held == {of["weight"]: of["holders"] for of in d["classes"]}, "the classes")
     must(not (meeting.get("by_heads") and uses_weights(d)), "weights in a vote by heads")
@@ -62,6 +64,7 @@ def check_roll(d: Any, groups: list[str], people: dict[int, Any]) -> None:
     must(entitled["weights"] == [pair for pair in weights if pair[1] != 1], "the weights")
     group = "quorate-card:" + raw(entitled["meeting"]).hex()
     must(all(there[card]["group"] == group for _, _, card in entitled["proxies"]), "no card")
+    must(all(there[each]["group"] == "guest" for each in entitled.get("guests", [])), "no guest")
     parts = {
         "excluded": [number for number in entitled["excluded"] if number in members],
         "members": members,

@@ -32,8 +32,8 @@ def is_new(question: Any) -> bool:
 
 
 def is_about_presence(question: Any) -> bool:
-    of = question.get("majority", {}).get("of")
-    return of == "present" or "counts" in question.get("quorum", {})
+    bases = [question.get(rule, {}).get("of") for rule in ("majority", "heads_majority")]
+    return "present" in bases or "counts" in question.get("quorum", {})
 
 
 def candidates(question: Any) -> list[str]:
@@ -70,7 +70,7 @@ def quorum_of(question: Any, voted: People, entitled: People, **presence: People
 
 def result_of(
     question: Any,
-    answers: Sequence[tuple[Sequence[int], int]],
+    answers: Sequence[tuple[Any, int]],
     withdrawn: Collection[int],
     voted: People,
     entitled: People,
@@ -78,15 +78,15 @@ def result_of(
 ) -> dict[str, Any]:
     """Return fields of the result of a question where voters choose; None where one is absent.
 
-    `answers` are the valid ballots' answers with their weights. Fields that a lot may decide are
-    not returned. `presence` has the totals of a meeting's vote.
+    `answers` are the valid ballots' answers with their weights; 0 is a spoilt one. Fields that a
+    lot may decide are not returned. `presence` has the totals of a meeting's vote.
     """
     weighted = question.get("weighted", True)
     counts, blank, valid, void = [0] * len(question["choices"]), 0, 0, 0
     for answer, weight in answers:
-        votes, standing = weight if weighted else 1, set(answer) - set(withdrawn)
-        blank += 0 if answer else votes
-        void += votes if answer and not standing else 0
+        votes, standing = weight if weighted else 1, set(answer or ()) - set(withdrawn)
+        blank += votes if answer == [] else 0
+        void += votes if answer != [] and not standing else 0
         valid += votes if standing else 0
         for choice in standing:
             counts[choice] += votes
@@ -114,21 +114,29 @@ def result_of(
         }[majority.get("of", "yes+no")]
         least = needed(majority, base)
     fields |= {"void": void or None, "base": base or None, "needed": least or None}
+    fields["heads"] = heads = heads_of(question, answers, voted, entitled, **presence)
     quorum = quorum_of(question, voted, entitled, **presence)
     if quorum and not quorum["met"]:
         return fields | {"decision": "no-quorum", "elected": [], "runoff": None}
-    return fields | (
-        motion(question, counts, least) if is_motion else seated(question, counts, least)
-    )
+    tests = [(counts, least), *([(heads["counts"], heads["needed"])] if heads else [])]
+    return fields | (motion(question, tests) if is_motion else seated(question, counts, least))
 
 
-def motion(question: Any, counts: Sequence[int], least: int) -> dict[str, Any]:
-    yes, no = counts[:2]
-    tied = question.get("casting_vote") and 0 < yes == no and yes + 1 == least
-    return {
-        "decision": "adopted" if yes >= least else "tied" if tied else "rejected",
-        "elected": [],
-    }
+def heads_of(question: Any, answers: Any, *turnout: People, **presence: People) -> Any:
+    """Return the field `heads` of a motion's result, or None."""
+    if "heads_majority" not in question:
+        return None
+    rules = {"majority": question["heads_majority"], "weighted": False}
+    alone = {name: question[name] for name in ("choices", "id", "method")} | rules
+    found = result_of(alone, answers, (), *turnout, **presence)
+    return {name: found[name] or 0 for name in ("base", "blank", "counts", "needed", "void")}
+
+
+def motion(question: Any, tests: list[tuple[Sequence[int], int]]) -> dict[str, Any]:
+    """`tests` has the counts and the number needed, for each majority."""
+    missed = [(*counts[:2], least) for counts, least in tests if counts[0] < least]
+    tied = question.get("casting_vote") and all(0 < y == n == least - 1 for y, n, least in missed)
+    return {"decision": ("tied" if tied else "rejected") if missed else "adopted", "elected": []}
 
 
 def seated(question: Any, counts: Sequence[int], least: int) -> dict[str, Any]:

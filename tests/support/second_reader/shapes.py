@@ -7,7 +7,7 @@ ROW |= {"officer?": "s"}
 PARTS = ("excluded", "members", "present", "represented", "voting")
 ENTITLED = {
     "excluded": ["p"], "meeting": 16, "presence": {name: ["n"] for name in PARTS}, "present": ["p"],
-    "proxies": [["p"]], "revision": "n", "version": "n", "weights": [["p"]],
+    "proxies": [["p"]], "revision": "n", "version": "n", "weights": [["p"]], "guests?": ["p"],
 }  # fmt: skip
 DEFINITION = {
     "auditors": [{"key": 32, "name": "s"}], "ca": 32, "classes": [{"holders": "p", "weight": "p"}],
@@ -18,13 +18,13 @@ DEFINITION = {
     "reissues": "n", "roll": HEAD, "salt": 16, "small": "s", "suite": "any", "title": "s",
     "trustees": [{"deposit_key": 32, "name": "s", "opening_key": 32, "signing_key": 32}],
     "version": "n", "wait_board": "n", "wait_last": "n", "close_by_hand?": "f",
-    "key_holder?": "s", "by_heads?": "f",
+    "key_holder?": "s", "by_heads?": "f", "weight_unit?": "s",
     "meeting?": {"by_heads?": "f", "chair": 32, "entitled": ENTITLED, "signature": 64},
 }  # fmt: skip
 OF_ROLLS = ("by_heads?", "late_roll", "reissues", "roll")
 WITH_ELECTORATE = {name: kind for name, kind in DEFINITION.items() if name not in OF_ROLLS} | {
     "audience?": 32, "codes": "s", "electorate": HEAD, "latecomers": "n",
-    "officers_see_voters?": "f",
+    "officers_see_voters?": "f", "paper?": "p",
 }  # fmt: skip
 ACCOUNT = {
     "after": 32, "before": 32, "by": "p", "copies": [{"count": "p", "entry": "b"}],
@@ -47,6 +47,8 @@ ACTS = {
     "withdraw-candidate": {"election": 32, "question": "s", "withdrawn": "s"},
     "casting-vote": {"election": 32, "question": "s", "vote": "s"},
     "notice": {"election": 32, "text": "s"}, "disputed": {"election": 32, "number": "p"},
+    "paper": {"election": 32, "key": 32, "number": "p"},
+    "paper-done": {"election": 32, "marks": "n", "papers": "n"},
 }  # fmt: skip
 CALLS = {"annul", "creators", "register", "roll", "unregister"}
 CLUSTERS = {"close", "restored", "differs", "seen", "here"}

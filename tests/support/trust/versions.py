@@ -24,7 +24,7 @@ from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import PADDED_STEP, WeightClass, max_ballot_bytes
 from support import trust
 from support.forging import record
-from support.sealed import SealedElection, electorates
+from support.sealed import SealedElection, electorates, paper
 from support.sealed.memory_cluster import VOTERS
 from support.sealed.secret_vote import honest_record
 
@@ -105,6 +105,8 @@ MAKERS = {
     "version-4-meeting": lambda: honest_record(weighted=True, count_every_ballot=True),
     "version-4-electorate": lambda: electorates.honest_record("corrections"),
     "version-4-electorate-meeting": lambda: electorates.honest_record("corrections in a meeting"),
+    "version-4-paper": lambda: paper.honest_record("paper by post"),
+    "version-4-paper-meeting": lambda: paper.honest_record("paper in the hall"),
 }
 
 
@@ -120,7 +122,8 @@ def values_of(written: bytes) -> dict[str, object]:
         "board_message": read.board.message(d.e).hex(),
         "steps": [step.hex() for step in step_hashes(read)],
         "outcome_hash": read.outcome.hash.hex(),
-        **(electorate_values(read, report) if d.codes else {}),
+        **(electorate_values(read, report) if d.codes and not d.paper_s else {}),
+        **({"paper": report.paper.as_json()} if report.paper else {}),
     }
 
 

@@ -47,6 +47,7 @@ export const ERROR_MESSAGES = Object.freeze({
   "file-stray": "{file} does not belong in this record.",
   "ballot-invalid": "Ballot {row} on the public list is not signed by a different voter on the roll.",
   "entitled-wrong": "The list of those who could vote does not match the signed roll and the signed proxies.",
+  "paper-wrong": "A mark for a paper ballot was not allowed, or the stated number of papers is wrong.",
   "outcome-wrong": "The published outcome differs from the record in this part: {part}.",
   "count-wrong": "The recount gives another result for this question: {question}",
   "ballot-not-on-board": "Your ballot is not on the public list of ballots.",

@@ -35,6 +35,7 @@ from quorate_record.formats.definition import format_fingerprint, parse_fingerpr
 from quorate_record.formats.tally import Opening
 from quorate_record.trustees import key_recovery
 from quorate_record.trustees.decrypt import (
+    AuditedRecord,
     DecryptionContext,
     LayerKey,
     begin,
@@ -103,8 +104,8 @@ def open_(  # noqa: PLR0913 - one argument per option
         if done is None:
             layer_key = _opening_key(workdir, context, shares or ())
             typed = None if paper is None else parse_fingerprint(paper)
-            if checked.corrections is not None:
-                console.print_note(str(checked.corrections), "")
+            for note in _notes(checked):
+                console.print_note(note, "")
             _confirm(begin(context, layer_key.layer, typed, first=never_opened), yes=yes)
             done = _open(workdir, context, layer_key)
         for file in shares or ():
@@ -116,6 +117,8 @@ def open_(  # noqa: PLR0913 - one argument per option
     }
     if checked.corrections is not None:
         document["corrections"] = checked.corrections.as_json()
+    if checked.paper is not None:
+        document["paper"] = checked.paper.as_json()
     console.print_result(
         document | _numbers(done.accounts),
         *_summary_lines(done.accounts),
@@ -124,6 +127,13 @@ def open_(  # noqa: PLR0913 - one argument per option
         ),
         as_json=as_json,
     )
+
+
+def _notes(checked: AuditedRecord) -> Iterator[str]:
+    """Yield what officers have done that a trustee should know before opening."""
+    yield from (str(each) for each in (checked.corrections, checked.paper) if each is not None)
+    if checked.paper is not None and checked.paper.warning:
+        yield f"warning: {checked.paper.warning} Ask the officer before you open."
 
 
 class _OpenedLayer(NamedTuple):

@@ -1,7 +1,7 @@
 // @ts-check
 /** The audit log, row by row, and the election's history: "Audit log" in the format's specification. */
 
-import { isSigned } from "../crypto/ed25519.js";
+import { hasSmallOrder, isSigned } from "../crypto/ed25519.js";
 import { digest } from "../crypto/encoding.js";
 import { equal, isAscending, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
@@ -12,12 +12,14 @@ import * as messages from "../formats/signed_messages.js";
 import { hereFields, lostFields, threshold } from "../formats/trustees.js";
 import { checking } from "./checks.js";
 import { isPreamble } from "./meeting.js";
+import { markFields } from "./paper.js";
 
 export const SECOND_US = 1_000_000;
 const UNSIGNED_CALLS = ["annul", "creators", "register", "roll", "unregister"];
 const CLUSTER_ROWS = ["close", "restored", "differs", "seen", "here"];
 const BEFORE_ANNOUNCEMENT = ["freeze", "thaw"];
 const [MAX_NOTICES, MAX_NOTICE_BYTES] = [20, 500];
+const MAX_MARKS = 10_000;
 const anyText = text(1 << 20);
 const rowFields = object(
   {
@@ -52,6 +54,10 @@ export class History {
   /** The numbers whose members disown their ballots. @type {Set<number>} */ disputed = new Set();
   /** The choices that withdrew, by question id. @type {Map<string, number[]>} */ withdrawn = new Map();
   /** By question id. @type {Map<string, Row>} */ castingVotes = new Map();
+  /** The numbers that are marked for paper. @type {Set<number>} */ marks = new Set();
+  /** @type {Set<string>} */ markKeys = new Set();
+  lateMarks = 0;
+  /** The number of papers that `paper-done` states. @type {number | null} */ papers = null;
   /** The last step that is known to be complete. */ complete = 0;
 
   /** @param {Definition} definition */
@@ -85,8 +91,21 @@ export class History {
 /** @param {Uint8Array[]} steps @param {Uint8Array} step */
 const stepNumber = (steps, step) => steps.findIndex((each) => equal(each, step));
 
+/** Return whether online voting has not ended. @param {Context} context */
+const isVoting = ({ history, row }) => !history.closed && !history.isClosedEarly && history.papers === null && row.at < history.ends;
+
+/** Return whether the end is followed by a wait for papers. @param {Context} context */
+const awaitsPaper = ({ definition, history }) => definition.paper && history.papers === null && (history.marks.size > 0 || !definition.meeting);
+
+/** Return the earliest time of the `close` row. @param {Context} context */
+const closesAt = (context) => context.history.ends + (awaitsPaper(context) ? context.definition.paper * SECOND_US : 0);
+
 /** @param {Context} context */
-const isVoting = ({ history, row }) => !history.closed && row.at < history.ends;
+function takesPaper(context) {
+  const { definition, history, row } = context;
+  const isInTime = definition.opens <= row.at && row.at < closesAt(context) && !history.closed && !history.final;
+  return definition.paper && isInTime && (isVoting(context) || awaitsPaper(context));
+}
 
 /** Each kind of row: the fields of its object, and its rule. @type {Record<string, Rule>} */
 const RULES = {
@@ -116,7 +135,7 @@ const RULES = {
     { ends: integer() },
     ({ ends }, context) => {
       const { history, require } = context;
-      require(ends > history.ends && isVoting(context) && !history.isClosedEarly);
+      require(ends > history.ends && isVoting(context));
       history.ends = ends;
     },
   ],
@@ -124,7 +143,7 @@ const RULES = {
     { text: text(MAX_NOTICE_BYTES, 1) },
     (fields, context) => {
       const { definition, history, row, require } = context;
-      require(definition.codes && isVoting(context) && !history.isClosedEarly && !history.final);
+      require(definition.codes && isVoting(context) && !history.final);
       require(history.notices.push({ text: fields.text, at: row.at }) <= MAX_NOTICES);
     },
   ],
@@ -135,11 +154,30 @@ const RULES = {
       history.disputed.add(number);
     },
   ],
+  paper: [
+    markFields,
+    ({ key, number }, context) => {
+      const { history, require } = context;
+      require(takesPaper(context) && history.marks.size < MAX_MARKS);
+      require(!history.marks.has(number) && !history.markKeys.has(toBase64(key)) && !hasSmallOrder(key));
+      history.marks.add(number);
+      history.markKeys.add(toBase64(key));
+      if (!isVoting(context)) history.lateMarks++;
+    },
+  ],
+  "paper-done": [
+    { marks: integer(), papers: integer() },
+    ({ marks, papers }, context) => {
+      const { history, require } = context;
+      require(takesPaper(context) && !isVoting(context) && marks === history.marks.size && papers <= marks);
+      history.papers = papers;
+    },
+  ],
   "close-early": [
     {},
     (_, context) => {
       const { definition, history, row, require } = context;
-      require(definition.close_by_hand && history.announced && !history.isClosedEarly);
+      require(definition.close_by_hand && history.announced);
       require(definition.opens <= row.at && isVoting(context));
       history.ends = row.at;
       history.isClosedEarly = true;
@@ -150,7 +188,7 @@ const RULES = {
     ({ question, withdrawn }, context) => {
       const { definition, history, require } = context;
       const asked = definition.questions.find(({ id }) => id === question);
-      require(history.announced && isVoting(context) && !history.isClosedEarly);
+      require(history.announced && isVoting(context));
       const [choice, earlier] = [asked?.choices.indexOf(withdrawn) ?? -1, history.withdrawn.get(question) ?? []];
       require(asked && candidatesOf(asked).includes(choice) && !earlier.includes(choice));
       history.withdrawn.set(question, [...earlier, choice]);
@@ -158,8 +196,9 @@ const RULES = {
   ],
   close: [
     {},
-    (_, { history, row, require }) => {
-      require(!history.closed && row.at >= history.ends);
+    (_, context) => {
+      const { history, row, require } = context;
+      require(!history.closed && row.at >= closesAt(context));
       history.closed = row;
     },
   ],

@@ -25,15 +25,17 @@ const addsUpVotes = ({ method }) => method === "plurality" || method === "approv
 
 /** For each optional field, whether a question may have it with its value. @type {Record<string, (question: any) => unknown>} */
 const OPTIONS = {
-  casting_vote: (question) => {
-    const [numerator, denominator] = termsOf(question.majority ? question.majority.more_than : "1/2");
-    return isMotion(question) && numerator * 2 === denominator;
-  },
+  casting_vote: (question) =>
+    isMotion(question) &&
+    [question.majority, question.heads_majority]
+      .map((majority) => termsOf(majority ? majority.more_than : "1/2"))
+      .every(([numerator, denominator]) => numerator * 2 === denominator),
   default_option: ({ method, none_of_the_above, seats }) => method === "schulze" && !seats && !none_of_the_above,
   details: ({ details }) =>
     details.size && [...details.values()].every((each) => Object.keys(each).length && !(each.statement && each.statement_file)),
   grades: ({ grades, method }) =>
     areDistinct(grades) && (method === "yes-no-abstain" ? areInOrder(grades, [NO, ABSTAIN, YES]) : method === "majority-judgment"),
+  heads_majority: ({ heads_majority }) => isReachable(heads_majority),
   list_sizes: (question) => hasLists(question) && question.list_sizes.length === question.choices.length,
   majority: (question) => {
     const { majority } = question;

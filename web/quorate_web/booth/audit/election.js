@@ -24,6 +24,7 @@ import { check, checking, Violation } from "./checks.js";
 import { isConsistent } from "./definition.js";
 import { followsTerms, isOpenedByOfficer } from "./meeting.js";
 import { auditCertificates } from "./officers.js";
+import { areMarksValid, paperReport, readMarks } from "./paper.js";
 import { openRecord, readSteps } from "./record.js";
 import { headcount, recount } from "./recount.js";
 import { auditBallots, auditRoll, electorateOf } from "./roll.js";
@@ -47,7 +48,7 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
  * A record that keeps the rules. `accepts` is null until the announcement is signed.
  *
  * @typedef {Steps & {definition: Definition, history: import("./actions.js").History, corrections: Corrections | null,
- *   electorate: import("./roll.js").Electorate, accepts: ReturnType<typeof acceptance>[] | null}} Audited
+ *   paper: import("./paper.js").PaperReport | null, electorate: import("./roll.js").Electorate, accepts: ReturnType<typeof acceptance>[] | null}} Audited
  */
 /**
  * `meeting`: the fingerprint of the vote's meeting, or "". `reached`: as in a `Verdict`.
@@ -56,7 +57,7 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
  *
  * @typedef {{definition: Definition, reached: string, findings: import("./reader.js").Finding[],
  *   ballots: number, closedEarly: Date | null, meeting: string, withheld: import("../counting/count.js").Headcount,
- *   corrections: Corrections | null, results: Awaited<ReturnType<typeof recount>> | null}} Report
+ *   corrections: Corrections | null, paper: Audited["paper"], results: Awaited<ReturnType<typeof recount>> | null}} Report
  */
 
 /**
@@ -99,6 +100,7 @@ export async function verifyElection(record, progress) {
     ...report,
     ballots: rows.length,
     corrections: audited?.corrections ?? null,
+    paper: audited?.paper ?? null,
     withheld: headcount(rows.filter(({ weight }) => !weights.includes(weight))),
     closedEarly: audited?.history.isClosedEarly ? new Date(audited.history.ends / 1000) : null,
     meeting: definition.meeting ? formatFingerprint(await charterHash(charterOf(definition))) : "",
@@ -147,16 +149,18 @@ async function auditRules(reader, found, progress) {
   const officers = await auditCertificates(reader);
   const [roll, actions] = [reader.rows(rollFile(definition)), reader.rows("actions.jsonl")];
   check(board || roll.length === definition.roll.count, "file-other", rollFile(definition));
-  const { added, reissued, voters } = await auditRoll(definition, officers, roll);
+  const { added, keys, reissued, voters } = await auditRoll(definition, officers, roll);
   const electorate = electorateOf(definition, voters);
-  if (board) await auditBallots(definition, board, electorate, progress);
+  const marks = readMarks(reader, board);
+  if (board) await auditBallots(definition, board, electorate, marks, progress);
 
   // With nothing to open, the outcome names the log as of the board, which dates no layer.
   const openedAt = outcome && board?.weights.length ? outcome.actions.count : Infinity;
   const voted = new Set(board?.rows.map(({ number }) => number));
   const hasBallot = (/** @type {number} */ number) => !board || voted.has(number);
-  const facts = { definition, steps, openedAt, cast: ballotFinder(definition, voters, board), hasBallot };
+  const facts = { definition, steps, openedAt, cast: ballotFinder(definition, voters, marks, board), hasBallot };
   const history = await auditActions(facts, officers, actions);
+  check(!board || areMarksValid(marks, { board, electorate, history }, keys), "paper-wrong", "actions.jsonl");
   check(!definition.codes || history.announced, "file-other", "actions.jsonl");
   check(!definition.meeting || (await isOpenedByOfficer(definition, actions.map(fromJson))), "entitled-wrong", "actions.jsonl");
   if (definition.codes && definition.meeting) {
@@ -167,23 +171,25 @@ async function auditRules(reader, found, progress) {
   const { disputed, notices } = history;
   const disputedWeight = (board?.rows ?? []).reduce((sum, { number, weight }) => sum + (disputed.has(number) ? weight : 0), 0);
   const corrections = definition.codes ? { added, rekeyed: reissued, disputed: disputed.size, disputedWeight, notices } : null;
-  const audited = { ...found, definition, history, corrections, electorate, accepts: await auditAnnouncement(reader, history) };
+  const paper = definition.paper ? paperReport(definition, board, history) : null;
+  const audited = { ...found, definition, history, corrections, paper, electorate, accepts: await auditAnnouncement(reader, history) };
   auditOrder(reader, audited, actions.length);
   await auditAuthorizations(audited);
   return audited;
 }
 
 /**
- * In an electorate, a key that was replaced still counts as a voter's.
+ * In an electorate, replaced keys and marks' keys count as a voter's.
  *
  * @param {Definition} definition
  * @param {Map<number, import("./roll.js").Voter>} voters
+ * @param {import("./paper.js").Marks} marks
  * @param {Steps["board"]} board
  * @returns {import("./actions.js").Facts["cast"]}
  */
-function ballotFinder({ codes }, voters, board) {
+function ballotFinder({ codes }, voters, marks, board) {
   const keys = [...voters.values()].flatMap(({ formerKeys, key }) => (codes ? [key, ...formerKeys] : [key]));
-  const ballots = new Map(keys.map((key) => [toBase64(key), new Uint8Array(0)]));
+  const ballots = new Map([...keys, ...marks.values()].map((key) => [toBase64(key), new Uint8Array(0)]));
   for (const { key, ballot } of board?.rows ?? []) ballots.set(toBase64(key), ballot);
   return (key) => ballots.get(toBase64(key)) ?? null;
 }

@@ -12,6 +12,7 @@ import { equal, fromUtf8, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
 import { rollFile } from "../formats/definition.js";
 import { isSignedByVoter } from "./board.js";
+import { readMarks } from "./paper.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 /** @typedef {import("./board.js").Board} Board */
@@ -86,6 +87,22 @@ export function unacceptedOf(board, { cast, number, signers }) {
   const row = board.rows.find((each) => each.number === number);
   if (!row) return "none-cast";
   return equal(row.ballot, cast) ? "" : "other-cast";
+}
+
+/**
+ * Return what became of a number's paper mark.
+ *
+ * @param {import("./reader.js").RecordReader} reader
+ * @param {Board | null} board
+ * @param {number} number
+ * @returns {"" | "marked" | "cast" | "none"} "" without a mark, or if another key has cast; "marked" until the board
+ */
+export function paperOf(reader, board, number) {
+  const key = readMarks(reader, board).get(number);
+  if (!key || !board) return key ? "marked" : "";
+  const row = board.rows.find((each) => each.number === number);
+  if (!row) return "none";
+  return equal(row.key, key) ? "cast" : "";
 }
 
 /**

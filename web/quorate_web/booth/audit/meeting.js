@@ -13,19 +13,20 @@ const MAX_PROXIES_HELD = 100;
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 
 /**
- * Return whether the set's members, cards, weights and totals are those of the roll.
+ * Return whether the set's members, guests, cards, weights and totals are those of the roll.
  *
  * @param {Definition} definition of a meeting's vote
  * @param {Map<number, {group: string, weight: number}>} voters the definition's roll, without those removed
  */
 export function matchesRoll(definition, voters) {
   const [{ entitled }, groups] = [definition.meeting, voterGroups(definition)];
-  const { excluded, presence, present, proxies } = entitled;
+  const { excluded, guests = [], presence, present, proxies } = entitled;
   const members = new Map([...voters].filter(([, { group }]) => groups.includes(group)).map(([number, { weight }]) => [number, weight]));
   const represented = proxies.map(([member]) => member);
   const attending = [...present, ...represented].sort((a, b) => a - b);
   if (!attending.every((number) => members.has(number))) return false;
   if (!proxies.every(([, , card]) => voters.get(card)?.group === cardGroup(definition.meeting))) return false;
+  if (!guests.every((guest) => voters.get(guest)?.group === "guest")) return false;
 
   const total = (/** @type {number[]} */ numbers) => {
     const weights = numbers.flatMap((number) => members.get(number) ?? []);
@@ -59,7 +60,7 @@ export function isPreamble({ meeting, title }, { object, signature, what }) {
  * @param {any[]} rows the audit log as JSON values, which has passed its checks
  */
 export async function followsTerms(definition, written, rows) {
-  const { audience, codes, groups, meeting, officers_see_voters } = definition;
+  const { audience, codes, groups, meeting, officers_see_voters, paper, weight_unit } = definition;
   const saved = rows.filter(({ what }) => what === "meeting").map(({ object }) => object);
   const isChained = saved.every(({ replaces, terms }, at) => terms && replaces === (at ? saved[at - 1].terms : ""));
   if (!isChained || saved.at(-1)?.terms !== toBase64(await digest(written))) return false;
@@ -67,6 +68,7 @@ export async function followsTerms(definition, written, rows) {
   const limit = integer(0, MAX_PROXIES_HELD)(terms.max_proxies, "terms.max_proxies");
   const id = toBase64(meeting.entitled.meeting);
   const expected = { audience: audience && "members", charter: fromJson(charterOf(definition)), codes, groups, id, officers_see_voters };
+  Object.assign(expected, { paper: paper && true }, weight_unit && { weight_unit });
   const encoded = (/** @type {unknown} */ value) => (value === undefined ? new Uint8Array(0) : toJson(value));
   const held = new Map();
   for (const [, holder] of meeting.entitled.proxies) held.set(holder, (held.get(holder) ?? 0) + 1);

@@ -18,7 +18,7 @@ import { equal } from "../formats/bytes.js";
 import { toJson } from "../formats/canonical_json.js";
 import { readDefinition } from "../formats/definition.js";
 import { readBoard } from "./board.js";
-import { checkAbstention, findBallot, listedKeyOf, unacceptedOf } from "./individual.js";
+import { checkAbstention, findBallot, listedKeyOf, paperOf, unacceptedOf } from "./individual.js";
 import { readLayers } from "./layers.js";
 import { readFinalAttestation, readOutcome } from "./outcome.js";
 import { RecordReader } from "./reader.js";
@@ -29,11 +29,11 @@ import { RecordReader } from "./reader.js";
  * `e`: the hash of the record's election. `reached`: the last step that counts: `defined`,
  * `announced`, `board`, `layer-1` and so on, `outcome` (provisional), `final` or `annulled`.
  * `tracker` and `vote`: the voter's entry in the last list; "" and null until then. `evidence`: the
- * file that `quorate complain` writes. See also `listedKeyOf` and `unacceptedOf`.
+ * file that `quorate complain` writes. See also `listedKeyOf`, `paperOf` and `unacceptedOf`.
  *
  * @typedef {{e: Uint8Array, reached: string, checks: import("./individual.js").Check[],
  *   findings: import("./reader.js").Finding[], tracker: string, vote: unknown[] | null,
- *   evidence: Uint8Array | null, listedKey: string, unaccepted: string}} Verdict
+ *   evidence: Uint8Array | null, listedKey: string, paper: string, unaccepted: string}} Verdict
  */
 
 /**
@@ -67,6 +67,7 @@ export async function checkRecord(record, ballot, number, progress = () => {}) {
     vote: ballot && isCounted ? ballot.vote : null,
     evidence,
     listedKey: ballot ? "" : await listedKeyOf(definition, found.board, number),
+    paper: paperOf(reader, found.board, number),
     unaccepted: ballot ? unacceptedOf(found.board, ballot) : "",
   };
 }

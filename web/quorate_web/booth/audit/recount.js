@@ -2,6 +2,7 @@
 /** Counting the last trustee's lists again, as `quorate_record.formats.tally` does. */
 
 import { count, toJsonValues } from "../counting/count.js";
+import { SPOILT } from "../counting/lot.js";
 import { sum } from "../counting/seats.js";
 import { CodedError } from "../errors.js";
 import { equal, toBase64 } from "../formats/bytes.js";
@@ -20,7 +21,7 @@ const SPACE = 0x20;
 export async function recount(reader, { board, electorate, history, lists }) {
   const { e, meeting, questions, version } = reader.definition;
   const published = reader.json("outcome.json", (value) => /** @type {any} */ (value));
-  const { votes, invalid, duplicates } = readVotes(questions, lists[lists.length - 1]);
+  const { votes, invalid, duplicates } = readVotes(reader.definition, lists[lists.length - 1]);
   const presence = meeting && presenceOf(meeting);
   const [entitled, voted] = [presence?.voting ?? headcount([...electorate.values()]), headcount(board.rows)];
   const withheld = [...new Set(board.rows.map(({ weight }) => weight))].filter((weight) => !board.weights.includes(weight));
@@ -38,7 +39,8 @@ export async function recount(reader, { board, electorate, history, lists }) {
     const missing = (isWeighted ? voted.weight : voted.voters) - sum(profile.map(({ weight }) => weight));
     const withdrawn = history.withdrawn.get(question.id) ?? [];
     const context = { entitled, presence, voted, withdrawn, invalid: missing > 0n ? missing : 0n };
-    const result = await count(question, profile, e, context);
+    const byHeads = question.heads_majority && { heads: profileOf(votes, at, false), invalidHeads: voted.voters - BigInt(votes.length) };
+    const result = await count(question, profile, e, { ...context, ...byHeads });
     if (!isSame(result, published.questions[at])) reader.report("count-wrong", { question: question.text });
     if (history.castingVotes.has(question.id) && result.decision !== "tied") reader.report("casting-vote-wrong", { question: question.text });
     results.push(result);
@@ -58,15 +60,15 @@ export const headcount = (voters) => ({ voters: BigInt(voters.length), weight: s
 /**
  * Return the valid votes, the invalid ballots, and the trackers that occur more than once.
  *
- * @param {import("../formats/questions.js").Question[]} questions
+ * @param {import("../formats/definition.js").Definition} definition
  * @param {import("./layers.js").List[]} lists the last trustee's
  */
-function readVotes(questions, lists) {
+function readVotes(definition, lists) {
   const [votes, invalid] = [[], []];
   const [trackers, duplicates] = [new Set(), new Set()];
   for (const { weight, entries } of lists) {
     for (const entry of entries) {
-      const ballot = readPlaintext(questions, entry);
+      const ballot = readPlaintext(definition, entry);
       if (!ballot) {
         invalid.push(toBase64(entry));
         continue;
@@ -81,11 +83,11 @@ function readVotes(questions, lists) {
 /**
  * Return a decrypted ballot, or null if it is invalid.
  *
- * @param {import("../formats/questions.js").Question[]} questions
+ * @param {import("../formats/definition.js").Definition} definition
  * @param {Uint8Array} padded
  * @returns {{tracker: string, vote: any[][]} | null}
  */
-function readPlaintext(questions, padded) {
+function readPlaintext({ paper, questions }, padded) {
   let ballot;
   try {
     ballot = /** @type {any} */ (fromJson(padded.subarray(0, padded.findLastIndex((byte) => byte !== SPACE) + 1)));
@@ -96,7 +98,7 @@ function readPlaintext(questions, padded) {
   const { tracker, vote } = ballot;
   const isBallot = Object.keys(ballot).length === 2 && typeof tracker === "string" && /^[A-Z2-7]{32}$/.test(tracker);
   const hasAnswers = Array.isArray(vote) && vote.length === questions.length;
-  return isBallot && hasAnswers && questions.every((question, at) => isAnswer(question, vote[at])) ? ballot : null;
+  return isBallot && hasAnswers && questions.every((question, at) => (paper && vote[at] === SPOILT) || isAnswer(question, vote[at])) ? ballot : null;
 }
 
 /**

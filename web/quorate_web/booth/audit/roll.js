@@ -25,7 +25,7 @@ import { matchesRoll } from "./meeting.js";
  * @typedef {{group: string, weight: number, key: Uint8Array, version: number, isLate: boolean,
  *   formerKeys: Uint8Array[], hasOwnKeys?: boolean, isRemoved?: boolean}} Voter
  */
-/** Everybody who could vote, with their ballot's key and weight, by number. @typedef {Map<number, {key: Uint8Array, weight: number}>} Electorate */
+/** Everybody who could vote, with their ballot's key and weight, by number. @typedef {Map<number, {key: Uint8Array, weight: number, hasOwnKeys?: boolean}>} Electorate */
 
 const positive = integer(1);
 const keys = { ballot_key: data(32), login_key: data(32) };
@@ -47,10 +47,14 @@ const replacement = object({
   version: positive,
 });
 
+/** Return the kinds of an electorate's entries, apart from cards. @param {Definition} definition */
+const personKinds = (definition) => [...voterGroups(definition), ...(definition.meeting ? ["guest"] : [])];
+
 class Roll {
   /** @type {Map<number, Voter>} */
   voters = new Map();
-  #keys = new Set();
+  /** All login and ballot keys so far. @type {Set<string>} */
+  keys = new Set();
   #previous = new Uint8Array(0);
   #seq = 0;
   #lastAdded = 0;
@@ -111,7 +115,7 @@ class Roll {
   /** Count a change of an electorate, and return whether it is allowed there. @param {any} change @param {boolean} isLate */
   #fitsElectorate({ act, group, number, weight }, isLate) {
     const { classes, latecomers = 0, meeting } = this.definition;
-    const kinds = voterGroups(this.definition);
+    const kinds = personKinds(this.definition);
     const kind = this.voters.get(number)?.group ?? "";
     if (act === "reissue" && isLate) {
       if (kinds.includes(kind)) this.reissued++;
@@ -139,7 +143,7 @@ class Roll {
       return;
     }
     const named = this.voters.get(number);
-    const bringsBack = act === "change" && this.definition.codes && voterGroups(this.definition).includes(group);
+    const bringsBack = act === "change" && this.definition.codes && personKinds(this.definition).includes(group);
     if (named && bringsBack) named.isRemoved = false;
     const voter = this.#voter(number, require);
     if (act === "change") Object.assign(voter, { group, weight });
@@ -178,8 +182,8 @@ class Roll {
   #setKeys(voter, row, require) {
     require(row.version === ++voter.version);
     for (const key of [row.login_key, row.ballot_key]) {
-      require(!hasSmallOrder(key) && !this.#keys.has(toBase64(key)));
-      this.#keys.add(toBase64(key));
+      require(!hasSmallOrder(key) && !this.keys.has(toBase64(key)));
+      this.keys.add(toBase64(key));
     }
     voter.key = row.ballot_key;
   }
@@ -220,17 +224,18 @@ export function electorateOf(definition, voters) {
 }
 
 /**
- * Check that a different voter of the electorate has signed each ballot.
+ * Check that a different voter of the electorate has signed each ballot, or their mark's key.
  *
  * @param {Definition} definition
  * @param {import("./board.js").Board} board
  * @param {Electorate} electorate
+ * @param {import("./paper.js").Marks} marks
  * @param {(part: number) => void} progress
  */
-export async function auditBallots(definition, { rows, signers }, electorate, progress) {
+export async function auditBallots(definition, { rows, signers }, electorate, marks, progress) {
   const isValid = async (/** @type {import("./board.js").Row} */ row, /** @type {number} */ at) => {
     const voter = electorate.get(row.number);
-    const isEntitled = voter?.weight === row.weight && equal(voter.key, row.key) && row.number > (rows[at - 1]?.number ?? 0);
+    const isEntitled = voter?.weight === row.weight && equal(marks.get(row.number) ?? voter.key, row.key) && row.number > (rows[at - 1]?.number ?? 0);
     return isEntitled && row.ballot.length === entryBytes(definition, 0) && isSignedByVoter(definition, row);
   };
   const row = (await mapInBatches(rows, isValid, progress)).indexOf(false) + 1;

@@ -23,10 +23,10 @@ const SIGNS = Object.freeze({ found: "✓", "not-yet": "…", missing: "✗" });
 export function renderVerdict(subject, verdict) {
   const { ballot, definition } = subject;
   if (!ballot) return renderWithoutSeed(subject, verdict);
-  const { checks, findings, vote, tracker, unaccepted } = verdict;
+  const { checks, findings, vote, tracker, paper, unaccepted } = verdict;
   // Other flaws in the record, or a key that is not the voter's, are still an alarm.
   const isRestSound = findings.every(({ code }) => LOOKED_FOR.has(code)) && checks[0].state === "found";
-  if (unaccepted && isRestSound) return neverAccepted(unaccepted);
+  if (unaccepted && isRestSound) return neverAccepted(unaccepted, paper);
   const isMissing = checks.some(({ state }) => state === "missing");
   const isAtEnd = checks.every(({ state }) => state === "found");
   let heading = verdict.reached === "annulled" ? "found.annulled" : "found.so-far";
@@ -46,6 +46,7 @@ export function renderVerdict(subject, verdict) {
     { class: isMissing ? "problem" : "receipt" },
     make("h3", {}, localized(heading)),
     make("ul", { class: "looks" }, lines),
+    Boolean(paper) && markLines(paper),
     vote &&
       fold(
         "found.show",
@@ -69,24 +70,29 @@ function renderWithoutSeed({ definition, hasVoted, key }, verdict) {
   let outcome = "listed.not-yet";
   if (state === "found") outcome = hasVoted ? "listed.lost" : "listed.none";
   if (state === "missing") outcome = isOwn ? "listed.own" : "listed.other";
+  if (verdict.paper) outcome = hasVoted && state !== "not-yet" ? "listed.lost" : `listed.paper.${verdict.paper}`;
   const isAlarm = outcome === "listed.lost" || outcome === "listed.other";
   return make(
     "div",
     { class: isAlarm ? "problem" : "receipt" },
     make("h3", {}, localized(verdict.findings.length ? "found.doubt" : outcome)),
     isOwn && paragraph("listed.limit"),
+    Boolean(verdict.paper) && paragraph("listed.paper.limit"),
     renderFindings(definition, verdict, isAlarm),
   );
 }
 
-/** @param {string} unaccepted */
-const neverAccepted = (unaccepted) =>
+/** @param {string} paper */
+const markLines = (paper) => [make("p", {}, make("strong", {}, localized(`listed.paper.${paper}`))), paragraph("listed.paper.limit")];
+
+/** @param {string} unaccepted @param {string} paper */
+const neverAccepted = (unaccepted, paper) =>
   make(
     "div",
     { class: "receipt" },
     make("h3", {}, localized("unaccepted.title")),
     paragraph("unaccepted.why"),
-    paragraph(unaccepted === "other-cast" ? "unaccepted.other-cast" : "unaccepted.none-cast"),
+    paper ? markLines(paper) : paragraph(unaccepted === "other-cast" ? "unaccepted.other-cast" : "unaccepted.none-cast"),
     paragraph("unaccepted.receipt"),
   );
 

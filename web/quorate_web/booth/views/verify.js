@@ -8,9 +8,11 @@ import { couldChange, winnersOf } from "../counting/withheld.js";
 import { CodedError } from "../errors.js";
 import { choiceName } from "../form/rules.js";
 import { toBase64 } from "../formats/bytes.js";
+import { formatWeight } from "../formats/definition.js";
+import { needsWeights } from "../formats/questions.js";
 import { button, buttonRow, hint, paragraph, successBox, title } from "../ui/components.js";
 import { grouped, make, saveFile, verbatim } from "../ui/dom.js";
-import { _, keyFor, live, localized, translate } from "../ui/i18n.js";
+import { _, currentLanguage, keyFor, live, localized, translate } from "../ui/i18n.js";
 import { showFinalStep, showStep } from "../ui/navigation.js";
 import { fingerprintOf } from "../ui/notices.js";
 import { readTokenOf } from "../voter/read_token.js";
@@ -55,8 +57,8 @@ export function showVerification(e, readToken) {
 
 /** @param {Report} report */
 async function showReport(report) {
-  const { ballots, closedEarly, corrections, definition, findings, meeting, reached, results, withheld } = report;
-  const sections = await Promise.all((results ?? []).map((result, at) => resultSection(definition.questions[at], result, withheld)));
+  const { ballots, closedEarly, corrections, definition, findings, meeting, paper, reached, results, withheld } = report;
+  const sections = await Promise.all((results ?? []).map((result, at) => resultSection(definition, definition.questions[at], result, withheld)));
   const isSound = !findings.length;
   const passed = (/** @type {string} */ key, values = {}) =>
     make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(keyFor(definition, key), values));
@@ -66,7 +68,8 @@ async function showReport(report) {
     meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
     hint(meeting ? "verify.compare-meeting" : "verify.compare"),
     isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
-    isSound && corrections && correctionLines(corrections),
+    isSound && corrections && correctionLines(definition, corrections),
+    isSound && paper && paperLines(paper),
     !isSound && findingsBox(definition, findings),
     isSound && results && reached !== "annulled" && [
       make("h2", {}, localized("verify.checked")),
@@ -76,7 +79,7 @@ async function showReport(report) {
         passed(meeting ? "verify.signatures-meeting" : "verify.signatures"),
         passed("verify.officers"),
         Boolean(meeting) && passed("verify.entitled"),
-        passed("verify.ballots", { count: ballots }),
+        passed(paper?.ballots ? "verify.ballots-paper" : "verify.ballots", { count: ballots }),
         passed("verify.lists"),
         passed("verify.rules"),
         passed("verify.count"),
@@ -91,15 +94,37 @@ async function showReport(report) {
   );
 }
 
-/** Return what the officers have changed since the announcement. @param {NonNullable<Report["corrections"]>} corrections */
-function correctionLines({ added, rekeyed, disputed, disputedWeight, notices }) {
-  const lines = [
+/** Return a weight as a share, if the election has shares. @param {{weight_unit?: string}} unit @param {number | bigint} weight */
+const share = (unit, weight) => formatWeight(unit, weight, (0.5).toLocaleString(currentLanguage())[1]);
+
+/** Return a list under a heading, or nothing without lines. @param {string} heading @param {unknown[]} lines */
+function listOf(heading, lines) {
+  const items = lines.filter(Boolean).map((line) => make("li", {}, /** @type {Node} */ (line)));
+  return items.length > 0 && [make("h2", {}, localized(heading)), make("ul", {}, items)];
+}
+
+/** @param {NonNullable<Report["paper"]>} paper */
+const paperLines = ({ ballots, lateMarks, marks, missing }) =>
+  listOf("verify.paper", [
+    ballots && localized("verify.paper-ballots", { count: ballots }),
+    marks && localized("verify.paper-marks", { count: marks, late: lateMarks }),
+    missing && localized("verify.paper-missing", { count: missing }),
+  ]);
+
+/**
+ * Return what the officers have changed since the announcement.
+ *
+ * @param {Report["definition"]} definition
+ * @param {NonNullable<Report["corrections"]>} corrections
+ */
+function correctionLines(definition, { added, rekeyed, disputed, disputedWeight, notices }) {
+  const weight = () => (definition.weight_unit && needsWeights(definition.questions) ? share(definition, disputedWeight) : disputedWeight);
+  return listOf("verify.corrections", [
     added && localized("verify.added", { count: added }),
     rekeyed && localized("verify.rekeyed", { count: rekeyed }),
-    disputed && localized("verify.disputed", { count: disputed, weight: disputedWeight }),
+    disputed && live(() => translate("verify.disputed", { count: disputed, weight: weight() })),
     ...notices.map(({ at, text }) => localized("verify.notice", { when: new Date(at / 1000), text })),
-  ].filter(Boolean);
-  return lines.length > 0 && [make("h2", {}, localized("verify.corrections")), make("ul", {}, lines.map((line) => make("li", {}, line)))];
+  ]);
 }
 
 /** A link cannot carry a read token. @param {string} e */
@@ -131,14 +156,16 @@ function findingsBox(definition, findings) {
 /**
  * Return a question's recounted result, to compare with the result page.
  *
+ * @param {Report["definition"]} definition
  * @param {import("../formats/questions.js").Question} question
  * @param {Record<string, any>} result
  * @param {Report["withheld"]} withheld
  */
-async function resultSection(question, result, withheld) {
-  const { counts = [], seats } = result;
+async function resultSection(definition, question, result, withheld) {
+  const { counts = [], heads, seats } = result;
+  const unit = question.weighted === false ? {} : definition;
   const votes = question.weighted === false ? withheld.voters : withheld.weight;
-  const isUndecided = await couldChange(question, result, votes);
+  const isUndecided = await couldChange(question, result, votes, withheld.voters);
   const winners = isUndecided ? [] : winnersOf(question, result);
   const rows = question.choices.map((_, choice) =>
     make(
@@ -151,17 +178,19 @@ async function resultSection(question, result, withheld) {
         " ",
         winners.includes(choice) && make("span", { class: "mark" }, seats ? localized("verify.seats", { count: seats[choice] }) : localized("verify.wins")),
       ),
-      counts.length > 0 && make("td", { class: "figure" }, String(counts[choice])),
+      counts.length > 0 && make("td", { class: "figure" }, live(() => share(unit, counts[choice]))),
+      Boolean(heads) && make("td", { class: "figure" }, String(heads.counts[choice])),
     ),
   );
+  const measures = [definition.weight_unit ? "verify.by-shares" : "verify.by-weight", "verify.by-heads"];
   return make(
     "section",
     { class: "answer" },
     verbatim("h2", question.text),
     isUndecided ? headline(() => _("No decision: withheld ballots could change the outcome.")) : decisionLines(result),
-    votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay sealed.", String(votes)))),
+    votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay sealed.", share(unit, votes)))),
     counts.length > 0 && ["irv", "meek", "scottish-stv"].includes(question.method) && hint("verify.first"),
-    make("table", {}, rows),
+    make("table", {}, Boolean(heads) && make("tr", {}, make("td"), measures.map((key) => make("th", { class: "figure", scope: "col" }, localized(key)))), rows),
   );
 }
 

@@ -36,7 +36,7 @@ export async function openingStep(session, situation) {
   if (isReportedLost(files, number) && !situation.isClosed) {
     await relay.sendFile(writeFile("lost-key", { election: definition.e, found: true, trustee: number }));
   }
-  if (!turn) return { view: "await-close", facts: { ends: history.ends, fingerprint: definition.printed } };
+  if (!turn) return { view: "await-close", facts: { ends: history.ends, fingerprint: definition.printed, paper: definition.paper } };
 
   const evidence = [...files.filter(isEvidence), ...(await log.all(EVIDENCE)).map(readFile)];
   const context = { ...session, evidence, now: Date.now() * 1000 };
@@ -91,6 +91,7 @@ async function openStep(context, { files, relay }, loss) {
     owner: loss ? nameOf(context, layer) : "",
     isSubstitute,
     corrections: context.audited.corrections,
+    paper: context.audited.paper,
   };
   const open = async () => {
     await begin(context, layer);

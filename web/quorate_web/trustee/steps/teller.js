@@ -60,6 +60,7 @@ export async function tellerStep(key, situation, audit) {
     count: audited.lists[number - 1].reduce((sum, { entries }) => sum + entries.length, 0),
     entitled: definition.meeting.entitled.presence.voting[0],
     corrections: audited.corrections,
+    paper: audited.paper,
   };
   const open = async () => {
     await begin(context, number, { isFirst: true }); // a restored key's teller said so when accepting

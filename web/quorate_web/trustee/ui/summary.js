@@ -2,10 +2,11 @@
 /** Everything that a trustee accepts, in words, and below that in full. */
 
 import { fromUtf8 } from "../../booth/formats/bytes.js";
+import { formatWeight } from "../../booth/formats/definition.js";
 import { make, verbatim } from "../../booth/ui/dom.js";
 import { threshold } from "../../booth/formats/trustees.js";
 import { hint, more } from "./components.js";
-import { duration, say } from "./i18n.js";
+import { duration, language, say } from "./i18n.js";
 
 /** @typedef {import("../../booth/formats/definition.js").Definition} Definition */
 
@@ -14,16 +15,18 @@ function rules(definition) {
   const { classes, trustees } = definition;
   const count = classes.reduce((sum, { holders }) => sum + holders, 0);
   const isWeighted = classes.some(({ weight }) => weight > 1);
+  const share = (/** @type {number} */ weight) => (definition.weight_unit ? formatWeight(definition, weight, (0.5).toLocaleString(language())[1]) : weight);
   const late = definition.late_roll ? "summary.late" : "summary.no-late";
   const [first, last, complaints] = [definition.wait_board, definition.wait_last, definition.complaints].map(duration);
   return {
     period: [
       say("summary.from-to", { from: new Date(definition.opens / 1000), to: new Date(definition.ends / 1000) }),
       definition.close_by_hand && say("summary.by-hand"),
+      definition.paper && say("summary.paper", { time: duration(definition.paper) }),
     ],
     voters: [
       say("summary.count", { count, groups: definition.groups }),
-      ...(isWeighted ? classes.map((each) => say("summary.weight", each)) : []),
+      ...(isWeighted ? classes.map(({ holders, weight }) => say("summary.weight", { holders, weight: share(weight) })) : []),
       definition.codes ? say("summary.latecomers", { count: definition.latecomers ?? 0 }) : say(late, { count: definition.reissues }),
       definition.officers_see_voters && say("summary.officers-see"),
       definition.audience && say("summary.members-only"),

@@ -42,6 +42,9 @@ const fingerprintBox = (fingerprint) => codeBox("fingerprint", fingerprint);
 const correctionsNote = (corrections) =>
   corrections !== null && paragraph("open.corrections", { added: corrections.added, rekeyed: corrections.rekeyed, disputed: corrections.disputed });
 
+/** @param {import("../../booth/audit/paper.js").PaperReport | null} paper */
+const paperNote = (paper) => paper !== null && [paragraph("open.paper", paper), paper.exposed > 0 && warning("open.few-online", { count: paper.exposed })];
+
 /** The views of each stage. @type {Record<string, Record<string, View>>} */
 export const VIEWS = {
   key: {
@@ -107,17 +110,19 @@ export const VIEWS = {
     "await-announcement": ({ fingerprint }) => [waiting("await-announcement"), fingerprintBox(fingerprint)],
   },
   open: {
-    "await-close": ({ ends, fingerprint }) => [
+    "await-close": ({ ends, fingerprint, paper }) => [
       waiting("await-close", { ends: new Date(ends / 1000) }),
+      Boolean(paper) && paragraph("await-close.paper", { until: new Date(ends / 1000 + paper * 1000) }),
       fingerprintBox(fingerprint),
     ],
     "await-vote": ({ fingerprint }) => [heading("await-vote"), paragraph("await-vote.text"), codeBox("fingerprint.meeting", fingerprint)],
     "await-teller": ({ name }) => [heading("await-teller", { name }), paragraph("await-vote.text")],
-    "open-vote": ({ corrections, count, entitled, questions }, { act }) => [
+    "open-vote": ({ corrections, count, entitled, paper, questions }, { act }) => [
       heading("open"),
       questions.map((/** @type {string} */ text) => verbatim("h2", text)),
       paragraph("open-vote.text", { count, entitled }),
       correctionsNote(corrections),
+      paperNote(paper),
       warning("open-vote.warning"),
       button("open-vote.button", () => act("open")),
     ],
@@ -158,10 +163,11 @@ export const VIEWS = {
       warning("copy.first.warning"),
       plainButton("copy.first.button", () => act("first")),
     ],
-    open: ({ code, corrections, count, owner, isSubstitute }, { act }) => [
+    open: ({ code, corrections, count, owner, paper, isSubstitute }, { act }) => [
       heading(owner ? "open.for" : "open", { owner }),
       paragraph("open.checked", { count }),
       correctionsNote(corrections),
+      paperNote(paper),
       paragraph("open.text"),
       isSubstitute && paragraph("open.substitute"),
       codeBox("field.paper", code),

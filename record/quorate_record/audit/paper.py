@@ -1,0 +1,50 @@
+"""Checking paper marks against the electorate and the board. `actions` has their order in the log.
+
+Rule 1: a mark names a number that may vote here, and whose member has no keys of their own.
+Rule 2: its key is none that the electorate has or had. Only that key casts for the number.
+Rule 3: `paper-done` states how many marked numbers have a ballot on the board.
+
+Before the board, a record lacks the latecomers, so rules 1 and 2 wait for it.
+"""
+
+from collections import Counter
+from collections.abc import Collection, Iterator
+
+from quorate_record.audit.actions import ElectionHistory
+from quorate_record.audit.reader import Record
+from quorate_record.audit.report import PaperReport
+
+FEW_ONLINE = 5
+"""With fewer online ballots of a weight, those who know its papers learn much about their votes."""
+
+
+def paper_problems(
+    record: Record, history: ElectionHistory, keys: Collection[bytes]
+) -> Iterator[str]:
+    """Yield each violation in a record with a board. `keys` are all those of the electorate."""
+    meeting = record.definition.meeting
+    for number, key in record.marks.items():
+        entry = record.people.get(number)
+        if entry is None or (meeting and not meeting.weight_of(number)):
+            yield f"marks number {number} for paper, which may not vote here"
+        elif entry.own_keys:
+            yield f"marks number {number} for paper, whose member has keys of their own"
+        if key in keys:
+            yield f"marks number {number} for paper with a key of the electorate"
+    papers = sum(row.number in record.marks for row in record.rows)
+    if history.papers not in (None, papers):
+        yield f"states {history.papers} paper ballots, and the board has {papers}"
+
+
+def paper_report(record: Record, history: ElectionHistory) -> PaperReport:
+    """Return the numbers of marks and paper ballots."""
+    papers = Counter(row.weight for row in record.rows if row.number in record.marks)
+    online = (len(record.cast[each]) - papers[each] for each in record.weights() if papers[each])
+    enough = max(FEW_ONLINE, record.definition.min_cast)
+    return PaperReport(
+        marks=len(history.marks),
+        late_marks=sum(each.late for each in history.marks.values()),
+        ballots=papers.total(),
+        missing=len(record.marks) - papers.total() if record.board else 0,
+        exposed=sum(each for each in online if each < enough),
+    )
