@@ -6,10 +6,10 @@ A change of a member is made first, and is never refused or undone because of an
 import logging
 from collections import defaultdict
 from collections.abc import Collection, Generator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from typing import NamedTuple
 
-from quorate_client import Client, LocalError, NotFound, PermissionDenied, QuorateError
+from quorate_client import Client, LocalError, NotFound, QuorateError
 from quorate_client.errors import local_error
 from quorate_common.messages import message_of
 from quorate_counting.definition import ELECTION_CODES
@@ -21,6 +21,7 @@ from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_proto.signing.electorate import OWN_KEYS
 
 log = logging.getLogger(__name__)
+LOCK_WAIT_S = 10.0
 _PAGE_SIZE = 1000
 _NOTED = "SELECT electorate, login, key_pairs FROM misdirected"
 
@@ -114,10 +115,14 @@ def find_misdirected(
 def replace_misdirected(
     client: Client, codes: CodeList, among: Collection[Electorate] | None = None
 ) -> None:
-    """Replace what `find_misdirected` returns. A writer who holds the lock does that itself."""
-    if codes.is_locked or not find_misdirected(client, codes, among):
+    """Replace what `find_misdirected` returns, after a short wait for other writers.
+
+    Raises LocalError if the list stays busy, and PermissionDenied: the old codes still work then,
+    and must not be sent.
+    """
+    if not find_misdirected(client, codes, among):
         return
-    with suppress(LocalError, PermissionDenied), codes.locked(timeout_s=0):
+    with codes.locked(timeout_s=LOCK_WAIT_S):
         for each in _finish(client, codes):
             if each.outcome != Replaced.REPLACED:
                 log.warning("a misdirected code of %s has voted, or still works", each.name)
