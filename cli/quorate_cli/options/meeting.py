@@ -53,8 +53,8 @@ def code_list(codes: Path | None) -> CodeList | None:
 
 
 def find_members(
-    client: Client, codes: Path | None, meeting: str, typed: Iterable[str]
+    client: Client, codes: Path | None, meeting: str, typed: Iterable[str], *, guests: bool = False
 ) -> tuple[Directory, list[Member]]:
     """Return the meeting's member for each text. Raises LocalError unless it fits exactly one."""
     terms, directory = client.get_meeting(meeting).terms, Directory(client, code_list(codes))
-    return directory, list(map(MeetingMembers(directory, terms).find, typed))
+    return directory, list(map(MeetingMembers(directory, terms, guests=guests).find, typed))

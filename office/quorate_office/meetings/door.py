@@ -1,4 +1,4 @@
-"""Checking members in and out, and their proxies. Each step is safe to repeat.
+"""Checking members and guests in and out, their codes, and proxies. Each step is safe to repeat.
 
 Everything here raises MeetingRefused.
 """
@@ -13,11 +13,13 @@ from quorate_common.messages import Message
 from quorate_office.electorate import Electorate
 from quorate_office.letters.mailing import check_against_roll
 from quorate_office.meetings.codes import follow_members, require_entry
-from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.guests import add_guest, find_guest, remove_guest
+from quorate_office.meetings.members import MeetingMembers, is_guest
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.cards import end_proxies
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.announced import guests_of
 from quorate_office.roll.roll_copy import voters_by_number
 
 
@@ -39,12 +41,13 @@ class GivenProxy(NamedTuple):
 def set_attendance(directory: Directory, meeting: str, number: int, *, present: bool) -> Movement:
     """Check a member in or out."""
     before = directory.client.get_meeting(meeting, numbers=True)
-    if present and (member := MeetingMembers(directory, before.terms).get(number)):
+    members = MeetingMembers(directory, before.terms)
+    if present and (member := members.get(number)):
         require_entry(directory, before, member)
     require(directory.client.set_attendance(meeting, number, present=present))
     proxies = [each for each in before.proxies if number in {each.member, each.holder}]
     involved = {number, *(each.member for each in proxies), *(each.holder for each in proxies)}
-    names = MeetingMembers(directory, before.terms).names(involved)
+    names = members.names(involved)
     is_new = present != (number in before.present)
     notes = (_on_arrival if present else _on_leaving)(before, names, number) if is_new else ()
     return Movement(names.get(number, str(number)), is_new, list(notes))
@@ -54,7 +57,7 @@ def check_in_scanned(directory: Directory, meeting: str, text: str) -> Movement:
     """Check in the member whose QR code has this text. Raises LocalError if there is none."""
     found = directory.client.get_meeting(meeting)
     follow_members(directory.client, directory.letters, found)
-    if (member := MeetingMembers(directory, found.terms).scanned(text)) is None:
+    if (member := MeetingMembers(directory, found.terms, guests=True).scanned(text)) is None:
         raise local_error("this code belongs to no member of the meeting", code="scan-unknown")
     return set_attendance(directory, meeting, member.number, present=True)
 
@@ -100,7 +103,18 @@ def valid_letter(directory: Directory, meeting: Meeting, member: Member) -> Lett
     for letter in letters:
         if letter.code:
             return letter
-    raise LocalError(f"no valid code of {member.display_name} is here; give --codes")
+    text = f"no valid code of {member.display_name} is here; give --codes"
+    raise local_error(text, code="door-no-code", name=member.display_name)
+
+
+def show_code(directory: Directory, meeting: Meeting, member: Member) -> Letter:
+    """Return `valid_letter`, once the audit log says that the door shows it. Raises LocalError."""
+    if member.own_keys:
+        text = f"{member.display_name} has keys of their own, and no code"
+        raise local_error(text, code="meeting-own-keys", name=member.display_name)
+    letter = valid_letter(directory, meeting, member)
+    require(directory.client.record_shown_code(meeting.name, member.number))
+    return letter
 
 
 def give_proxy(directory: Directory, meeting: str, member: Member, holder: Member) -> GivenProxy:
@@ -112,6 +126,7 @@ def give_proxy(directory: Directory, meeting: str, member: Member, holder: Membe
     if member.number == holder.number:
         because = Message("choose two different members", code="proxy-to-self")
         raise MeetingRefused(ActionOutcome.PROXY_CHAIN, because)
+    _require_member(member)
     client = directory.client
     end_stale_proxies(client, meeting)
     found, code = client.get_meeting(meeting), ""
@@ -128,6 +143,33 @@ def give_proxy(directory: Directory, meeting: str, member: Member, holder: Membe
     return GivenProxy(given.card, None if given.derived else warning)
 
 
+def give_proxy_to_guest(
+    directory: Directory, meeting: str, member: Member, name: str
+) -> tuple[Member, GivenProxy]:
+    """Like `give_proxy`, for the guest of this name. A new one stays only if the proxy is given."""
+    _require_member(member)
+    found = directory.client.get_meeting(meeting)
+    follow_members(directory.client, directory.letters, found)
+    with directory.letters.locked():
+        is_new = find_guest(directory, found, name) is None
+        guest = add_guest(directory, found, name)
+        try:
+            return guest, give_proxy(directory, meeting, member, guest)
+        except MeetingRefused:
+            if is_new:
+                remove_guest(directory.client, found, guest)
+            raise
+
+
+def _require_member(member: Member) -> None:
+    if is_guest(member):
+        name = member.display_name
+        text = f"{name} is a guest, and has no vote to give away"
+        raise MeetingRefused(
+            ActionOutcome.PROXY_CHAIN, Message(text, code="guest-gives", name=name)
+        )
+
+
 def revoke_proxy(client: Client, meeting: str, member: int) -> None:
     """End the proxy that a member has given. Its holder keeps the ballot of an open vote."""
     require(client.revoke_proxy(meeting, member))
@@ -138,6 +180,9 @@ def end_stale_proxies(client: Client, meeting: str) -> None:
 
     The nodes do not count such a proxy, but refuse others because of it.
     """
-    proxies = client.get_meeting(meeting, numbers=True).proxies
-    numbers = {number for each in proxies for number in (each.member, each.holder)}
-    end_proxies(client, numbers - {each.number for each in voters_by_number(client, numbers)})
+    found = client.get_meeting(meeting, numbers=True)
+    numbers = {number for each in found.proxies for number in (each.member, each.holder)}
+    numbers -= {each.number for each in voters_by_number(client, numbers)}
+    if numbers and found.terms.has_electorate:
+        numbers -= {each.number for each in guests_of(client, found.terms.meeting_id)}
+    end_proxies(client, numbers)

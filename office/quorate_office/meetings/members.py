@@ -2,17 +2,21 @@
 
 import json
 import re
+from collections import Counter
 from collections.abc import Collection, Iterable
+from functools import cached_property
 from urllib.parse import parse_qs
 
 from quorate_client import Unauthenticated
 from quorate_client.errors import local_error
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import quoted
-from quorate_office.roll.directory import Directory, Found, Member
+from quorate_office.roll.directory import Directory, Found, Member, spell_out, split_words
+from quorate_office.roll.electorates.announced import guests_of
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.confusables import name_key
-from quorate_record.meetings import MeetingTerms
+from quorate_proto.v1.roll_pb2 import Voter
+from quorate_record.meetings import MeetingTerms, guest_name
 
 MAX_NAMED_MATCHES = 5
 MAX_SUGGESTIONS = 20
@@ -31,11 +35,24 @@ _HAVE_NAMESAKES = """
 
 
 class MeetingMembers:
-    """Those on the signed roll who are in one of a meeting's groups."""
+    """Those on the signed roll who are in one of a meeting's groups.
 
-    def __init__(self, directory: Directory, terms: MeetingTerms) -> None:
-        self._directory, self._groups = directory, terms.groups
+    With `guests`, the meeting's guests are found too. `names` always knows them.
+    """
+
+    def __init__(self, directory: Directory, terms: MeetingTerms, *, guests: bool = False) -> None:
+        self._directory, self._terms, self._groups = directory, terms, terms.groups
         self._electorate = terms.meeting_id if terms.codes == ELECTION_CODES else b""
+        self._finds_guests = guests
+
+    @cached_property
+    def guests(self) -> dict[int, Member]:
+        """Those who hold proxies and are no members, by number, in the order of their names."""
+        if not self._terms.has_electorate:
+            return {}
+        entries = guests_of(self._directory.client, self._terms.meeting_id)
+        entries.sort(key=lambda each: each.display_name.casefold())
+        return {each.number: as_guest(each) for each in entries}
 
     def search(
         self,
@@ -46,25 +63,39 @@ class MeetingMembers:
         offset: int = 0,
         limit: int,
     ) -> Found:
-        """Return one page of those who match, by name. `among` and `without` have numbers."""
+        """Return one page of those who match, by name. `among` and `without` have numbers.
+
+        Guests come first.
+        """
+        guests = [
+            each
+            for each in self._found_guests().values()
+            if (among is None or each.number in among) and each.number not in without
+            if _has_words(each, text)
+        ]
+        shown = guests[offset : offset + limit] if limit >= 0 else guests[offset:]
         members, total = self._directory.search(
             text,
             groups=self._groups,
             numbers=among,
             without_numbers=without,
-            offset=offset,
-            limit=limit,
+            offset=max(0, offset - len(guests)),
+            limit=limit - len(shown),
         )
         signed = self._belonging(members)
-        return Found(signed, total - len(members) + len(signed))
+        return Found(shown + signed, len(guests) + total - len(members) + len(signed))
 
     def get(self, number: int) -> Member | None:
         """Return the member who has a number."""
-        return next(iter(self._belonging(self._directory.by_numbers([number]).values())), None)
+        found = self._belonging(self._directory.by_numbers([number]).values())
+        return found[0] if found else self._found_guests().get(number)
 
     def names(self, numbers: Iterable[int]) -> dict[int, str]:
-        """Return a name that `find` accepts for each member. Namesakes get an addition."""
-        return self._names(self._belonging(self._directory.by_numbers(numbers).values()))
+        """Return a name that `find` accepts for each member or guest. Namesakes get an addition."""
+        wanted = set(numbers)
+        found = self._belonging(self._directory.by_numbers(wanted).values())
+        others = wanted - {each.number for each in found}
+        return self._names(found + [self.guests[each] for each in others if each in self.guests])
 
     def suggest(self, text: str) -> list[str]:
         """Return the first few `names` that match what has been typed."""
@@ -97,7 +128,7 @@ class MeetingMembers:
         """
         if door := _DOOR_CODE.search(text):
             return self.get(int(door[1]))
-        if not (code := _code_in(text)):
+        if not (code := code_in(text)):
             return None
         directory, sql = self._directory, "SELECT login FROM codes WHERE code = ? AND +list = ?"
         listed = () if self._electorate else directory.store.query(sql, (code, directory.list))
@@ -106,6 +137,9 @@ class MeetingMembers:
                 key = directory.client.voter_by_code(code=code)
             except Unauthenticated:
                 return None
+            for guest in self._found_guests().values():
+                if (key.electorate, key.name) == (self._terms.meeting_id, guest.login_id):
+                    return guest
             logins = [key.name] if key.electorate == self._electorate else []
         return next(iter(self._belonging(map(directory.get, logins))), None)
 
@@ -116,12 +150,20 @@ class MeetingMembers:
         for bracket in re.finditer(r" \(", text):
             people += directory.similar(text[: bracket.start()])
         near = self._belonging(map(directory.get, dict.fromkeys(each.login_id for each in people)))
+        near += self._found_guests().values()
         return (
             [each for each in near if key == name_key(_with_addition(each))]
             or [each for each in near if key == name_key(each.display_name)]
-            or [each for each in near if key in _identifiers(each)]
+            or [each for each in near if key in self._identifiers(each)]
             or self.search(text, limit=MAX_SUGGESTIONS).members
         )
+
+    def _found_guests(self) -> dict[int, Member]:
+        return self.guests if self._finds_guests else {}
+
+    def _identifiers(self, member: Member) -> set[str]:
+        login = member.login_id if self._directory.shows_addresses else ""  # it may be one
+        return set(map(name_key, (login, member.member_number, member.email)))
 
     def _belonging(self, members: Iterable[Member | None]) -> list[Member]:
         return [each for each in members if each and each.number and each.group in self._groups]
@@ -133,6 +175,9 @@ class MeetingMembers:
             "numbers": json.dumps([each.number for each in members]),
         }
         shared = {number for (number,) in self._directory.store.query(_HAVE_NAMESAKES, values)}
+        if any(map(is_guest, members)):
+            uses = Counter(name_key(each.display_name) for each in members)
+            shared.update(each.number for each in members if uses[name_key(each.display_name)] > 1)
         return {
             each.number: _with_addition(each) if each.number in shared else each.display_name
             for each in members
@@ -143,8 +188,30 @@ def _with_addition(member: Member) -> str:
     return f"{member.display_name} ({member.member_number or member.email or member.number})"
 
 
-def _identifiers(member: Member) -> set[str]:
-    return set(map(name_key, (member.login_id, member.member_number, member.email)))
+def _has_words(guest: Member, text: str) -> bool:
+    known = f"{name_key(guest.display_name)} {spell_out(guest.display_name)}"
+    return all(name_key(word) in known or spell_out(word) in known for word in split_words(text))
+
+
+def as_guest(entry: Voter) -> Member:
+    """Return a guest's entry as a `Member`, who is in no group."""
+    return Member(
+        login_id=entry.name,
+        display_name=entry.display_name,
+        group="",
+        weight=1,
+        number=entry.number,
+        email="",
+        member_number="",
+        own_keys=False,
+        key_pairs=entry.key_pairs,
+        has_code=True,
+    )
+
+
+def is_guest(member: Member) -> bool:
+    """Return whether somebody only holds proxies."""
+    return member.login_id == guest_name(member.number)
 
 
 def door_code(number: int) -> str:
@@ -154,10 +221,10 @@ def door_code(number: int) -> str:
 
 def is_scanned(text: str) -> bool:
     """Return whether a text comes from a QR code, and not from a search. It may be secret."""
-    return bool(_DOOR_CODE.search(text) or _code_in(text) or "://" in text)
+    return bool(_DOOR_CODE.search(text) or code_in(text) or "://" in text)
 
 
-def _code_in(text: str) -> str:
+def code_in(text: str) -> str:
     """Return the voting code in a personal link, or the text if it is a code. Else ""."""
     linked = parse_qs(text.partition("#")[2]).get("code") or _CODE_IN_LINK.findall(text)
     try:

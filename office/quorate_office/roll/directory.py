@@ -2,8 +2,11 @@
 
 import json
 import os
+import re
+import unicodedata
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
+from functools import reduce
 from pathlib import Path
 from typing import Any, NamedTuple, Self
 
@@ -21,6 +24,13 @@ from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
 MAX_SEARCH_WORDS = 20
 _MEMBER = "display_name, email, member_number, code_state, voter"
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
+_UMLAUTS = {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "ae", "Ö": "oe", "Ü": "ue", "ß": "ss"}
+_NAME_WITHOUT_UMLAUTS = reduce(
+    lambda sql, pair: "replace({}, '{}', '{}')".format(sql, *pair),
+    _UMLAUTS.items(),
+    "lower(display_name)",
+)
+_BEFORE_UMLAUT = re.compile("(.*?[aou])e")
 
 
 class Member(NamedTuple):
@@ -59,10 +69,16 @@ class Directory:
     """The members as they are now. Making one finishes open intents, and catches up with the roll.
 
     Without a code list it has no addresses, and lists the whole roll first. Raises QuorateError.
+
+    Unless it `shows_addresses`, a `Member` has none, and nobody is found by theirs.
     """
 
-    def __init__(self, client: Client, letters: CodeList | None) -> None:
-        self.client = client
+    shows_addresses = True
+
+    def __init__(
+        self, client: Client, letters: CodeList | None, *, shows_addresses: bool = True
+    ) -> None:
+        self.client, self.shows_addresses = client, shows_addresses
         self.letters = CodeList(Path(os.devnull), live=True) if letters is None else letters
         settle_if_idle(client, self.letters)
         self.head = client.get_roll_head()
@@ -118,9 +134,12 @@ class Directory:
         offset: int = 0,
         limit: int = -1,
     ) -> Found:
-        """Find those who have every word of `text` in a name, number or address, in any case."""
+        """Find those who have every word of `text` in a name, number or address, in any case.
+
+        Accents do not matter, and an umlaut matches its spelling with an e.
+        """
         groups = {group}.intersection(groups or [group]) if group else groups
-        where, values = _matching(text)
+        where, values = _matching(text, addresses=self.shows_addresses)
         if groups is not None:
             where += f" AND group_name {_IN_LIST}"
             values.append(json.dumps([*groups]))
@@ -138,7 +157,7 @@ class Directory:
             index = "members_without_code"
         rows = f"FROM members INDEXED BY {index} WHERE list = ? AND voter IS NOT NULL{where}"
         sql = f"SELECT {_MEMBER} {rows} ORDER BY sort_key, login LIMIT ? OFFSET ?"
-        members = [_member(*r) for r in self.store.query(sql, (self.list, *values, limit, offset))]
+        members = self._members(sql, (self.list, *values, limit, offset))
         if len(members) != limit and (members or not offset):
             return Found(members, offset + len(members))
         if text or numbers is not None or without_numbers or without_code:
@@ -149,7 +168,7 @@ class Directory:
 
     def former(self, text: str = "", *, limit: int = -1) -> list[Letter]:
         """Return the code list's entries of those who are not on the roll, as `search` would."""
-        where, values = _matching(text)
+        where, values = _matching(text, addresses=self.shows_addresses)
         sql = f"""SELECT login FROM members INDEXED BY members_former
             WHERE list = ? AND voter IS NULL{where} ORDER BY sort_key, login LIMIT ?"""
         rows = self.store.query(sql, (self.list, *values, limit))
@@ -158,14 +177,14 @@ class Directory:
     def get(self, login: str) -> Member | None:
         """Return the member who has exactly this login id."""
         sql = f"SELECT {_MEMBER} FROM members WHERE login = ? AND list = ? AND voter IS NOT NULL"
-        return next((_member(*row) for row in self.store.query(sql, (login, self.list))), None)
+        return next(iter(self._members(sql, (login, self.list))), None)
 
     def by_numbers(self, numbers: Iterable[int]) -> dict[int, Member]:
         """Return the members who have one of these numbers."""
         sql = f"""SELECT {_MEMBER} FROM members INDEXED BY members_number
             WHERE number {_IN_LIST} AND list = ? AND voter IS NOT NULL"""
-        rows = self.store.query(sql, (json.dumps([each for each in numbers if each]), self.list))
-        return {each.number: each for each in (_member(*row) for row in rows)}
+        found = self._members(sql, (json.dumps([each for each in numbers if each]), self.list))
+        return {each.number: each for each in found}
 
     def voters(self, groups: Collection[str] | None = None) -> Iterator[Voter]:
         """Yield the voters of some groups, or of all, by login id."""
@@ -207,19 +226,47 @@ class Directory:
             if not self.store.query(sql, (trait_hashes("", "", "", login)[-1], self.list)):
                 return login
 
+    def _members(self, sql: str, values: tuple[object, ...]) -> list[Member]:
+        return [
+            _member(name, email if self.shows_addresses else "", *rest)
+            for name, email, *rest in self.store.query(sql, values)
+        ]
 
-def _matching(text: str) -> tuple[str, list[Any]]:
+
+def _matching(text: str, *, addresses: bool) -> tuple[str, list[Any]]:
     """Return the conditions of a search, and their values."""
-    words = name_key(text).split()[:MAX_SEARCH_WORDS]
     where, values = "", list[Any]()
-    for word in words:
-        if (digits := word.replace("-", "")).isdecimal():
-            where += " AND (instr(search_text, ?) OR +number = CAST(? AS INTEGER))"
-            values += [word, digits if digits.isascii() else "-1"]
-        else:
-            where += " AND instr(search_text, ?)"
-            values.append(word)
+    for word in split_words(text):
+        tests = list(_tests(word, addresses=addresses))
+        where += f" AND ({' OR '.join(sql for sql, _ in tests)})"
+        values += [value for _, own in tests for value in own]
     return where, values
+
+
+def _tests(word: str, *, addresses: bool) -> Iterator[tuple[str, list[str]]]:
+    """Yield the ways in which a word may match. Each tries the index's columns first."""
+    key = name_key(word)
+    for each in dict.fromkeys((key, spell_out(word))):
+        if addresses:
+            yield "instr(search_text, ?)", [each]
+        else:  # a login id may be an address too
+            own = "instr(sort_key, ?) OR instr(lower(member_number), ?)"
+            yield f"instr(search_text, ?) AND ({own})", [each] * 3
+    if stem := _BEFORE_UMLAUT.match(key):
+        yield f"instr(sort_key, ?) AND instr({_NAME_WITHOUT_UMLAUTS}, ?)", [stem[1], key]
+    if (digits := key.replace("-", "")).isdecimal():
+        yield "+number = CAST(? AS INTEGER)", [digits if digits.isascii() else "-1"]
+
+
+def split_words(text: str) -> list[str]:
+    """Return the words that a search looks for."""
+    words = unicodedata.normalize("NFKC", text).replace(",", " ").split()
+    return list(filter(name_key, words))[:MAX_SEARCH_WORDS]
+
+
+def spell_out(name: str) -> str:
+    """Return the `name_key` of a name whose umlauts are written as ae, oe and ue."""
+    return name_key(name.translate(str.maketrans(_UMLAUTS)))
 
 
 def _member(name: str, email: str, member_number: str, state: str, written: bytes) -> Member:

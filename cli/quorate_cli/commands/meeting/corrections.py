@@ -16,6 +16,7 @@ from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.meetings import member_json
 from quorate_office.meetings import codes as steps
+from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import opened_vote
 
@@ -39,13 +40,18 @@ def replace_code(  # noqa: PLR0913 - one argument per option
     Example: quorate meeting replace-code agm "Ada Lovelace" --email ada@example.org
     """
     with settings.client() as client:
-        directory, [member] = find_members(client, codes, name, [typed])
+        directory, [member] = find_members(client, codes, name, [typed], guests=True)
+        if email and is_guest(member):
+            raise typer.BadParameter("a guest has no e-mail address here; leave out --email")
         confirm(f"Replace the code of {member.display_name}?", yes=yes)
         done = steps.replace_code(directory, client.get_meeting(name), member, email=email or "")
     for other in done.others:
         console.print_note(f"their code for {other} is replaced too; invite them again")
     flags = [*settings.flags(), *(["--codes", str(codes)] if codes else [])]
-    invite = console.command_line("quorate", "mail", "invite", *console.with_names(flags, name))
+    words = ["mail", "invite", *console.with_names(flags, name)]
+    if is_guest(member):
+        words = ["meeting", "link", *console.with_names(flags, name, member.display_name)]
+    invite = console.command_line("quorate", *words)
     console.print_result(
         {"meeting": name, "outcome": "DONE", "member": member_json(member)},
         f"replaced: the code of {member.display_name}",
@@ -72,7 +78,7 @@ def dispute(  # noqa: PLR0913 - one argument per option
     Example: quorate meeting dispute agm 2 "Ada Lovelace"
     """
     with settings.client() as client:
-        _, [member] = find_members(client, codes, name, [typed])
+        _, [member] = find_members(client, codes, name, [typed], guests=True)
         meeting = client.get_meeting(name)
         vote = opened_vote(meeting, which)
         confirm(f"Record the dispute of {member.display_name}? This cannot be undone.", yes=yes)

@@ -28,7 +28,9 @@ from quorate_cli.output.meetings import (
 from quorate_client import Client
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import door
+from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import read_attendance
+from quorate_office.meetings.walk_ins import look_alikes
 
 MembersArgument = Annotated[list[str], typer.Argument(metavar="MEMBER...", help=MEMBER_HELP)]
 
@@ -63,7 +65,7 @@ def _set_attendance(
     settings: Settings, name: str, typed: list[str], codes: Path | None, *, present: bool
 ) -> None:
     with settings.client() as client:
-        directory, members = find_members(client, codes, name, typed)
+        directory, members = find_members(client, codes, name, typed, guests=True)
         for member in members:
             moved = door.set_attendance(directory, name, member.number, present=present)
             for note in moved.notes:
@@ -73,28 +75,45 @@ def _set_attendance(
 
 
 @with_settings
-def proxy(
+def proxy(  # noqa: PLR0913 - one argument per option
     settings: Settings,
     name: MeetingArgument,
     typed: MemberArgument,
     *,
-    to: Annotated[str, name_option("--to", "MEMBER", "The member who votes in their place.")],
+    to: Annotated[
+        str, name_option("--to", "MEMBER", "The member or guest who votes in their place.")
+    ],
+    guest: Annotated[
+        bool, typer.Option("--guest", help="The holder is no member. --to is their full name.")
+    ] = False,
     codes: CodesOption = None,
 ) -> None:
     """Record a member's proxy.
 
-    For the registrar. It counts while its holder is present and the member is not.
+    For the registrar. It counts while its holder is present and the member is not. A guest checks
+    in like a member, and gets their link from `quorate meeting link`.
 
     Example: quorate meeting proxy agm "Ada Lovelace" --to "Ben Okri"
     """
     with settings.client() as client:
-        directory, (member, holder) = find_members(client, codes, name, (typed, to))
-        given = door.give_proxy(directory, name, member, holder)
+        wanted = [typed] if guest else [typed, to]
+        directory, (member, *found) = find_members(client, codes, name, wanted, guests=True)
+        if guest:
+            holder, given = door.give_proxy_to_guest(directory, name, member, to)
+            for each in look_alikes(directory, holder.display_name):
+                console.warn(
+                    f"{each.display_name} is on the member list; if you meant them, revoke this "
+                    "proxy and record it without --guest"
+                )
+        else:
+            [holder] = found
+            given = door.give_proxy(directory, name, member, holder)
         if given.warning:
             console.warn(given.warning)
         document = {"member": member_json(member), "holder": member_json(holder)}
-        line = f"recorded: {holder.display_name} represents {member.display_name}"
-        _report(settings, client, name, {**document, "card": given.card}, line)
+        who = f"the guest {holder.display_name}" if is_guest(holder) else holder.display_name
+        fields = {**document, "card": given.card, "guest": is_guest(holder)}
+        _report(settings, client, name, fields, f"recorded: {who} represents {member.display_name}")
 
 
 @with_settings
@@ -180,7 +199,7 @@ def link(
     Example: quorate meeting link agm "Ada Lovelace"
     """
     with settings.client() as client:
-        directory, [member] = find_members(client, codes, name, [typed])
+        directory, [member] = find_members(client, codes, name, [typed], guests=True)
         letter = door.valid_letter(directory, meeting := client.get_meeting(name), member)
         invitation = LetterElection.of_meeting(name, meeting.terms)
     address = organisation_of(codes, url).mailing(invitation).link(letter)

@@ -44,7 +44,7 @@ from quorate_office.roll.electorates.writing import (
 from quorate_office.roll.roll_copy import accepts, code_state, in_pages
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_proto.signing.codes import check_of_lookup, derive_card_code, derive_lookup
-from quorate_proto.signing.electorate import OWN_KEYS
+from quorate_proto.signing.electorate import GUEST, OWN_KEYS
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
 from quorate_proto.signing.roll import Change, Reissue, Remove, parse_change
 from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
@@ -161,6 +161,10 @@ class Electorate:
         for names in [None] if only is None else in_pages(sorted(set(only))):
             yield from self.client.list_entries(self.id, names=names)
 
+    def guests(self) -> list[Voter]:
+        """Return the entries of a meeting's guests. `entries` has one only if asked for by name."""
+        return guests_of(self.client, self.id) if self.is_meeting else []
+
     def entry(self, login: str) -> Voter:
         """Return a member's entry. Raises NotFound."""
         for entry in self.entries([login]):
@@ -180,8 +184,8 @@ class Electorate:
             letter = listed or Letter(0, entry.name, "", 1, "", "", shown_as=entry.display_name)
             if entry.group == OWN_KEYS:
                 code = ""
-            elif self.kind == ELECTION_CODES:
-                code = current_code(secret, entry)
+            elif self._has_derived_code(entry):
+                code = current_code(secret or self._require_secret(), entry)
             else:
                 code = letter.code if _is_code_of(entry, letter, cluster) else ""
             salt, weight = entry.salt.hex(), entry.weight or 1
@@ -276,8 +280,9 @@ class Electorate:
             return Replaced.OWN_KEYS
         if replaces not in {0, entry.key_pairs}:
             return Replaced.REPLACED
-        if self.kind == ELECTION_CODES:
-            outcome = self._next_code(entry, self._secret(), self.client.get_roll_head().cluster)
+        if self._has_derived_code(entry):
+            cluster = self.client.get_roll_head().cluster
+            outcome = self._next_code(entry, self._require_secret(), cluster)
             if outcome == Replaced.REPLACED:
                 with suppress(LocalError):  # it is done, and only a restore needs the note
                     self.codes.store.query(NOTE_MISDIRECTED, (self.id, login, entry.key_pairs))
@@ -293,15 +298,20 @@ class Electorate:
         return Replaced.HAS_VOTED if self.follow_keys([login]) else Replaced.REPLACED
 
     def replace_unused_codes(self) -> list[str]:
-        """Give those who have not voted election codes from a new secret. Returns who got one."""
-        self._secret()
+        """Give those who have not voted election codes from a new secret. Returns who got one.
+
+        Guests get one too, and are not returned: no mail reaches them.
+        """
+        self._require_secret()
         append_secret(self.codes, self.id)
-        secret, cluster = self._secret(), self.client.get_roll_head().cluster
+        secret, cluster = self._require_secret(), self.client.get_roll_head().cluster
         voted = (not self.is_meeting and self.voted()) or ()
+        for guest in self.guests():
+            self._next_code(guest, secret, cluster)
         return [
             entry.name
             for entry in list(self.entries())
-            if entry.group != OWN_KEYS and entry.salt and entry.name not in voted
+            if self._has_derived_code(entry) and entry.salt and entry.name not in voted
             if self._next_code(entry, secret, cluster) == Replaced.REPLACED
         ]
 
@@ -386,8 +396,13 @@ class Electorate:
         return [each.name for each in changes[:done]]
 
     def _secret(self) -> bytes:
-        has_secret = self.kind == ELECTION_CODES
-        return require_secret(self.codes, self.id, self.name) if has_secret else b""
+        return self._require_secret() if self.kind == ELECTION_CODES else b""
+
+    def _require_secret(self) -> bytes:
+        return require_secret(self.codes, self.id, self.name)
+
+    def _has_derived_code(self, entry: Voter) -> bool:
+        return entry.group == GUEST or (self.kind == ELECTION_CODES and entry.group != OWN_KEYS)
 
     def _candidate(self, voter: Voter) -> Candidate:
         letter, cluster = self.codes.get(voter.name), self.client.get_roll_head().cluster
@@ -446,6 +461,14 @@ def open_electorates(client: Client, codes: CodeList) -> list[Electorate]:
     """Return the electorates of the elections and meetings that are announced and not over."""
     names = [each.name for each in client.list_electorates() if each.name]
     return [found for name in names if (found := Electorate.of(client, codes, name))]
+
+
+def guests_of(client: Client, electorate_id: bytes) -> list[Voter]:
+    """Return the guests of a meeting's electorate, without the erased ones."""
+    with suppress(NotFound):
+        listed = client.list_entries(electorate_id, guests=True)
+        return [each for each in listed if each.group == GUEST and each.salt]
+    return []
 
 
 def _is_code_of(entry: Voter, letter: Letter, cluster: bytes) -> bool:
