@@ -9,6 +9,7 @@ from quorate_web.desk.meetings import (
     meeting_key,
     meeting_votes,
     meetings,
+    scanner,
 )
 
 _POST = ["POST"]
@@ -39,7 +40,7 @@ ROUTES = [
     Route("/meeting/door", door.door),
     Route("/meeting/attendance", door.quorum),
     Route("/meeting/find", door.find, methods=_POST),
-    Route("/meeting/frame", door.read_frame, methods=_POST),
+    Route("/meeting/frame", scanner.read_frame, methods=_POST),
     Route("/meeting/check", door.check, methods=_POST),
     Route("/meeting/proxies", door.proxies),
     Route("/meeting/members", door.suggest),

@@ -1,0 +1,57 @@
+"""The desk's half of the camera scanner, for browsers that cannot read QR codes themselves.
+
+It keeps none of the pictures.
+"""
+
+import asyncio
+from io import BytesIO
+
+import zxingcpp
+from starlette.exceptions import HTTPException
+from starlette.responses import JSONResponse, Response
+
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.server.forms import form_value
+from quorate_web.server.middleware.security import PERMISSIONS
+
+MAX_FRAME_PIXELS = 1 << 21
+_MAX_FRAME_SIDE_PX = 65_535  # the decoder's limit
+
+
+def allow_camera(response: Response) -> Response:
+    """Let a page use the camera."""
+    response.headers["Permissions-Policy"] = PERMISSIONS.replace("camera=()", "camera=(self)")
+    return response
+
+
+@desk_page
+async def read_frame(ctx: DeskContext) -> Response:
+    """Return the text of the QR code in a JPEG picture. With `width`, it has one byte a pixel."""
+    if (frame := ctx.files.get("frame")) is None:
+        raise HTTPException(400)
+    try:
+        text = await asyncio.to_thread(_read, frame.content, form_value(ctx.filled, "width"))
+    except (OSError, SyntaxError, ValueError):  # Pillow raises each of them
+        raise HTTPException(400) from None
+    return JSONResponse({"text": text})
+
+
+def _read(content: bytes, typed_width: str) -> str:
+    pixels, width = (content, int(typed_width[:9])) if typed_width else _decode(content)
+    if not 0 < width <= len(pixels) <= MAX_FRAME_PIXELS or len(pixels) % width:
+        raise ValueError("no picture")
+    if max(width, height := len(pixels) // width) > _MAX_FRAME_SIDE_PX:
+        raise ValueError("too long")
+    formats = zxingcpp.BarcodeFormats(zxingcpp.BarcodeFormat.QRCode)  # a global would leak at exit
+    codes = zxingcpp.read_barcodes(memoryview(pixels).cast("B", shape=[height, width]), formats)
+    return str(codes[0].text) if codes else ""
+
+
+def _decode(jpeg: bytes) -> tuple[bytes, int]:
+    """Return a picture's grey pixels, and its width."""
+    from PIL.JpegImagePlugin import JpegImageFile  # noqa: PLC0415 - slow to import
+
+    with JpegImageFile(BytesIO(jpeg)) as picture:
+        if picture.width * picture.height > MAX_FRAME_PIXELS:
+            raise ValueError("too large")
+        return picture.convert("L").tobytes(), picture.width
