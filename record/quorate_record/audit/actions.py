@@ -83,7 +83,7 @@ class ElectionHistory:
     pages: list[bytes] = field(default_factory=list[bytes])
     notices: list[Action] = field(default_factory=list[Action])
     disputed: list[int] = field(default_factory=list[int])
-    """The numbers of the entries whose members disown their ballots."""
+    """The numbers of the entries whose members disown their ballots or their marks."""
     extensions: list[int] = field(default_factory=list[int])
     """Each later end that was set."""
     withdrawn: Mapping[str, tuple[int, ...]] = field(default_factory=dict[str, tuple[int, ...]])
@@ -336,7 +336,7 @@ class ActionAuditor:
             yield "records a dispute after the election was confirmed or annulled"
         elif number in self.history.disputed:
             yield f"records a second dispute about number {number}"
-        elif not self.has_ballot(number):
+        elif not (self.has_ballot(number) or number in self.history.marks):
             yield f"records a dispute about number {number}, which has no ballot"
         else:
             self.history.disputed.append(number)

@@ -242,6 +242,10 @@ def _report_corrections(
 ) -> None:
     disputed = set(history.disputed)
     weight = sum(row.weight for row in record.rows if row.number in disputed)
+    if record.board is not None:  # a false mark takes a vote even without a paper
+        unused = disputed & record.marks.keys() & roll.people.keys()
+        unused -= {row.number for row in record.rows}
+        weight += sum(record.definition.ballot_weight(n, roll.people[n].weight) for n in unused)
     notices = tuple(str(row.payload["text"]) for row in history.notices)
     report.corrections = Corrections(roll.added_late, roll.reissued, len(disputed), weight, notices)
     if record.board is None:

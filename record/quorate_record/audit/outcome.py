@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
 
 from quorate_counting import Headcount, Question, Result
 from quorate_counting.decision import awaits_casting_vote, with_casting_vote
@@ -183,7 +184,7 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
     counted = count_record(record, history, outcome.actions, step)
     if counted.written == record.files[archive.OUTCOME]:
         results = list(_with_withheld(record, _decided(record, counted, history, report)))
-        report.results = list(map(_sentence, record.definition.questions, results))
+        report.results = list(map(partial(_sentence, record), record.definition.questions, results))
         report.outcomes = list(map(outcome_json, record.definition.questions, results))
         report.add_check(
             "votes", sum(map(len, lists.values())), "counted again, with the same outcome"
@@ -242,13 +243,19 @@ def _differences(counted: Outcome, outcome: Outcome) -> list[str]:
     return [part for part in parts if getattr(counted, part) != getattr(outcome, part)]
 
 
-def _sentence(question: Question, result: Result) -> str:
+def _sentence(record: Record, question: Question, result: Result) -> str:
     """Return the outcome with its rules, and the votes."""
-    said = brief_verdict(sentences.CountWording(question, result, question.choices))
-    parts = [f"{question.text or question.id} {said.removesuffix('.')}"]
+    unit = record.definition.weight_unit if tally.is_weighted(question) else ""
+    words = sentences.CountWording(
+        question, result, question.choices, weighted=bool(unit), weight_unit=unit
+    )
+    figure = record.definition.format_weight if unit else "{:,}".format
+    parts = [f"{question.text or question.id} {brief_verdict(words).removesuffix('.')}"]
     if result.counts and len(result.counts) <= _MAX_CHOICES_SHOWN:
         counts = zip(question.choices, result.counts, strict=True)
-        listed = ", ".join(f"{choice} {count:,}" for choice, count in counts)
-        parts.append(f"{sentences.counts_label(question)}: {listed}")
-    parts.append(f"{result.blank:,} blank")
+        listed = ", ".join(f"{choice} {figure(count)}" for choice, count in counts)
+        parts.append(f"{words.measured(sentences.counts_label(question))}: {listed}")
+    parts.append(f"{figure(result.blank)} blank")
+    if result.void and record.definition.paper_s:
+        parts.append(f"{figure(result.void)} spoilt or void")
     return "; ".join(parts)

@@ -161,6 +161,8 @@ HONEST: dict[str, tuple[dict[str | int, Deviation], dict[str, Any]]] = {
     "paper by post": ({"announcement": BY_POST}, PAPER),
     "marks before the board": (
         {"announcement": marks_number(50)}, PAPER | {"until": "announcement"}),
+    "disputed marks": (
+        {"announcement": each_of(BY_POST, *(signs("disputed", number=n) for n in (1, 6)))}, PAPER),
     "no marks": ({}, PAPER),
     "the deadline for paper passes": ({"announcement": each_of(BY_POST, NOT_DONE)}, PAPER),
     "a latecomer and a rekeyed member on paper": (
@@ -206,6 +208,9 @@ WRONG = {
     "a mark after the annulment": Forgery(
         "time for paper has ended", "action-wrong",
         {"announcement": each_of(ANNULS, marks("ada"))}, PAPER | {"until": "announcement"}),
+    "a dispute before its mark": Forgery(
+        "has no ballot", "action-wrong",
+        {"announcement": each_of(signs("disputed", number=1), marks("ada"))}, PAPER),
     "a second mark": Forgery(
         "a second time", "action-wrong", {"announcement": each_of(marks("ada"), marks_number(1))},
         PAPER),

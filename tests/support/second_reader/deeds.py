@@ -36,7 +36,7 @@ class Deeds(Ballots):
         self.withdrawn: dict[str, list[int]] = {name: [] for name in self.questions}
         self.decided: set[str] = set()  # by a casting vote
         self.notices, self.disputed = 0, set[int]()
-        self.marks = 0
+        self.marks: list[int] = []
         self.days = self.d["opening_days"]
         self.complete = 0  # the last step that is known to be complete
         outcome = self.files.get("outcome.json")
@@ -102,7 +102,7 @@ class Deeds(Ballots):
         number = said["number"]
         must("codes" in self.d and self.final is None and number not in self.disputed, "a dispute")
         has_ballot = self.board is None or any(row["number"] == number for row in self.ballots)
-        must(has_ballot, "a dispute without a ballot")
+        must(has_ballot or number in self.marks, "a dispute without a ballot")
         self.disputed.add(number)
 
     def on_withdraw_candidate(self, row: Any, said: Any) -> None:
@@ -131,13 +131,13 @@ class Deeds(Ballots):
     def on_paper(self, row: Any, _: Any) -> None:
         must("paper" in self.d and row["at"] >= self.d["opens"] and self.final is None, "a mark")
         must(self.is_voting(row) or self.awaits_paper(row), "a mark too late")
-        self.marks += 1
+        self.marks.append(row["object"]["number"])
         self.ballot_keys.add(row["object"]["key"])
 
     def on_paper_done(self, row: Any, said: Any) -> None:
         must(row["at"] >= self.d["opens"] and self.final is None, "paper-done at another time")
         must(self.awaits_paper(row) and not self.is_voting(row), "paper-done at another time")
-        must(said["papers"] <= said["marks"] == self.marks, "the numbers of paper-done")
+        must(said["papers"] <= said["marks"] == len(self.marks), "the numbers of paper-done")
         self.state.add("paper-done")
 
     def on_close_early(self, row: Any, _: Any) -> None:

@@ -69,6 +69,8 @@ def test_other_bare_values_make_the_ballot_invalid(name):
 def test_the_report_shows_shares_and_counts_no_guest_as_a_voter():
     disputes = each_of(IN_THE_HALL, signs("disputed", number=6))
     text = text_of(audited(forge({"announcement": disputes}, **CONDO))[0])
+    assert "votes by shares: Yes 0.08, No 0.03, Abstain 0.00; 0.00 blank; 0.03 spoilt" in text
+    assert "3 yes, 5 no by heads" in text
     assert "Their total weight is 0.03." in text
     assert "Guests on the roll, who hold proxies and are no members: 1." in text
     assert " 9 voters: " in text

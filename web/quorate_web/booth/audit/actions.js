@@ -150,7 +150,7 @@ const RULES = {
   disputed: [
     { number: integer(1) },
     ({ number }, { definition, hasBallot, history, require }) => {
-      require(definition.codes && !history.final && !history.disputed.has(number) && hasBallot(number));
+      require(definition.codes && !history.final && !history.disputed.has(number) && (hasBallot(number) || history.marks.has(number)));
       history.disputed.add(number);
     },
   ],

@@ -169,7 +169,7 @@ async function auditRules(reader, found, progress) {
   }
   check(!officers.unused.size, "file-other", "certificates.json");
   const { disputed, notices } = history;
-  const disputedWeight = (board?.rows ?? []).reduce((sum, { number, weight }) => sum + (disputed.has(number) ? weight : 0), 0);
+  const disputedWeight = board ? [...disputed].reduce((sum, number) => sum + electorate.get(number).weight, 0) : 0;
   const corrections = definition.codes ? { added, rekeyed: reissued, disputed: disputed.size, disputedWeight, notices } : null;
   const paper = definition.paper ? paperReport(definition, board, history) : null;
   const audited = { ...found, definition, history, corrections, paper, electorate, accepts: await auditAnnouncement(reader, history) };

@@ -21,7 +21,7 @@ const SIGNS = Object.freeze({ found: "✓", "not-yet": "…", missing: "✗" });
  * @param {Verdict} verdict
  */
 export function renderVerdict(subject, verdict) {
-  const { ballot, definition } = subject;
+  const { ballot, definition, isVoteHidden } = subject;
   if (!ballot) return renderWithoutSeed(subject, verdict);
   const { checks, findings, vote, tracker, paper, unaccepted } = verdict;
   // Other flaws in the record, or a key that is not the voter's, are still an alarm.
@@ -48,13 +48,14 @@ export function renderVerdict(subject, verdict) {
     make("ul", { class: "looks" }, lines),
     Boolean(paper) && markLines(paper),
     vote &&
+      !isVoteHidden &&
       fold(
         "found.show",
         paragraph("found.vote"),
         make("p", { class: "code", translate: "no" }, tracker),
         voteSummary(definition.questions, vote),
       ),
-    renderFindings(definition, verdict, isMissing),
+    renderFindings(definition, isVoteHidden ? { ...verdict, evidence: null } : verdict, isMissing),
   );
 }
 
