@@ -8,6 +8,7 @@ from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, PUBLIC
 from quorate_counting.publishing.rules import describe_quorum
 from quorate_counting.rules import Presence
+from quorate_counting.shares import WeightUnit
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import weighting
 from quorate_office.meetings.attendance import Attendee
@@ -31,9 +32,11 @@ def attendance_line(meeting: Meeting) -> str:
         line += f", {presence.represented.voters} represented"
     if check is None:
         return line
+    unit = WeightUnit(meeting.terms.weight_unit)
+    measure = "shares" if unit else "a weight"
     needed = [
         *([str(check.heads.needed)] if check.heads else []),
-        *([f"a weight of {check.weight.needed}"] if check.weight else []),
+        *([f"{measure} of {unit.format(check.weight.needed)}"] if check.weight else []),
     ]
     return f"{line}: {'quorate' if check.met else 'NOT quorate'}, {' and '.join(needed)} needed"
 
@@ -60,12 +63,15 @@ def meeting_lines(meeting: Meeting) -> Iterator[str]:
     facts = {
         "groups": ", ".join(terms.groups),
         "starts": format_time(from_microseconds(terms.starts_us)) if terms.starts_us else "",
-        "quorum": " ".join(describe_quorum(terms.quorum)).replace("Quorum: ", "")
+        "quorum": " ".join(describe_quorum(terms.quorum, weight_unit=terms.weight_unit)).replace(
+            "Quorum: ", ""
+        )
         if terms.quorum
         else "none",
         "votes count": _rule(meeting),
         "proxies": f"at most {terms.max_proxies} for each holder" if terms.max_proxies else "none",
         "check-in": "by phone or at the door" if terms.self_check_in else "at the door",
+        "paper": "allowed" * terms.paper,
         "codes": _CODES[terms.codes],
         "audience": "members only" * meeting.members_only,
         "officers": "see who has voted in secret votes" * terms.officers_see_voters,
@@ -80,10 +86,28 @@ def _rule(meeting: Meeting) -> str:
     return {True: "by weight", False: "one vote each", None: unstated}[weighting.rule_of(meeting)]
 
 
+def _manner(vote: MeetingVote) -> str:
+    draft = vote.draft
+    return (
+        "secret" * draft.secret or "roll call" * draft.roll_call or "by hands" * bool(vote.hands_us)
+    )
+
+
+def vote_state(meeting: Meeting, vote: MeetingVote) -> str:
+    """Return a vote's state for a table: `open, secret, 2 on paper`."""
+    words = (
+        "waits for paper" if vote.awaits_paper else vote.state.name.lower(),
+        "on the screen" * (vote == meeting.shown),
+        _manner(vote),
+        f"{vote.paper_marks} on paper" * bool(vote.paper_marks),
+    )
+    return ", ".join(filter(None, words))
+
+
 def vote_traits(meeting: Meeting, vote: MeetingVote) -> str:
     """Return how a vote is held, to append to its name or state: `, secret, by weight`."""
     draft = vote.draft
-    traits = ["secret" * draft.secret, weighting.describe_weighting(meeting, vote).lower()]
+    traits = [_manner(vote), weighting.describe_weighting(meeting, vote).lower()]
     if weighting.sorts_by_weight(meeting, draft):
         traits.append("every ballot counts" if draft.count_every_ballot else "rare weights secret")
     return "".join(f", {each}" for each in traits if each)
@@ -104,6 +128,9 @@ def meeting_json(meeting: Meeting) -> dict[str, object]:
         "codes": terms.codes or LASTING_CODES,
         "audience": MEMBERS if meeting.members_only else PUBLIC,
         "officers_see_voters": terms.officers_see_voters,
+        "paper": terms.paper,
+        "weight_unit": terms.weight_unit or None,
+        "shown": meeting.shown and meeting.shown.name,
         "fingerprint": LetterElection.of_meeting(meeting.name, terms).e or None,
         "starts": time_json(terms.starts_us),
         "began": time_json(meeting.began_us),
@@ -126,6 +153,12 @@ def vote_json(vote: MeetingVote) -> dict[str, object]:
         "excluded": list(vote.draft.excluded),
         "presence": vote.presence and _presence_json(vote.presence),
         "ballots": vote.ballots,
+        "roll_call": vote.draft.roll_call,
+        "by_hands": bool(vote.hands_us),
+        "takes_paper": vote.takes_paper,
+        "paper_marks": vote.paper_marks,
+        "paper_ballots": vote.paper_ballots,
+        "awaits_paper": vote.awaits_paper,
         "deleted": vote.deleted,
         "opened": time_json(vote.opened_us),
         "closed": time_json(vote.closed_us),
@@ -133,8 +166,10 @@ def vote_json(vote: MeetingVote) -> dict[str, object]:
 
 
 def ballots_of(vote: MeetingVote) -> str:
-    """Return `12 of 20`, or nothing for a vote that has not opened."""
-    return f"{vote.ballots} of {vote.presence.voting.voters}" if vote.presence else ""
+    """Return `12 of 20`, or nothing for a vote that has not opened or has no number of heads."""
+    if vote.presence is None or (vote.hands_us and not vote.ballots):
+        return ""
+    return f"{vote.ballots} of {vote.presence.voting.voters}"
 
 
 def member_json(member: Member) -> dict[str, object]:

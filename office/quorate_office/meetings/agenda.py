@@ -1,4 +1,4 @@
-"""A meeting's agenda: adding, rewording and removing a vote. Raises MeetingRefused."""
+"""A meeting's agenda: adding, rewording, showing and removing a vote. Raises MeetingRefused."""
 
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -48,6 +48,13 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     require(put)
     keep_rule(client, meeting)
     return put
+
+
+def show_vote(client: Client, meeting: str, name: str) -> None:
+    """Put an unopened vote on the projector and the phones, or none with ""."""
+    shown = client.get_meeting(meeting).shown
+    if name != (shown.name if shown else ""):
+        require(client.show_vote(meeting, name))
 
 
 def remove_vote(client: Client, meeting: Meeting, name: str) -> None:

@@ -39,6 +39,7 @@ def end_meeting(
     """
     meeting = client.get_meeting(name)
     if is_new := meeting.state != MeetingState.ENDED:
+        guards.require_papers_finished(meeting)
         if not force and (objection := guards.objection_to_ending(meeting)):
             raise LocalError(objection)
         if meeting.state == MeetingState.OPEN:

@@ -75,6 +75,7 @@ def describe_vote(
             each,
             weighted=vote.draft.weighted if each.weighted is None else each.weighted,
             gettext=gettext,
+            weight_unit=meeting.terms.weight_unit,
             names=display_names(each, gettext),
         )
         + describe_tie_rule(each, gettext)

@@ -23,6 +23,7 @@ _REASONS: Mapping[str, str] = {
     "PROXY_EXISTS": "that member has given a proxy already; revoke it first",
     "PROXY_LIMIT": "the holder has as many proxies as the meeting allows",
     "PROXY_NOT_FOUND": "that member has given no proxy",
+    "TOO_MANY_HANDS": "these are more votes than were entitled",
     "VOTE_OPENED": "the vote has been opened, so it cannot change",
 }
 

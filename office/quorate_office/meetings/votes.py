@@ -30,7 +30,11 @@ from quorate_counting.rules import Majority
 from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
 from quorate_office.meetings.codes import follow_members
-from quorate_office.meetings.guards import lacks_quorum
+from quorate_office.meetings.guards import (
+    lacks_quorum,
+    require_no_other_vote,
+    require_papers_finished,
+)
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.publishing import find_publication
@@ -115,9 +119,10 @@ def current_vote(meeting: Meeting) -> MeetingVote | None:
 
 
 def upcoming_vote(meeting: Meeting) -> MeetingVote | None:
-    """Return the vote whose opening was interrupted, or else the first that is prepared."""
+    """Return the vote in debate, or one whose opening was interrupted, or the first prepared."""
     unopened = filter(is_unopened, meeting.votes)
-    return min(unopened, key=lambda each: each.state != VoteState.OPENING, default=None)
+    first = min(unopened, key=lambda each: each.state != VoteState.OPENING, default=None)
+    return meeting.shown or first
 
 
 def opened_vote(meeting: Meeting, which: str = "") -> MeetingVote:
@@ -160,6 +165,7 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     cannot be added to the meeting's electorate.
     """
     found = client.get_meeting(meeting)
+    require_papers_finished(found)
     vote = find_vote(found, which) if which else _due_vote(found)
     if seen not in {None, vote.draft.digest.hex()}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
@@ -196,7 +202,8 @@ def close_vote(
     """Close an `opened_vote`, unless it is over. Raises MeetingRefused.
 
     If there is a doubt that the officer does not accept, return that instead. Without `accepts`,
-    there is no check. A secret vote then needs `secret.count_vote`.
+    there is no check. A vote with marks then `awaits_paper`. After that, a secret one needs
+    `secret.count_vote`.
     """
     if vote.state == VoteState.OPENING:
         raise _still_opening(vote)
@@ -252,7 +259,7 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     )
     title = gettext("Run-off: %(title)s") % {"title": title_for(first.draft.title)}
     draft = replace(first.draft, title=title, questions=questions)
-    name = _add_after(client, found, first, runoff_name(first.name), draft)
+    name = add_after(client, found, first, runoff_name(first.name), draft)
     return open_vote(client, folder, meeting, name, letters=letters)
 
 
@@ -276,7 +283,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     draft = replace(first.draft, title=title)
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True)
-    name = _add_after(client, found, first, repeat_name(first.name), draft)
+    name = add_after(client, found, first, repeat_name(first.name), draft)
     return open_vote(client, folder, meeting, name, letters=letters)
 
 
@@ -288,13 +295,13 @@ def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:
     return vote
 
 
-def _add_after(
+def add_after(
     client: Client, meeting: Meeting, first: MeetingVote, name: str, draft: VoteDraft
 ) -> str:
+    """Prepare a vote behind another, unless it is there. Return its name. Raises MeetingRefused."""
     names = [vote.name for vote in meeting.votes]
     if name not in names:
-        if any(vote.state == VoteState.OPEN for vote in meeting.votes):  # it could not open
-            raise MeetingRefused(ActionOutcome.ANOTHER_VOTE_OPEN)
+        require_no_other_vote(meeting, name)
         put = client.put_vote(meeting.name, draft, name=name, position=names.index(first.name) + 2)
         if not put and client.get_meeting(meeting.name).vote(name) is None:
             require(put)  # otherwise another officer was faster

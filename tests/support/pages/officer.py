@@ -5,7 +5,7 @@ import secrets
 import signal
 import subprocess
 import sys
-from collections.abc import Generator, Iterator
+from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
@@ -212,6 +212,21 @@ def _correcting(window: Window, name: str, council: Council) -> Iterator[str]:
     council.close(parse_qs(urlsplit(election).query)["name"][0])
 
 
+def _chairing(window: Window, show: Callable[..., None]) -> Iterator[str]:
+    show("/projector")
+    yield "projector, agenda"
+    show("")
+    window.press("#upcoming a[href^='/meeting/hands']")
+    window.page.fill("#heads0", "1")
+    window.press(".hands button")
+    window.page.evaluate(_OPEN_ALL)
+    yield "show of hands"
+    show("")
+    window.press("#upcoming button")
+    show("", "#missing li")
+    yield "meeting, voting"
+
+
 def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     page, name = window.page, title.replace(" ", "-")
     holder, member = list(council.codes)[-2:]
@@ -250,8 +265,7 @@ def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     page.fill("#q", holder)
     window.press("#find [type=submit]")
     yield "meeting's door"
-    show("")
-    window.press("#upcoming button")
+    yield from _chairing(window, show)
     show("/codes")
     yield "meeting's codes"
     file = council.cluster.folder.parent / "letters.csv"

@@ -2,7 +2,7 @@
 
 import { REFRESHED } from "./desk-refresh.js";
 
-const SMALLEST = 0.4;
+const SMALLEST = 0.3;
 const STEP = 0.05;
 const root = document.documentElement;
 

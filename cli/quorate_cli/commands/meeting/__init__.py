@@ -4,7 +4,16 @@ from collections.abc import Callable, Mapping, Sequence
 
 import typer
 
-from quorate_cli.commands.meeting import agenda, chair, corrections, door, key, records, setup
+from quorate_cli.commands.meeting import (
+    agenda,
+    chair,
+    corrections,
+    door,
+    hands,
+    key,
+    records,
+    setup,
+)
 
 _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
     "Before the meeting": (
@@ -16,7 +25,7 @@ _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
         *(door.attendance, door.link, corrections.replace_code, corrections.dispute),
     ),
     "For the chair": (
-        *(chair.begin, chair.open_, chair.close, chair.result),
+        *(chair.begin, chair.open_, chair.close, hands.hands, chair.result),
         *(chair.runoff, chair.repeat, chair.annul, chair.end),
     ),
     "Afterwards": (records.minutes, records.audit, corrections.disclose),

@@ -25,6 +25,8 @@ from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.votes import draft_of, find_vote, title_for
 from quorate_record.meetings import VoteDraft
 
+_ROLL_CALL = "The minutes say how each member voted."
+
 CandidatesOption = Annotated[
     list[str] | None,
     typer.Option(
@@ -87,6 +89,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     weighted: WeightedOption = None,
     count_every_ballot: RareWeightsOption = None,
     secret: Annotated[bool, typer.Option("--secret", help="Seal the ballots.")] = False,
+    roll_call: Annotated[bool, typer.Option("--roll-call", help=_ROLL_CALL)] = False,
     exclude: ExcludeOption = None,
     position: PositionOption = None,
     codes: CodesOption = None,
@@ -108,6 +111,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         meeting = client.get_meeting(name)
         excluded = _numbers(client, codes, name, exclude)
         draft = draft_of(question, secret=secret, excluded=excluded)
+        draft = _with_roll_call(draft, roll_call=roll_call)
         draft = weighting.weigh(meeting, draft, weighted=weighted)
         if weighted is None and weighting.is_mixed(meeting):
             console.warn(
@@ -134,6 +138,9 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     base: BaseOption = None,
     secret: Annotated[
         bool | None, typer.Option("--secret/--not-secret", help="Seal the ballots, or do not.")
+    ] = None,
+    roll_call: Annotated[
+        bool | None, typer.Option("--roll-call/--no-roll-call", help=_ROLL_CALL)
     ] = None,
     weighted: WeightedOption = None,
     count_every_ballot: RareWeightsOption = None,
@@ -168,6 +175,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         if exclude or exclude_nobody:
             draft = replace(draft, excluded=_numbers(client, codes, name, exclude))
         draft = replace(draft, secret=draft.secret if secret is None else secret)
+        draft = _with_roll_call(draft, roll_call=roll_call)
         if weighted is not None:
             draft = weighting.weigh(meeting, draft, weighted=weighted)
         if count_every_ballot is not None or not weighting.sorts_by_weight(meeting, vote.draft):
@@ -197,6 +205,16 @@ def _numbers(
     client: Client, codes: Path | None, name: str, typed: list[str] | None
 ) -> tuple[int, ...]:
     return tuple(it.number for it in find_members(client, codes, name, typed)[1]) if typed else ()
+
+
+def _with_roll_call(draft: VoteDraft, *, roll_call: bool | None) -> VoteDraft:
+    draft = draft if roll_call is None else replace(draft, roll_call=roll_call)
+    if draft.secret and draft.roll_call:
+        raise typer.BadParameter(
+            "a vote cannot be both secret and a roll call; `quorate meeting reword` takes "
+            "--not-secret and --no-roll-call"
+        )
+    return draft
 
 
 def _with_rare_weights(
@@ -257,7 +275,8 @@ def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb
         *(
             f"  {rule}"
             for question in vote.draft.questions
-            for rule in describe_rules(question) + describe_tie_rule(question)
+            for rule in describe_rules(question, weight_unit=meeting.terms.weight_unit)
+            + describe_tie_rule(question)
         ),
         as_json=settings.json,
     )

@@ -2,6 +2,7 @@
 
 import json
 import time
+from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager, suppress
 from functools import partial
 from pathlib import Path
@@ -56,7 +57,7 @@ def begin(settings: Settings, name: MeetingArgument, *, codes: CodesOption = Non
     Example: quorate meeting begin agm
     """
     with settings.client() as client:
-        is_new = chairing.begin_meeting(client, name, _letters(codes))
+        is_new = chairing.begin_meeting(client, name, readable_codes(codes))
     document = {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"}
     console.print_result(document, f"begun: {name}; members can check in", as_json=settings.json)
 
@@ -77,19 +78,20 @@ def open_(
 
     Example: quorate meeting open agm
     """
-    with settings.client() as client, _hint(settings, name):
-        folder, letters = officer_folder(codes), _letters(codes)
+    with settings.client() as client, repeat_hint(settings, name):
+        folder, letters = officer_folder(codes), readable_codes(codes)
         _report(settings, votes.open_vote(client, folder, name, which or "", letters=letters))
 
 
-def _letters(codes: Path | None) -> CodeList | None:
+def readable_codes(codes: Path | None) -> CodeList | None:
     """Return the code list if it can be read. The chair can do without it."""
     with suppress(LocalError):
         return code_list(codes)
     return None
 
 
-def _hint(settings: Settings, name: str) -> AbstractContextManager[object]:
+def repeat_hint(settings: Settings, name: str) -> AbstractContextManager[object]:
+    """Return a context that says after an interruption how to see what was done."""
     return interrupt_hint(["meeting", "show", name, *settings.flags()])
 
 
@@ -124,16 +126,35 @@ def close(
 
     For the registrar. The ballots of a secret vote are opened first, with your key or by the
     tellers. It warns of a vote without ballots, and of ballots that would not be counted, and in a
-    terminal it then asks. Safe to interrupt and repeat.
+    terminal it then asks. A vote with paper ballots has its result once they are entered. Safe to
+    interrupt and repeat.
 
     Example: quorate meeting close agm
     """
-    with settings.client() as client, _hint(settings, name):
+    with settings.client() as client, repeat_hint(settings, name):
         vote = votes.opened_vote(client.get_meeting(name), which or "")
         votes.close_vote(client, vote, partial(_accept, vote.name, yes=yes))
+        vote = votes.find_vote(client.get_meeting(name), vote.name)
+        if vote.awaits_paper:
+            document = {"meeting": name, "outcome": "AWAITS_PAPER", **vote_json(vote)}
+            line = f"closed: {vote.name}, {vote.draft.title}; it waits for its paper ballots"
+            console.print_result(
+                document, line, *_paper_steps(settings, name, vote), as_json=settings.json
+            )
+            return
         if vote.draft.secret and vote.state != VoteState.ANNULLED:
             _open_ballots(client, officer_folder(codes), name, vote.name)
-        _show_result(settings, client, vote, wait=True)
+        show_result(settings, client, vote, wait=True)
+
+
+def _paper_steps(settings: Settings, name: str, vote: MeetingVote) -> list[str]:
+    enter = console.command_line("quorate", "paper", "enter", vote.name, *settings.flags())
+    close = console.command_line("quorate", "meeting", "close", name, *settings.flags())
+    return [
+        f"{vote.ballots - vote.paper_ballots} voted online, and {vote.paper_marks} on paper",
+        f"Enter the papers: {enter}",
+        f"Then show the result: {close}",
+    ]
 
 
 def _accept(vote: str, doubt: Doubt, *, yes: bool) -> bool:
@@ -171,15 +192,24 @@ def result(settings: Settings, name: MeetingArgument, which: OptionalVote = None
         vote = votes.opened_vote(client.get_meeting(name), which or "")
         if vote.state == VoteState.OPEN:
             raise Rejected("ELECTION_OPEN", f"{vote.name} is open, with {ballots_of(vote)} ballots")
-        _show_result(settings, client, vote, wait=False)
+        show_result(settings, client, vote, wait=False)
 
 
-def _show_result(settings: Settings, client: Client, vote: MeetingVote, *, wait: bool) -> None:
+def show_result(  # noqa: PLR0913 - a vote, and what its command adds
+    settings: Settings,
+    client: Client,
+    vote: MeetingVote,
+    *,
+    wait: bool,
+    facts: Mapping[str, object] | None = None,
+    first: Sequence[str] = (),
+) -> None:
+    """Print a vote's result, after the lines `first`. Its JSON also gets the `facts`."""
     results = client.wait_results(vote.name) if wait else client.get_results(vote.name)
     require_available(results)
     publication = fetch_publication(client, vote.name, results)
-    document = json.loads(write_json(publication))
-    console.print_result(document, *result_lines(publication), as_json=settings.json)
+    document = json.loads(write_json(publication)) | dict(facts or {})
+    console.print_result(document, *first, *result_lines(publication), as_json=settings.json)
 
 
 @with_settings
@@ -192,10 +222,12 @@ def runoff(
 
     Example: quorate meeting runoff agm 3
     """
-    with settings.client() as client, _hint(settings, name):
+    with settings.client() as client, repeat_hint(settings, name):
         _report(
             settings,
-            votes.open_runoff(client, officer_folder(codes), name, which, letters=_letters(codes)),
+            votes.open_runoff(
+                client, officer_folder(codes), name, which, letters=readable_codes(codes)
+            ),
         )
 
 
@@ -221,10 +253,10 @@ def repeat(
     Example: quorate meeting repeat agm 3
     """
     repeat_vote = partial(votes.open_repeat, count_every_ballot=count_every_ballot)
-    with settings.client() as client, _hint(settings, name):
+    with settings.client() as client, repeat_hint(settings, name):
         _report(
             settings,
-            repeat_vote(client, officer_folder(codes), name, which, letters=_letters(codes)),
+            repeat_vote(client, officer_folder(codes), name, which, letters=readable_codes(codes)),
         )
 
 
@@ -268,6 +300,7 @@ def end(
     with settings.client() as client:
         meeting = client.get_meeting(name)
         if meeting.state != MeetingState.ENDED:
+            guards.require_papers_finished(meeting)
             if objection := guards.objection_to_ending(meeting):
                 console.warn(objection)
             confirm(f"End {name}? Nobody can check in or vote afterwards.", yes=yes)

@@ -1,6 +1,6 @@
 """The chair's page and the projector page of a meeting, and the chair's actions.
 
-Both pages are made from the cluster's state alone, so any officer's desk can take over. Neither
+Both pages are made from the cluster's state, so any officer's desk can take over. Neither
 has a figure of an open vote but the number of ballots: the nodes give out no other.
 """
 
@@ -20,7 +20,8 @@ from quorate_client import (
 from quorate_counting.decision import awaits_casting_vote
 from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
-from quorate_office.meetings import chairing, secret, votes
+from quorate_office.meetings import agenda, chairing, changes, secret, votes
+from quorate_office.meetings.hands import objection_to_hands
 from quorate_office.meetings.meeting_key import lacks_backup
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
 from quorate_office.meetings.refusals import require
@@ -38,6 +39,7 @@ from quorate_web.desk.meetings.meeting_request import (
     show,
 )
 from quorate_web.desk.meetings.secret_count import counts_of
+from quorate_web.desk.meetings.voters import read_missing, read_roll_call
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
@@ -49,6 +51,10 @@ MAX_KEPT_RESULTS = 500
 
 class _Results(dict[tuple[str, int], CountedVote]):
     """Published results, by the vote's name and the time of its opening."""
+
+
+class _PutAway(dict[str, tuple[str, VoteState]]):
+    """By meeting, the finished vote that the chair has taken off this desk's projector."""
 
 
 async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
@@ -107,7 +113,11 @@ async def chair(ctx: DeskContext) -> Response:
         names=await read_names(
             ctx, meeting, {n for it in meeting.votes for n in it.draft.excluded}
         ),
+        missing=await read_missing(ctx, meeting),
         needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
+        on_screen=_on_screen(ctx, meeting),
+        roll_call=await read_roll_call(ctx, meeting),
+        suits_hands=lambda vote: not objection_to_hands(meeting, vote),
         upcoming=upcoming and items[upcoming.name],
     )
 
@@ -115,17 +125,37 @@ async def chair(ctx: DeskContext) -> Response:
 @desk_page
 async def projector(ctx: DeskContext) -> Response:
     """Show the hall the question, the number of ballots, the quorum, and then the outcome."""
-    meeting = await read_meeting(ctx)
-    current = votes.current_vote(meeting)
-    return show(
-        ctx,
-        "projector.html",
-        meeting,
-        counts=counts_of(ctx.desk).start(meeting),
-        current=current and await _item(ctx, meeting, current),
+    return await projector_page(ctx, meeting_name(ctx))
+
+
+async def projector_page(ctx: DeskContext, name: str, *, read_only: bool = False) -> Response:
+    """Respond with a meeting's projector page. A `read_only` one names nobody and starts no job."""
+    meeting = await ctx.client.get_meeting(name)
+    vote = _on_screen(ctx, meeting)
+    return ctx.render_desk(
+        "meetings/projector.html",
+        counts={} if read_only else counts_of(ctx.desk).start(meeting),
         fingerprint=_fingerprint(meeting),
+        meeting=meeting,
+        read_only=read_only,
+        shown=vote and await _item(ctx, meeting, vote),
         voting_site=site_for(ctx.desk, ctx.desk.organisation, meeting.terms.groups).rstrip("/"),
     )
+
+
+def _on_screen(ctx: DeskContext, meeting: Meeting) -> MeetingVote | None:
+    """Return the vote that the projector shows, or None for the agenda."""
+    if meeting.state != MeetingState.OPEN:
+        return meeting.shown
+    current = votes.current_vote(meeting)
+    if current and current.state in {VoteState.OPEN, VoteState.OPENING}:
+        return current
+    is_put_away = current and ctx.desk.state.of(_PutAway).get(meeting.name) == _stage(current)
+    return meeting.shown or (None if is_put_away else current)
+
+
+def _stage(vote: MeetingVote) -> tuple[str, VoteState]:
+    return vote.name, vote.state
 
 
 @meeting_action("/meeting")
@@ -141,6 +171,23 @@ async def end(ctx: DeskContext) -> None:
     require_confirmed(ctx)
     desk, name = ctx.desk, meeting_name(ctx)
     await desk.run(lambda it: chairing.end_meeting(it, desk.folder, desk.codes(), name))
+
+
+@meeting_action("/meeting")
+async def show_vote(ctx: DeskContext) -> None:
+    """Put a vote on the projector and the phones for the debate. Without one, show the agenda."""
+    await ctx.desk.run(lambda it: agenda.show_vote(it, meeting_name(ctx), _vote_name(ctx)))
+    if not _vote_name(ctx) and (current := votes.current_vote(await read_meeting(ctx))):
+        ctx.desk.state.of(_PutAway)[meeting_name(ctx)] = _stage(current)
+
+
+@meeting_action("/meeting")
+async def allow_paper(ctx: DeskContext) -> Response:
+    """Allow paper ballots from the next vote on."""
+    meeting = await read_meeting(ctx)
+    await ctx.desk.run(lambda client: changes.allow_paper(client, meeting))
+    title = lazy("Paper ballots are allowed from the next vote on")
+    return back_to(ctx, "/meeting", "good", [title])
 
 
 @meeting_action("/meeting")

@@ -50,6 +50,7 @@ from quorate_web.server.i18n import lazy
 _CHANGED = lazy(
     "Somebody has changed this vote since you began. If you save again, yours takes its place."
 )
+_SECRET_ROLL_CALL = lazy("A vote cannot be both secret and a roll call. Untick one of them.")
 
 
 @meeting_action("/meeting")
@@ -84,6 +85,7 @@ def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> 
     fields = {
         "excluded": "\n".join(sorted(excluded)),
         "replaces": draft.digest.hex(),
+        "roll_call": "yes" if draft.roll_call else "",
         "secret": "yes" if draft.secret else "",
         "title": "" if draft.title == title_for(draft.questions[0].text) else draft.title,
         "vote": vote.name,
@@ -162,6 +164,8 @@ async def _read_draft(ctx: DeskContext, meeting: Meeting, old: MeetingVote | Non
     questions = read_questions(questions_in(filled))
     title = " ".join(form_value(filled, "title").split()) or title_for(questions[0].text)
     check_length("title", title, MAX_TITLE_BYTES)
+    if form_value(filled, "secret") and form_value(filled, "roll_call"):
+        raise FormError(FieldError("roll_call", _SECRET_ROLL_CALL))
     try:
         lines = read_lines(form_value(filled, "excluded"))
         excluded = await with_members(ctx, meeting, lambda it: {it.find(x).number for x in lines})
@@ -172,6 +176,7 @@ async def _read_draft(ctx: DeskContext, meeting: Meeting, old: MeetingVote | Non
         title=title,
         questions=questions,
         secret=bool(form_value(filled, "secret")),
+        roll_call=bool(form_value(filled, "roll_call")),
         excluded=tuple(sorted(excluded)),
     )
 

@@ -11,6 +11,7 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import (
+    chairing,
     door,
     elections,
     electorates,
@@ -24,6 +25,7 @@ from quorate_web.server.i18n.errors import (
 
 ERROR_TEXTS: Mapping[str, Text] = {
     **door.TEXTS,
+    **chairing.TEXTS,
     **elections.TEXTS,
     **electorates.TEXTS,
     **mail.TEXTS,

@@ -1,0 +1,295 @@
+"""A show of hands: checking its totals, the outcome that they give, and entering them.
+
+Rule 1: whatever can be refused is checked before an open vote is annulled.
+Rule 2: an annulled vote stays in the minutes, and its copy takes the totals.
+Rule 3: each step first looks at what is done, so a repeat finishes an interrupted entry.
+"""
+
+import re
+from dataclasses import dataclass, replace
+from fractions import Fraction
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import (
+    ActionOutcome,
+    Client,
+    GetResultsOutcome,
+    LocalError,
+    Meeting,
+    MeetingState,
+    MeetingVote,
+    NotDone,
+    VoteState,
+    validation,
+)
+from quorate_client.errors import local_error
+from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
+from quorate_common.messages import Message
+from quorate_counting.counter import count
+from quorate_counting.decision import Context
+from quorate_counting.definition import Definition
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.questions import Question
+from quorate_counting.rules import Presence
+from quorate_counting.shares import WeightUnit
+from quorate_office.elections.drafting import election_or_empty
+from quorate_office.meetings import guards, votes
+from quorate_office.meetings.codes import follow_members
+from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.publishing import fetch_publication
+from quorate_office.roll.credentials import CodeList
+from quorate_record.meetings import MAX_MEETING_VOTES
+from quorate_record.offline_votes import Hands, measures_of
+
+_MINUTE_US = 60_000_000
+
+
+@dataclass(frozen=True, slots=True)
+class HandsPlan:
+    """What entering a show of hands would do.
+
+    Attributes:
+        vote: the vote that was named, or the copy that it has got.
+        presence: who was entitled when it was held.
+        held_us: when that was; 0 for now.
+    """
+
+    meeting: Meeting
+    vote: MeetingVote
+    presence: Presence
+    held_us: int = 0
+
+    @property
+    def definition(self) -> Definition:
+        """The definition of its election."""
+        return self.vote.draft.definition_by_hands(self.meeting.terms, self.held_us)
+
+    @property
+    def question(self) -> Question:
+        """The vote's one question, with the meeting's quorum."""
+        return self.definition.questions[0]
+
+    @property
+    def measures(self) -> tuple[str, ...]:
+        """The fields of `Hands` that its rules need."""
+        return measures_of(self.definition)
+
+    @property
+    def takes_blanks(self) -> bool:
+        """Whether abstentions are blank votes. A motion has a choice for them."""
+        return self.question.blank and not self.question.counting_method.is_motion
+
+    @property
+    def is_entered(self) -> bool:
+        """Whether the vote has its totals already."""
+        return _is_entered(self.vote)
+
+    @property
+    def annuls(self) -> bool:
+        """Whether the vote is open, and will be annulled."""
+        return self.vote.state == VoteState.OPEN
+
+
+class Entered(NamedTuple):
+    """The vote that has the totals. `annulled` names the one that it replaces, if any."""
+
+    meeting: Meeting
+    vote: MeetingVote
+    is_new: bool
+    annulled: str
+
+
+def hands_name(vote: str) -> str:
+    """Return the name of the copy that replaces an annulled vote."""
+    return f"{vote}-hands"
+
+
+def objection_to_hands(meeting: Meeting, vote: MeetingVote) -> Message | None:
+    """Return why a vote of this kind cannot be a show of hands."""
+    if vote.draft.secret:
+        text = "a secret vote cannot be a show of hands, which everybody sees"
+        return Message(text, code="hands-secret")
+    if vote.draft.roll_call:
+        text = "a roll call cannot be a show of hands, whose totals name nobody"
+        return Message(text, code="hands-roll-call")
+    if not measures_of(vote.draft.definition(meeting.terms, 0)):
+        text = "a show of hands needs one question, in which everybody chooses one answer"
+        return Message(text, code="hands-unsuitable")
+    return None
+
+
+def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) -> HandsPlan:
+    """Check that a vote can be a show of hands, or is one. Raises MeetingRefused and LocalError.
+
+    A `held_us` without seconds means the end of that minute.
+    """
+    found = client.get_meeting(meeting)
+    vote = votes.find_vote(found, which)
+    if objection := objection_to_hands(found, vote):
+        raise MeetingRefused(ActionOutcome.VOTE_INVALID, objection)
+    if vote.state == VoteState.ANNULLED:
+        vote = found.vote(hands_name(vote.name)) or vote
+    if _is_entered(vote) and vote.presence:
+        return HandsPlan(found, vote, vote.presence, vote.opened_us)
+    if vote.state in {VoteState.CLOSED, VoteState.PUBLISHED}:
+        raise _over(vote)
+    if found.state == MeetingState.PLANNED:
+        raise MeetingRefused(ActionOutcome.MEETING_NOT_OPEN)
+    if client.get_roll_head().data_format < DataFormat.SEALED_V4:
+        raise NotDone(NEEDS_FORMAT_6)
+    guards.require_no_other_vote(found, vote.name)
+    if not votes.is_unopened(vote):
+        _check_room_for_copy(client, found, vote)
+    now_us = validation.timestamp(client.cluster_clock(), "now").ToMicroseconds()
+    held_us = _check_time(found, held_us, now_us)
+    presence = client.get_entitled(meeting, vote.name, held_us=held_us or now_us).presence
+    if not presence.voting.voters:
+        raise MeetingRefused(ActionOutcome.NOBODY_ENTITLED)
+    return HandsPlan(found, vote, presence, held_us)
+
+
+def _is_entered(vote: MeetingVote) -> bool:
+    return bool(vote.hands_us) and vote.state != VoteState.ANNULLED
+
+
+def _over(vote: MeetingVote) -> MeetingRefused:
+    text = f"{vote.name} is over; to replace its result by a show of hands, annul it first"
+    return MeetingRefused(ActionOutcome.VOTE_OPENED, Message(text, code="hands-vote-over"))
+
+
+def _check_room_for_copy(client: Client, meeting: Meeting, vote: MeetingVote) -> None:
+    if meeting.state == MeetingState.ENDED:
+        raise MeetingRefused(ActionOutcome.MEETING_ENDED)
+    if len(meeting.votes) >= MAX_MEETING_VOTES:
+        raise MeetingRefused(ActionOutcome.MEETING_FULL)
+    if election_or_empty(client, hands_name(vote.name)).name:
+        raise MeetingRefused(ActionOutcome.NAME_TAKEN)
+
+
+def _check_time(meeting: Meeting, held_us: int, now_us: int) -> int:
+    if not held_us:
+        if meeting.ended_us:
+            text = "the meeting has ended; say with --held when the show of hands was held"
+            raise local_error(text, code="hands-time-missing")
+        return 0
+    last_us = meeting.ended_us or now_us
+    end_us = held_us if held_us % _MINUTE_US else held_us + _MINUTE_US - 1
+    if end_us < meeting.began_us or held_us > last_us:
+        text = "that time is not during the meeting, or is in the future; check its time zone"
+        raise local_error(text, code="hands-time-outside")
+    return min(end_us, last_us)
+
+
+def read_total(text: str, measure: str, unit: WeightUnit, decimal_mark: str = "") -> int:
+    """Return a typed total of one of a plan's `measures`. Raises LocalError."""
+    unit = unit if measure == "weights" else WeightUnit()
+    number = text.replace(decimal_mark or ",", ".").replace(",", ".")
+    is_number = re.fullmatch(r"[0-9]{1,12}(\.[0-9]{1,9})?", number)
+    if not is_number or (weight := Fraction(number) / unit.value).denominator != 1:
+        raise LocalError("that is not a number that fits")
+    return int(weight)
+
+
+def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:
+    """Return the result that these totals would give. Raises LocalError if they cannot be right.
+
+    A tie that the lot will decide stands here.
+    """
+    _check_totals(plan, hands)
+    question, presence = plan.question, plan.presence
+    if question.ties == "lot":
+        question = replace(question, ties="none")
+    weighted, voted = plan.definition.is_weighted(question), hands.voted
+    context = Context(
+        entitled=presence.voting,
+        voted=voted,
+        weighted=weighted,
+        presence=presence,
+        heads=hands.profile(question, by_weight=False) if question.heads_majority else None,
+    )
+    profile = hands.profile(question, by_weight=weighted)
+    return Publication(
+        plan.vote.name,
+        replace(plan.definition, questions=(question,)),
+        (count(question, profile, b"", context),),
+        voted.voters,
+        electorate=presence.voting,
+        voted_weight=voted.weight if hands.weights else None,
+    )
+
+
+def _check_totals(plan: HandsPlan, hands: Hands) -> None:
+    voting = plan.presence.voting
+    if problem := hands.why_unfit(plan.definition):
+        raise local_error(f"the totals do not fit: {problem}", code="hands-unfit")
+    if not any(map(any, hands)):
+        raise local_error("all totals are 0; nobody would have voted", code="hands-none")
+    if (total := sum(hands.heads)) > voting.voters:
+        raise local_error(
+            f"that is {total} votes, and only {voting.voters} members were entitled; check the "
+            "numbers and the attendance",
+            code="hands-too-many",
+            total=total,
+            most=voting.voters,
+        )
+    if sum(hands.weights) > voting.weight:
+        unit = WeightUnit(plan.meeting.terms.weight_unit)
+        weight, most = unit.format(sum(hands.weights)), unit.format(voting.weight)
+        raise local_error(
+            f"that adds up to {weight}, and those entitled had only {most}; check the numbers and "
+            "the attendance",
+            code="hands-too-heavy",
+            total=weight,
+            most=most,
+        )
+
+
+def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and the officer's files
+    client: Client,
+    folder: Path,
+    meeting: str,
+    which: str,
+    hands: Hands,
+    *,
+    held_us: int = 0,
+    seen: str | None = None,
+    gettext: Translate = untranslated,
+    letters: CodeList | None = None,
+) -> Entered:
+    """Enter a show of hands, after annulling its vote if that is open.
+
+    `seen` and `letters` are as in `votes.open_vote`. Raises MeetingRefused and LocalError.
+    """
+    follow_members(client, letters, client.get_meeting(meeting))
+    plan = plan_hands(client, meeting, which, held_us=held_us)
+    vote, expected = plan.vote, preview_hands(plan, hands)
+    if seen not in {None, vote.draft.digest.hex()}:
+        raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
+    if plan.annuls:
+        votes.annul_vote(client, folder, vote.name, gettext("Replaced by a show of hands."))
+    found = client.get_meeting(meeting)
+    name, is_new = vote.name, False
+    if (now := votes.find_vote(found, name)).state == VoteState.ANNULLED:
+        name = votes.add_after(client, found, now, hands_name(name), vote.draft)
+    if not _is_entered(vote):
+        digest = vote.draft.digest
+        act = client.enter_hands(meeting, name, hands, held_us=plan.held_us, draft=digest)
+        if is_new := act.outcome != ActionOutcome.VOTE_OPENED:  # or another officer was faster
+            require(act)
+    found = client.get_meeting(meeting)
+    vote = votes.find_vote(found, name)
+    if not is_new and not _has_totals(client, vote, expected):
+        raise _over(vote)
+    annulled = next((it.name for it in found.votes if hands_name(it.name) == name), "")
+    return Entered(found, vote, is_new, annulled)
+
+
+def _has_totals(client: Client, vote: MeetingVote, expected: Publication) -> bool:
+    if not _is_entered(vote):
+        return False
+    if (results := client.wait_results(vote.name)).outcome != GetResultsOutcome.AVAILABLE:
+        return False
+    [found], [result] = fetch_publication(client, vote.name, results).results, expected.results
+    return (found.counts, found.blank, found.heads) == (result.counts, result.blank, result.heads)

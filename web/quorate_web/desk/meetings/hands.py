@@ -1,0 +1,152 @@
+"""The desk's form for a show of hands. It shows the outcome first, and enters it on a second press.
+
+The field `heads0` has the heads for the first choice, and `weights0` their weight.
+"""
+
+from collections.abc import Sequence
+from datetime import datetime
+from hashlib import sha256
+
+from babel.numbers import get_decimal_symbol
+from starlette.responses import Response
+
+from quorate_client import LocalError, validation
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.sentences import display_names
+from quorate_counting.shares import WeightUnit
+from quorate_office.meetings.hands import (
+    HandsPlan,
+    enter_hands,
+    plan_hands,
+    preview_hands,
+    read_total,
+)
+from quorate_office.meetings.overview import describe_vote
+from quorate_office.meetings.refusals import MeetingRefused
+from quorate_record.offline_votes import Hands
+from quorate_web.desk.fields import FieldError, FormError, moment_of
+from quorate_web.desk.meetings.meeting_request import (
+    letters_of,
+    meeting_action,
+    meeting_name,
+    read_meeting,
+    refusal_text,
+    show,
+)
+from quorate_web.desk.request import DeskContext
+from quorate_web.server.forms import form_value
+
+
+@meeting_action("/meeting")
+async def form(ctx: DeskContext) -> Response:
+    """Show the empty form, with who is entitled."""
+    return _show(ctx, await _latest_plan(ctx))
+
+
+@meeting_action("/meeting")
+async def enter(ctx: DeskContext) -> Response | None:
+    """Show the outcome of the totals. Enter them once the chair has seen that and confirms it."""
+    plan = await _latest_plan(ctx)
+    try:
+        held_us = _read_time(ctx)
+        plan = await _plan(ctx, held_us)
+    except FormError as invalid:
+        return _show(ctx, plan, invalid.errors)
+    except (MeetingRefused, LocalError) as error:
+        return _show(ctx, plan, [FieldError("held", refusal_text(error))])
+    try:
+        hands = _read_hands(ctx, plan)
+        preview = preview_hands(plan, hands)
+        checked = _fingerprint(ctx, plan, hands, preview)
+        if form_value(ctx.filled, "checked") != checked:
+            return _show(ctx, plan, preview=preview, checked=checked)
+        await ctx.desk.run(
+            lambda client: enter_hands(
+                client,
+                ctx.desk.folder,
+                plan.meeting.name,
+                _vote_name(ctx),
+                hands,
+                held_us=held_us,
+                seen=plan.vote.draft.digest.hex(),
+                gettext=ctx.gettext,
+                letters=letters_of(ctx),
+            )
+        )
+    except FormError as invalid:
+        return _show(ctx, plan, invalid.errors)
+    except (MeetingRefused, LocalError) as error:
+        return _show(ctx, plan, [FieldError("totals", refusal_text(error))])
+    return None
+
+
+def _vote_name(ctx: DeskContext) -> str:
+    return form_value(ctx.filled, "vote") or ctx.query("vote")
+
+
+async def _plan(ctx: DeskContext, held_us: int) -> HandsPlan:
+    name, vote = meeting_name(ctx), _vote_name(ctx)
+    return await ctx.desk.run(lambda client: plan_hands(client, name, vote, held_us=held_us))
+
+
+async def _latest_plan(ctx: DeskContext) -> HandsPlan:
+    """Return the plan with today's attendance, or with that at the meeting's end."""
+    return await _plan(ctx, (await read_meeting(ctx)).ended_us)
+
+
+def _read_time(ctx: DeskContext) -> int:
+    if not (text := form_value(ctx.filled, "held").strip()):
+        return 0
+    moment = datetime.fromisoformat(moment_of("held", text, ctx.zone))
+    return validation.timestamp(moment, "held").ToMicroseconds()
+
+
+def _read_hands(ctx: DeskContext, plan: HandsPlan) -> Hands:
+    """Return the totals, of which an empty one is 0. Raises FormError."""
+    totals, errors = {measure: list[int]() for measure in Hands._fields}, list[FieldError]()
+    unit = WeightUnit(plan.meeting.terms.weight_unit)
+    mark = get_decimal_symbol(ctx.language)
+    for measure in plan.measures:
+        for at in range(len(plan.question.choices) + 1):
+            text = form_value(ctx.filled, f"{measure}{at}").strip() or "0"
+            try:
+                totals[measure].append(read_total(text, measure, unit, mark))
+            except LocalError as error:
+                errors.append(FieldError(f"{measure}{at}", refusal_text(error)))
+    if errors:
+        raise FormError(*errors)
+    return Hands(*map(tuple, totals.values()))
+
+
+def _fingerprint(ctx: DeskContext, plan: HandsPlan, hands: Hands, preview: Publication) -> str:
+    """Return a hash of what the chair confirms. It differs if the outcome or the wording does."""
+    [result], held = preview.results, form_value(ctx.filled, "held")
+    seen = (hands, held, plan.vote.draft.digest, result.decision, result.elected, result.runoff)
+    return sha256(repr(seen).encode()).hexdigest()
+
+
+def _show(
+    ctx: DeskContext,
+    plan: HandsPlan,
+    errors: Sequence[FieldError] = (),
+    preview: Publication | None = None,
+    checked: str = "",
+) -> Response:
+    rows = display_names(plan.question, ctx.gettext)
+    return show(
+        ctx,
+        "hands.html",
+        plan.meeting,
+        422 if errors else 200,
+        checked=checked,
+        draws_lots=preview and plan.question.ties == "lot" and preview.results[0].ties,
+        errors=errors,
+        filled=ctx.filled,
+        item=describe_vote(plan.meeting, plan.vote, None, ctx.gettext),
+        outcome=preview and sections(preview, ctx.gettext)[0],
+        plan=plan,
+        rows=[*rows, ctx.gettext("Abstentions")] if plan.takes_blanks else rows,
+        vote_name=_vote_name(ctx),
+        zone=ctx.zone,
+    )

@@ -1,0 +1,105 @@
+"""The names on the chair's page: who has not voted yet, and who voted how in a roll call."""
+
+import json
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import NamedTuple
+
+from quorate_client import EntitledSet, Meeting, VoteState
+from quorate_counting.answers import Answer
+from quorate_counting.naming import describe_answer
+from quorate_counting.publishing.sentences import Translate, display_names
+from quorate_counting.questions import Question
+from quorate_office.meetings import turnout, votes
+from quorate_web.desk.meetings.meeting_request import read_names
+from quorate_web.desk.request import DeskContext
+from quorate_web.desk.state import keep_recent
+
+MAX_MISSING_NAMES = 200
+
+
+class Named(NamedTuple):
+    """A member, and the holder of their proxy if that has their ballot."""
+
+    name: str
+    holder: str = ""
+    on_paper: bool = False
+
+
+class Missing(NamedTuple):
+    """The ballots that are not in. If more than `limit` are missing, only that is set."""
+
+    online: Sequence[Named] = ()
+    on_paper: Sequence[Named] = ()
+    is_hidden: bool = False
+    limit: int = 0
+
+
+class _NotVoted(dict[str, tuple[int, set[int]]]):
+    """By vote and opening: its ballots at the last look, and the numbers that had cast none."""
+
+
+async def read_missing(ctx: DeskContext, meeting: Meeting) -> Missing | None:
+    """Return who has not voted in the open vote. A poll asks only for those missing before."""
+    vote = votes.current_vote(meeting)
+    if vote is None or vote.presence is None or vote.state != VoteState.OPEN:
+        return None
+    if not turnout.shows_voters(meeting, vote):
+        return Missing(is_hidden=True)
+    if vote.presence.voting.voters - vote.ballots - vote.paper_marks > MAX_MISSING_NAMES:
+        return Missing(limit=MAX_MISSING_NAMES)
+    now = await ctx.client.get_meeting(meeting.name, numbers=True)
+    if (entitled := now.entitled) is None:
+        return Missing()
+    kept, key = ctx.desk.state.of(_NotVoted), f"{vote.name} {vote.opened_us}"
+    ballots, numbers = kept.get(key, (0, set(entitled.voters)))
+    if ballots != vote.ballots:
+        look = partial(turnout.not_voted, meeting=meeting, vote=vote.name, among=numbers)
+        numbers = await ctx.desk.run(look)
+        keep_recent(kept, key, (vote.ballots, numbers))
+    members = {entitled.voters[each] for each in numbers if each in entitled.voters}
+    marked = {entitled.voters[each] for each in now.on_paper}
+    named = await _named(ctx, meeting, entitled, members | marked)
+    return Missing(
+        _sorted(map(named.__getitem__, members - marked)), _sorted(map(named.__getitem__, marked))
+    )
+
+
+async def read_roll_call(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, list[Named]]]:
+    """Return each answer to the latest vote with its members, if that is a published roll call."""
+    vote = meeting.current
+    is_listed = vote and vote.draft.roll_call and vote.state == VoteState.PUBLISHED
+    if vote is None or not is_listed or vote.deleted or ctx.is_refresh:
+        return []
+    rows = await ctx.client.list_roll_call(vote.name)
+    entitled = await ctx.client.get_entitled(meeting.name, vote.name)
+    named = await _named(ctx, meeting, entitled, set(entitled.voters.values()))
+    groups = dict[str, list[Named]]()
+    for row in sorted(rows, key=lambda each: each.vote):
+        answers = zip(vote.draft.questions, json.loads(row.vote), strict=True)
+        words = " · ".join(_describe(*each, ctx.gettext) for each in answers)
+        groups.setdefault(words, []).append(named.pop(row.member)._replace(on_paper=row.on_paper))
+    if named:
+        groups[ctx.gettext("Did not vote")] = list(named.values())
+    return [(words, _sorted(members)) for words, members in groups.items()]
+
+
+def _describe(question: Question, answer: Answer | int, gettext: Translate) -> str:
+    if isinstance(answer, int):
+        return gettext("Invalid")
+    named = replace(question, choices=tuple(display_names(question, gettext)))
+    return describe_answer(named, answer) if answer else gettext("Abstentions")
+
+
+async def _named(
+    ctx: DeskContext, meeting: Meeting, entitled: EntitledSet, members: Collection[int]
+) -> dict[int, Named]:
+    holders = {each.member: each.holder for each in entitled.proxies if each.member in members}
+    numbers = {*members, *holders.values()}
+    names = {each: str(each) for each in numbers} | await read_names(ctx, meeting, numbers)
+    return {each: Named(names[each], names.get(holders.get(each, 0), "")) for each in members}
+
+
+def _sorted(members: Iterable[Named]) -> list[Named]:
+    return sorted(members, key=lambda each: each.name.casefold())

@@ -1,0 +1,27 @@
+"""The wording of errors about a show of hands, and about a vote that waits for paper."""
+
+from quorate_web.server.i18n import lazy
+
+TEXTS = {
+    "hands-secret": lazy("A secret vote cannot be a show of hands, which everybody sees."),
+    "hands-roll-call": lazy("A roll call cannot be a show of hands, whose totals name nobody."),
+    "hands-unsuitable": lazy(
+        "A show of hands needs one question, in which everybody chooses one answer."
+    ),
+    "hands-vote-over": lazy(
+        "This vote is over. To replace its result by a show of hands, annul it first."
+    ),
+    "hands-time-missing": lazy("The meeting has ended. Enter when the show of hands was held."),
+    "hands-time-outside": lazy("Enter a time during the meeting, and not in the future."),
+    "hands-none": lazy("All totals are 0. Enter how many voted for each choice."),
+    "hands-too-many": lazy(
+        "That is %(total)s votes, and only %(most)s members were entitled. Check the numbers and "
+        "the attendance."
+    ),
+    "hands-too-heavy": lazy(
+        "That adds up to %(total)s, and those entitled had only %(most)s. Check the numbers and "
+        "the attendance."
+    ),
+    "hands-unfit": lazy("In one row, the number of members does not fit their weight. Check both."),
+    "vote-awaits-paper": lazy("A vote waits for its paper ballots. Enter them first, or annul it."),
+}
