@@ -411,7 +411,7 @@ class ActionResult:
     """The result of an officer's signed action.
 
     `warnings` point out likely typos. If the outcome is ACT_REFUSED, `refused_because` names the
-    rule of sealed elections that the action breaks.
+    rule of sealed elections that the action breaks. For VOTE_INVALID it says which paper, and why.
     """
 
     outcome: ActionOutcome

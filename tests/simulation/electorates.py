@@ -1,16 +1,18 @@
-"""Elections with an electorate: latecomers join, and each ballot races with new keys for its entry.
+"""Elections with an electorate: latecomers' ballots race with new keys, or with marks for paper.
 
-Exactly one of the two is accepted. The election's corrections count what was acknowledged.
+Exactly one of the two is accepted. The corrections and the result count what was acknowledged.
 """
 
 import asyncio
+import json
 import random
 from contextlib import suppress
 from functools import partial
 
-from quorate_counting.definition import Definition
+from quorate_counting.definition import MAX_PAPER_S, Definition
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.roll import Act
+from quorate_record.offline_votes import Papers
 from quorate_replication.errors import NotCommitted, OutcomeUnknown
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
@@ -19,12 +21,15 @@ from simulation.client_requests import Requests
 from simulation.history import Fact, History
 from simulation.officer import QUESTIONS
 from simulation.rpc import Lost
-from support.actions import act, draft, vote
+from support.actions import act, draft, result_in, vote
 from support.electorate_state import announcing, entry, rekey, with_login
+from support.paper_state import done, mark, stack
 from support.registrar import Registrar, enter_signer
 
-LATECOMERS = 3
+REKEYED, MARKED = range(2, 5), range(5, 8)
+"""The latecomers whose ballots race with new keys, and with marks."""
 _ONE_WINS = {(Outcome.ACCEPTED, Outcome.HAS_CAST), (Outcome.INVALID_TOKEN, Outcome.ACCEPTED)}
+_MARK_OR_BALLOT = {(Outcome.ACCEPTED, Outcome.HAS_CAST), (Outcome.ON_PAPER, Outcome.ACCEPTED)}
 _YEAR_US = 365 * 86_400 * 1_000_000  # beyond every wrong clock
 
 
@@ -50,21 +55,28 @@ class SimElectorates:
         await self._add(registrar, 1)
         ends_us = self._requests.now_us() + _YEAR_US
         settings = {"audience": "members", "codes": "election", "close_by_hand": True}
+        settings["paper_s"] = MAX_PAPER_S
         terms = Definition(name, QUESTIONS[:1], (commands.GROUP,), ends_us, **settings)
-        drafting = draft(terms, name, act_id=self._id())
-        await self._done(drafting, drafting.act.id, facts.acted(drafting.act.id))
+        await self._act(draft(terms, name, act_id=self._id()))
         head = await self._see(lambda state: state.roll_of(name.encode()).log.head)
         command = announcing(terms, head, name, name.encode(), self._id())
         await self._done(command, command.act.id, facts.created(name, command.act.id))
         rekeyed = 0
-        for number in range(2, LATECOMERS + 2):
+        for number in REKEYED:
             await self._add(registrar, number)
             rekeyed += await self._race(registrar, name, number)
-        closing = act("close", act_id=self._id(), name=name)
-        await self._done(closing, closing.act.id, facts.acted(closing.act.id))
+        marks = 0
+        for number in MARKED:
+            await self._add(registrar, number)
+            marks += await self._race_mark(name, number)
+        await self._act(act("close", act_id=self._id(), name=name))
+        await self._act(mark(1, name, self._id()))
+        await self._act(stack(Papers(b"[[1]]", marks + 1), name=name, act_id=self._id()))
+        await self._act(done(marks + 1, marks + 1, name, self._id()))
+        added = len(REKEYED) + len(MARKED)
         found = await self._see(partial(_counts, name=name))
-        if found != (LATECOMERS, rekeyed, LATECOMERS - rekeyed):
-            self._history.expectations.append(f"{name}: added, rekeyed and voted are {found}")
+        if found != (added, rekeyed, [added - rekeyed - marks, marks + 1]):
+            self._history.expectations.append(f"{name}: added, rekeyed and counted are {found}")
 
     async def _add(self, registrar: Registrar, number: int) -> None:
         login = f"entry-{number}"
@@ -72,26 +84,48 @@ class SimElectorates:
         registrar.taken()
 
     async def _race(self, registrar: Registrar, name: str, number: int) -> bool:
-        """Send a ballot and new keys at about the same time. Return whether the keys won."""
-
-        async def soon(command: pb.Command, request_id: bytes, fact: Fact) -> Outcome | None:
-            await asyncio.sleep(self._rng.uniform(0, 0.05))
-            return await self._requests.insist(command, request_id, fact, tries=1000)
-
-        login, request_id = f"entry-{number}", self._requests.fresh_id()
-        ballot = with_login(vote(login, [0], election=name, request_id=request_id), name.encode())
-        cast, keyed = await asyncio.gather(
-            soon(ballot, request_id, facts.ballot(name, login, request_id)),
-            soon(*self._batch(registrar, rekey(login, number), login, 2)),
+        """Return whether new keys won against a ballot."""
+        login = f"entry-{number}"
+        cast, keyed = await self._with_ballot(
+            name, login, self._batch(registrar, rekey(login, number), login, 2)
         )
-        if cast is None or keyed is None:
-            raise _OverError
         if (cast, keyed) not in _ONE_WINS:
             told = f"{name}: a ballot got {cast.name}, and its entry's new keys {keyed.name}"
             self._history.expectations.append(told)
         if keyed is Outcome.ACCEPTED:
             registrar.taken()
         return keyed is Outcome.ACCEPTED
+
+    async def _race_mark(self, name: str, number: int) -> bool:
+        """Return whether a mark won against a ballot."""
+        command = mark(number, name, self._id())
+        rival = command, command.act.id, facts.acted(command.act.id)
+        cast, marked = await self._with_ballot(name, f"entry-{number}", rival)
+        if (cast, marked) not in _MARK_OR_BALLOT:
+            told = f"{name}: a ballot got {cast.name}, and its entry's mark {marked.name}"
+            self._history.expectations.append(told)
+        return marked is Outcome.ACCEPTED
+
+    async def _with_ballot(
+        self, name: str, login: str, rival: tuple[pb.Command, bytes, Fact]
+    ) -> tuple[Outcome, Outcome]:
+        """Send a ballot and another request at about the same time, and return both answers."""
+
+        async def soon(command: pb.Command, request_id: bytes, fact: Fact) -> Outcome | None:
+            await asyncio.sleep(self._rng.uniform(0, 0.05))
+            return await self._requests.insist(command, request_id, fact, tries=1000)
+
+        request_id = self._requests.fresh_id()
+        ballot = with_login(vote(login, [0], election=name, request_id=request_id), name.encode())
+        cast, other = await asyncio.gather(
+            soon(ballot, request_id, facts.ballot(name, login, request_id)), soon(*rival)
+        )
+        if cast is None or other is None:
+            raise _OverError
+        return cast, other
+
+    async def _act(self, command: pb.Command) -> None:
+        await self._done(command, command.act.id, facts.acted(command.act.id))
 
     def _batch(
         self, registrar: Registrar, change: Act, login: str, version: int
@@ -123,6 +157,7 @@ class SimElectorates:
         return b"act-%012d" % self._requests.serial()
 
 
-def _counts(state: Elections, name: str) -> tuple[int, int, int]:
+def _counts(state: Elections, name: str) -> tuple[int, int, list[int]]:
     election = state.elections[name]
-    return election.corrections.added, election.corrections.rekeyed, election.voted.voters
+    counts = json.loads(result_in(state, name))["questions"][0]["counts"][:2]
+    return election.corrections.added, election.corrections.rekeyed, counts

@@ -1,7 +1,8 @@
 """A meeting: members come and go, give proxies, and race with their holders in every vote.
 
 Everybody tries every ballot that they ever could have had: their own although they are absent, and
-a card's although its proxy has ended. At most one may count for each member.
+a card's although its proxy has ended. At most one may count for each member. These votes are roll
+calls. Every third is a show of hands instead.
 """
 
 import asyncio
@@ -9,6 +10,7 @@ import json
 import random
 from collections.abc import Callable, Collection
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from itertools import count
 from typing import TypeVar
@@ -26,7 +28,9 @@ from quorate_record.meetings import (
     card_group,
     card_name,
 )
+from quorate_record.offline_votes import Hands
 from quorate_replication.errors import NotCommitted, OutcomeUnknown
+from quorate_replication.state.ballot_box.contest import roll_call_key
 from quorate_replication.state.commands.meetings import entitled_set
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
@@ -43,6 +47,7 @@ MEMBERS, CARDS = range(9001, 9007), range(9101, 9113)
 QUORUM = Quorum(Threshold(1, 2), counts="represented")
 TERMS = MeetingTerms(b"m" * 16, "Meeting", (GROUP,), QUORUM, max_proxies=2, weighted=False)
 DRAFT = VoteDraft("Motion", (Question("1", "Shall we?", commands.CHOICES, "motion"),))
+ROLL_CALL = replace(DRAFT, roll_call=True)
 LATE_S = 20  # two members come late, so that their proxies count for a while
 _NOT_NOW = {Outcome.ATTENDANCE_DIFFERS, Outcome.NOBODY_ENTITLED, Outcome.END_TIME_INVALID}
 _BREAKS_A_RULE = {Outcome.PROXY_EXISTS, Outcome.PROXY_CHAIN, Outcome.PROXY_LIMIT}
@@ -115,15 +120,17 @@ class SimMeeting:
 
     async def _chair(self) -> None:
         for number in count(1):
-            name, draft = f"{NAME}-{number}", to_base64(DRAFT.digest)
-            put = {"vote": name, "draft": draft, "replaces": "", "position": 0}
-            if not await self._done(self._act("meeting-vote", DRAFT.written, **put)):
+            name, draft = f"{NAME}-{number}", DRAFT if number % 3 == 0 else ROLL_CALL
+            put = {"vote": name, "draft": to_base64(draft.digest), "replaces": "", "position": 0}
+            if not await self._done(self._act("meeting-vote", draft.written, **put)):
                 return
-            while not self._requests.over and not await self._open(name):  # noqa: ASYNC110
+            await self._done(self._act("meeting-show", vote=name))
+            while not self._requests.over and not await self._open(name, draft):  # noqa: ASYNC110
                 await asyncio.sleep(0.5)
-            await self._take_vote(name)
+            if draft.roll_call:
+                await self._take_vote(name)
 
-    async def _open(self, name: str) -> bool:
+    async def _open(self, name: str, draft: VoteDraft) -> bool:
         """Sign the entitled set that any node shows. Check-ins go on meanwhile."""
 
         def look(state: Elections) -> EntitledSet:
@@ -131,15 +138,21 @@ class SimMeeting:
 
         if (entitled := await self._see(look)) is None:
             return False
-        ends_us = self._requests.now_us() + MAX_VOTE_US
+        now_us = self._requests.now_us()
+        if draft.roll_call:
+            terms = draft.definition(TERMS, now_us + MAX_VOTE_US)
+            what, fields = "meeting-open", {"ends": terms.ends_us}
+        else:
+            terms, hands = draft.definition_by_hands(TERMS, now_us), Hands((1, 0, 0, 0))
+            what, fields = "meeting-hands", {"hands": hands.as_json(), "held": now_us}
         opening = self._act(
-            "meeting-open",
-            definition=to_base64(digest(to_json(DRAFT.definition(TERMS, ends_us).as_json()))),
-            draft=to_base64(DRAFT.digest),
-            ends=ends_us,
+            what,
+            definition=to_base64(digest(to_json(terms.as_json()))),
+            draft=to_base64(draft.digest),
             entitled=to_base64(entitled.digest),
             revision=entitled.revision,
             vote=name,
+            **fields,
         )
         return await self._done(opening, _NOT_NOW, facts.created(name, opening.act.id))
 
@@ -171,6 +184,9 @@ class SimMeeting:
         problems = list(cast_twice(counted))
         if result := await self._see(partial(result_in, name=name)):  # so all had their answer
             problems += miscounted(counted, json.loads(result)["questions"][0]["counts"])
+            called = await self._see(lambda state: list(state.elections[name].box.roll_call))
+            if called not in (None, sorted(roll_call_key(each.member) for each in counted)):
+                problems.append(f"the roll call has {called}")
         self._history.expectations += (f"{name}: {problem}" for problem in problems)
 
     def _act(self, what: str, attachment: bytes = b"", **fields: object) -> pb.Command:

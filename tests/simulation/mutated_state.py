@@ -4,8 +4,9 @@ from collections.abc import Generator
 from unittest.mock import patch
 
 from quorate_replication.state.audit_log import Withdrawals
-from quorate_replication.state.commands import electorates, voters
+from quorate_replication.state.commands import electorates, paper, voters
 from quorate_replication.state.office_store import OfficeStore
+from quorate_replication.state.outcome import Outcome
 from simulation.mutation import always, mutation
 
 
@@ -24,6 +25,12 @@ def entitled_set_ignored() -> Generator[None]:
 @mutation("an entry that has a ballot keeps its keys")
 def ballot_of_entry_ignored() -> Generator[None]:
     with patch.object(electorates, "_has_ballot", always(value=False)):
+        yield
+
+
+@mutation("an entry that has a ballot gets no mark for paper")
+def ballot_of_marked_ignored() -> Generator[None]:
+    with patch.object(paper, "_check_voter", always(Outcome.ACCEPTED)):
         yield
 
 

@@ -1,4 +1,4 @@
-"""The simulator notices a member who is counted twice, and new keys for an entry with a ballot."""
+"""The simulator notices a member who is counted twice, and new keys or a mark beside a ballot."""
 
 import pytest
 
@@ -31,3 +31,9 @@ def test_a_meeting_without_its_entitled_set_counts_somebody_twice() -> None:
 def test_an_entry_with_a_ballot_gets_new_keys_without_its_guard() -> None:
     found = verdicts([(seed, 3) for seed in (50, 34, 10)], 1, "ballot-of-entry-ignored", keep=False)
     assert any("new keys ACCEPTED" in each for verdict in found for each in verdict.violations)
+
+
+@pytest.mark.long
+def test_a_mark_and_a_ballot_both_count_without_their_guard() -> None:
+    found = verdicts([(50, 3)], 1, "ballot-of-marked-ignored", keep=False)
+    assert any("mark ACCEPTED" in each for verdict in found for each in verdict.violations)

@@ -46,7 +46,8 @@ class PaperApi(DecisionsApi):
     ) -> ActionResult:
         """Count papers in an election that is not sealed, after online voting (registrar).
 
-        `before` is the number of papers counted so far, so that none are entered twice.
+        `before` is the number of papers counted so far, so that none are entered twice. A stack
+        counts whole or not at all, and has 64 KiB at most.
         """
         fields = {"before": before, "name": validation.text(election, "election")}
         fields["stack"] = to_base64(stack.digest)

@@ -52,7 +52,11 @@ TRANSIENT_REJECTIONS = {
     CastBallotOutcome.GROUP_NOT_ALLOWED,
     CastBallotOutcome.ELECTION_NOT_OPEN,
 }
-_RESULTS_PENDING = {GetResultsOutcome.ELECTION_OPEN, GetResultsOutcome.COUNTING}
+_RESULTS_PENDING = {
+    GetResultsOutcome.ELECTION_OPEN,
+    GetResultsOutcome.AWAITS_PAPER,
+    GetResultsOutcome.COUNTING,
+}
 _NOT_FOUND = {CheckBallotOutcome.NOT_COUNTED, CheckBallotOutcome.NOT_COUNTED_YET}
 FIRST_POLL_S = 0.2
 MAX_POLL_S = 5.0  # someone may extend the election, and this machine's clock may be wrong

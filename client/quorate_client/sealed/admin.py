@@ -298,8 +298,8 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         silent = [node.name for node in members if not node.receipt_key]
         if 2 * len(silent) >= len(members) or not all(signer.key for signer in signers):
             raise local_error(
-                f"cannot get the receipt key of {', '.join(silent)}; all nodes must be "
-                "running this version",
+                f"cannot get the receipt key of {', '.join(silent)}; start each of these nodes, "
+                "or replace one that is lost, and try again",
                 code="nodes-unreachable",
                 nodes=", ".join(silent),
             )

@@ -107,7 +107,7 @@ class MeetingApplication:
         def query(state: Elections, meeting: Meeting) -> tuple[pb.MyMeeting, Stage] | None:
             if audience.is_hidden_from(state, name, bearer):
                 raise not_found(UNKNOWN)
-            return _mine(state, meeting, bearer)
+            return part_of(state, meeting, bearer)
 
         found = await self._query(name, INSIDER, query, timeout_s)
         if found is None:
@@ -122,7 +122,7 @@ class MeetingApplication:
             meeting = state.meetings.get(name)
             if meeting is None or bearer is None or audience.is_hidden_from(state, name, bearer):
                 return None
-            return _mine(state, meeting, bearer)
+            return part_of(state, meeting, bearer)
 
         found = await self._replica.read(query)
         return None if found is None else self._with_token(*found, token)
@@ -139,7 +139,7 @@ class MeetingApplication:
                 state=pb.MeetingState.ValueType(meeting.stage),
                 revision=meeting.attendance.revision,
                 presence=live.presence,
-                votes=[_vote(state, vote) for vote in meeting.votes],
+                votes=[vote_message(state, vote) for vote in meeting.votes],
                 current="" if current is None else current.name,
                 members_only=meeting.access.members_only,
                 shown=meeting.shown,
@@ -223,7 +223,7 @@ class MeetingApplication:
         self, name: str, after: int, size: int, timeout_s: float
     ) -> tuple[Sequence[pb.RollCallVote], int]:
         """Return a page of a roll call, and its last member, or 0 if no page follows."""
-        found = await self._replica.read_latest(lambda s: _roll_call(s, name), timeout_s)
+        found = await self._replica.read_latest(lambda s: roll_call_of(s, name), timeout_s)
         members = list(islice(found.answers.keys_after(roll_call_key(after)), size + 1))
         votes = map(found.vote_of, map(int, members[:size]))
         page = fit_page(votes, limits.MAX_PAGE_BYTES, lambda each: each.ByteSize() + 4)
@@ -314,7 +314,7 @@ class _RollCall(NamedTuple):
         return pb.RollCallVote(member=member, vote=to_json(vote), on_paper=member in self.on_paper)
 
 
-def _roll_call(state: Elections, name: str) -> _RollCall:
+def roll_call_of(state: Elections, name: str) -> _RollCall:
     """Return a vote's roll call, which is empty until the close. Raises Refusal."""
     if state.meetings.of_vote(name) is None:
         raise Refusal(grpc.StatusCode.NOT_FOUND, "no meeting has a vote of that name")
@@ -339,7 +339,8 @@ def _summary(meeting: Meeting) -> pb.MeetingSummary:
     return listed
 
 
-def _vote(state: Elections, vote: Vote) -> pb.MeetingVote:
+def vote_message(state: Elections, vote: Vote) -> pb.MeetingVote:
+    """Return an item of the agenda as the API shows it."""
     shown = pb.MeetingVote(name=vote.name, draft=vote.draft, presence=_written(vote.presence))
     shown.state = pb.VOTE_STATE_OPENING if vote.turn else pb.VOTE_STATE_PREPARED
     if vote.turn:
@@ -369,7 +370,9 @@ def _state_of(state: Elections, election: Election) -> pb.VoteState.ValueType:
     return pb.VOTE_STATE_OPENING if waits else pb.VOTE_STATE_OPEN
 
 
-def _mine(state: Elections, meeting: Meeting, bearer: Bearer) -> tuple[pb.MyMeeting, Stage] | None:
+def part_of(
+    state: Elections, meeting: Meeting, bearer: Bearer
+) -> tuple[pb.MyMeeting, Stage] | None:
     """Return a voter's part in a meeting and its stage, or None if their token is revoked."""
     if (login := state.login(bearer.message)) is None:
         return None

@@ -646,7 +646,7 @@ async def list_answers(  # noqa: PLR0913, PLR0917 - a question and a page
 ) -> AnswerPage:
     """Return a page of the answers to a question. Raises Refusal and NotCommitted."""
     found = await replica.read_latest(
-        lambda state: _find(reader.election(state, name), question_id), timeout_s
+        lambda state: find_answers(reader.election(state, name), question_id), timeout_s
     )
     if isinstance(found, Refusal):
         raise found
@@ -673,7 +673,7 @@ def fit_page(items: Iterable[T], max_bytes: int, size_of: Callable[[T], int]) ->
     return page
 
 
-def _find(election: Election | None, question_id: str) -> _Question | Refusal:
+def find_answers(election: Election | None, question_id: str) -> _Question | Refusal:
     """Return a question with its answers, or the refusal to export them."""
     if not holds(election, ContestBox):
         return not_found("election of that name with a definition")

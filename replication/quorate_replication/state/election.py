@@ -317,7 +317,7 @@ class Election(Generic[Box_co]):
         self.late_extensions = ()
         self.entered = 0
         if self.paper is not None:
-            self.paper = Paper(self.paper.wait_s, closed_us=self.paper.closed_us)
+            self.paper = Paper(self.paper.wait_s)
         self.box.annul()
 
     def delete_ballots(self, deletion: Deletion) -> None:

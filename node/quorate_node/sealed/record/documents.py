@@ -243,7 +243,7 @@ class DocumentBuilder:
 
     async def _make_board(self, definition: Definition) -> StoredBoard:
         e = definition.e
-        cast = await self._replica.read(lambda state: _freeze_ballots(state, e))
+        cast = await self._replica.read(lambda state: freeze_ballots(state, e))
         rows = await asyncio.to_thread(self._write_rows, definition, cast)
         result = await self._run("board", definition, e=to_base64(e), rows=to_base64(rows.sha256))
         return StoredBoard(
@@ -253,7 +253,7 @@ class DocumentBuilder:
 
     def _write_rows(self, definition: Definition, cast: _FrozenBallots) -> Blob:
         try:
-            return self._store.put(_rows(definition, cast))
+            return self._store.put(board_rows(definition, cast))
         finally:
             for view in (cast.ballots, cast.voters):
                 deque(view.dismantle(), maxlen=0)
@@ -286,7 +286,8 @@ def _circumstances(state: Elections, e: bytes) -> dict[str, object]:
     return {"electorate": state.eligible.size(election), "withdrawn": withdrawn}
 
 
-def _freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:
+def freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:
+    """Return what a board is built from, for another thread to read."""
     election = state.sealed(e)
     if election is None:
         return _FrozenBallots(SortedView[bytes](), SortedView[bytes](), {})
@@ -294,7 +295,7 @@ def _freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:
     return _FrozenBallots(election.participation.freeze(), voters, dict(election.marks))
 
 
-def _rows(definition: Definition, cast: _FrozenBallots) -> Iterator[bytes]:
+def board_rows(definition: Definition, cast: _FrozenBallots) -> Iterator[bytes]:
     """Yield the candidate rows of the board by voter number, with line ends."""
     numbers = ((unpack(cast.voters[name]).number, name) for name in cast.ballots)
     for number, name in sorted(numbers):

@@ -56,8 +56,9 @@ def finish_us(state: StateStore, election: Election) -> int:
     if holds(election, SealedBox) and election.box.last_actions is not None:
         final = history_of(state, election.box).final_action
         return min(max(ended_us, 0 if final is None else final.at_us), limits.LATEST_US)
-    closed_us = 0 if election.paper is None else election.paper.closed_us
-    return min(ended_us or closed_us or election.deadline_us, limits.LATEST_US)
+    if election.paper is not None and not (ended_us or election.annulled_because):
+        ended_us = election.paper.closed_us or election.deadline_us
+    return min(ended_us or election.end_us, limits.LATEST_US)
 
 
 def expire_us(state: StateStore, election: Election) -> int | None:

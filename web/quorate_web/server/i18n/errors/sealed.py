@@ -102,8 +102,8 @@ TEXTS = {
         " and start with a new one."
     ),
     "nodes-unreachable": lazy(
-        "These servers do not answer: %(nodes)s. All of them must be running this version of the "
-        "program."
+        "These servers do not answer: %(nodes)s. Ask the operator to start them, or to replace one "
+        "that is lost, and try again."
     ),
     "lab-cannot-seal": lazy(
         "This is a practice installation without officers' certificates. It cannot hold secret "
