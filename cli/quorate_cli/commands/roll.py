@@ -13,6 +13,7 @@ from quorate_cli.commands import roll_erase, roll_member
 from quorate_cli.commands.roll_member import RequiredCodesOption, existing_codes
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint
+from quorate_cli.options.codes import load_codes
 from quorate_cli.options.common import Settings, check_name, file_name, with_settings
 from quorate_cli.output import console
 from quorate_cli.output import roll as output
@@ -30,6 +31,7 @@ from quorate_client import (
 from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
+from quorate_counting.shares import WeightUnit
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions
@@ -43,6 +45,8 @@ from quorate_office.roll.importing import (
     unused_settings,
 )
 from quorate_office.roll.members import remove_members
+from quorate_office.roll.shares import parse_unit
+from quorate_office.roll.units import settled_unit
 
 PAGE = 1000
 
@@ -79,6 +83,19 @@ def _check_filters(values: list[str] | None) -> list[str]:
     except LocalError as error:
         raise typer.BadParameter(str(error)) from error
     return values or []
+
+
+def _unit(text: str | None) -> WeightUnit | None:
+    try:
+        return None if text is None else parse_unit(text)
+    except ValueError as error:
+        raise typer.BadParameter(f"{error}, or 1", param_hint="--weight-unit") from None
+
+
+def _check_mark(value: str) -> str:
+    if value not in {"", ".", ","}:
+        raise typer.BadParameter("must be a point or a comma")
+    return value
 
 
 def _text_if_any(value: str) -> str:
@@ -136,6 +153,31 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
             help="If members have the same name, show the member number after it: Ann Lee (1002).",
         ),
     ] = False,
+    weight_unit: Annotated[
+        str | None,
+        typer.Option(
+            "--weight-unit",
+            metavar="UNIT",
+            help="The weights are shares, in steps such as 0.01 or 1/1000. Later imports keep it.",
+        ),
+    ] = None,
+    decimal_mark: Annotated[
+        str,
+        typer.Option(
+            "--decimal-mark",
+            metavar="MARK",
+            callback=_check_mark,
+            help="A point or a comma, if shares such as 1,250 can be read in two ways.",
+        ),
+    ] = "",
+    sum_weights: Annotated[
+        bool | None,
+        typer.Option(
+            "--sum-weights/--no-sum-weights",
+            help="Add up the weights of an owner who has several lines. Later imports keep it.",
+            show_default=False,
+        ),
+    ] = None,
     encoding: Annotated[
         str | None,
         typer.Option(
@@ -219,6 +261,9 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         named=dict(value.split("=", 1) for value in named or ()),
         filters=[Filter.parse(value) for value in where or ()],
         number_namesakes=number_namesakes,
+        weight_unit=_unit(weight_unit),
+        decimal_mark=decimal_mark,
+        sums_weights=sum_weights,
     )
     choices = ImportChoices(
         group=group,
@@ -229,6 +274,7 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         undo_corrections=undo_corrections,
     )
     letters, asks = None if codes is None else CodeList(codes), prompts.in_terminal() and not yes
+    _require_codes_for_shares(codes)
     source = MemberList(read_file_or_pipe(file, MAX_BYTES), file, options)
     source = _with_last_settings(source, letters, reuse=reuse, asks=asks)
     with settings.client() as client, RollUpdater(client, None if dry_run else letters).locked():
@@ -259,6 +305,12 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
             done = _require_applied(imported.changes, preview.plan.corrections)
             done += _require_applied(imported.new_codes)
     output.print_import(preview, recoded, None if dry_run else done, codes, as_json=settings.json)
+
+
+def _require_codes_for_shares(codes: Path | None) -> None:
+    """Keep shares from being taken for whole weights, for want of the list that has their unit."""
+    if codes is None and settled_unit(here := load_codes(None)):
+        raise typer.BadParameter(f"the members have shares; give --codes {here.path}")
 
 
 def _with_last_settings(
@@ -320,10 +372,11 @@ def export(
     if settings.json:
         console.print_json([dict(zip(COLUMNS, voter_row(voter), strict=True)) for voter in roll])
         return
+    unit = settled_unit(load_codes(None))
     if file is None:
-        sys.stdout.write(roll_as_csv(roll).replace("\r\n", "\n"))
+        sys.stdout.write(roll_as_csv(roll, unit).replace("\r\n", "\n"))
         return
-    content = roll_as_csv(roll).encode("utf-8-sig")  # Excel looks for the byte order mark
+    content = roll_as_csv(roll, unit).encode("utf-8-sig")  # Excel looks for the byte order mark
     write_file(file, content, mode=None, replace=False)
     console.print_line(f"written: {file}, {counted(len(roll), 'voter')}")
 

@@ -8,10 +8,12 @@ from typing import Annotated
 import typer
 
 from quorate_cli.options.actions import interrupt_hint
+from quorate_cli.options.codes import load_codes
 from quorate_cli.options.common import Settings, file_option, name_option, with_settings
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import Rejected, outcome_message
 from quorate_cli.output.roll import (
+    describe_weight,
     exposed_codes_warning,
     group_change_warning,
     latecomers_warning,
@@ -23,6 +25,15 @@ from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.latecomers import find_latecomers
+from quorate_office.roll.shares import is_share
+from quorate_office.roll.units import weight_unit
+
+
+def _check_weight(text: str | None) -> str | None:
+    if text is not None and not is_share(text.lstrip("+-")):
+        raise typer.BadParameter(f"{text!r} is not a number")
+    return text
+
 
 _CODES_HELP = "The codes file from `quorate roll import`, which also has the addresses."
 RequiredCodesOption = Annotated[Path, file_option("--codes", _CODES_HELP, "FILE.csv")]
@@ -37,6 +48,15 @@ GroupOption = Annotated[str | None, name_option("--group", "GROUP", "The member'
 WeightOption = Annotated[
     int | None, typer.Option("--weight", metavar="N", help="The weight of the member's ballots.")
 ]
+ShareOption = Annotated[
+    str | None,
+    typer.Option(
+        "--weight",
+        metavar="N",
+        help="The weight of the member's ballots, or their share if the list has shares.",
+        callback=_check_weight,
+    ),
+]
 
 
 @with_settings
@@ -48,7 +68,7 @@ def add(  # noqa: PLR0913 - a member has that many properties
     email: EmailOption = None,
     member_number: MemberNumberOption = None,
     group: GroupOption = None,
-    weight: WeightOption = None,
+    weight: ShareOption = None,
     namesake: Annotated[
         bool,
         typer.Option("--namesake", help="Confirm that a similar member is another person."),
@@ -63,17 +83,17 @@ def add(  # noqa: PLR0913 - a member has that many properties
     with settings.client() as client, changing_roll(settings):
         member = members.add_member(
             client,
-            open_codes(codes),
+            letters := open_codes(codes),
             name,
             group=group or "",
-            weight=1 if weight is None else weight,
+            weight=members.read_weight(letters, weight or ""),
             email=email or "",
             member_number=member_number or "",
             namesake=namesake,
         )
         for late in find_latecomers(client, [member.login_id]):
             console.print_note(latecomers_warning(late))
-    lines = f"added: {_describe(member)}", f"the code is in {codes}"
+    lines = f"added: {_describe(member, letters)}", f"the code is in {codes}"
     console.print_result(member._asdict(), *lines, as_json=settings.json)
 
 
@@ -91,7 +111,7 @@ def edit(  # noqa: PLR0913 - a member has that many properties
     email: EmailOption = None,
     member_number: MemberNumberOption = None,
     group: GroupOption = None,
-    weight: WeightOption = None,
+    weight: ShareOption = None,
     keep_codes: Annotated[
         bool, typer.Option("--keep-codes", help="Replace no code because of a new address.")
     ] = False,
@@ -109,13 +129,13 @@ def edit(  # noqa: PLR0913 - a member has that many properties
     with settings.client() as client, changing_roll(settings):
         edited = members.correct_member(
             client,
-            existing_codes(codes),
+            letters := existing_codes(codes),
             login,
             display_name=name,
             email=email,
             member_number=member_number,
             group=group,
-            weight=weight,
+            weight=None if weight is None else members.read_weight(letters, weight),
             keeps_codes=keep_codes,
         )
         member = edited.member
@@ -129,7 +149,8 @@ def edit(  # noqa: PLR0913 - a member has that many properties
             console.print_note(exposed_codes_warning([client.get_voter(login)]))
         for election in edited.elections:
             console.print_note(group_change_warning(election))
-    console.print_result(member._asdict(), f"saved: {_describe(member)}", as_json=settings.json)
+    saved = f"saved: {_describe(member, letters)}"
+    console.print_result(member._asdict(), saved, as_json=settings.json)
 
 
 @with_settings
@@ -153,12 +174,15 @@ def list_(
     if settings.json:
         console.print_json({"members": [each._asdict() for each in found], "groups": counts})
         return
+    unit = weight_unit(load_codes(None) if letters is None else letters)
     rows = [
-        (m.display_name, m.login_id, m.group, str(m.weight), m.member_number, m.email)
+        (m.display_name, m.login_id, m.group, unit.format(m.weight), m.member_number, m.email)
         for m in found
     ]
-    console.print_table(("name", "login id", "group", "weight", "member number", "e-mail"), rows)
+    weight = "share" if unit else "weight"
+    console.print_table(("name", "login id", "group", weight, "member number", "e-mail"), rows)
     groups = "".join(f", {count:,} in {name}" for name, count in counts.items())
+    groups += f"; shares: {unit.format(sum(each.weight for each in found))}" if unit else ""
     console.print_line(f"{len(found):,} of {directory.counts().total:,}{groups}")
 
 
@@ -169,8 +193,8 @@ def existing_codes(path: Path) -> CodeList:
     return letters
 
 
-def _describe(member: members.Member) -> str:
-    facts = [member.group, f"weight {member.weight}", member.email]
+def _describe(member: members.Member, letters: CodeList) -> str:
+    facts = [member.group, describe_weight(member.weight, weight_unit(letters)), member.email]
     if member.login_id != member.display_name:
         facts.append(f"login id {member.login_id}")
     return f"{member.display_name} ({', '.join(filter(None, facts))})"

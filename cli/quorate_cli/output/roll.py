@@ -8,6 +8,7 @@ from quorate_client import PutRollBatchOutcome
 from quorate_common.system import quote_word
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
+from quorate_counting.shares import WeightUnit
 from quorate_office.electorate import Renewal, Replaced
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered
@@ -28,6 +29,11 @@ NOT_UPGRADED = (
 def counted(number: int, what: str) -> str:
     """Return a number with its noun."""
     return f"{number:,} {what}{'' if number == 1 else 's'}"
+
+
+def describe_weight(weight: int, unit: WeightUnit) -> str:
+    """Return a member's weight or share, with its noun."""
+    return f"{'share' if unit else 'weight'} {unit.format(weight)}"
 
 
 def as_flags(last: Remembered) -> str:
@@ -110,6 +116,9 @@ def print_import(
         names = _first_names(recoded, MAX_LISTED)
         lines.append(f"new codes, to be sent by mail or letter: {names}")
     lines.append(", ".join(f"{n:,} {what}" for what, n in counts.items() if n) or "no voters")
+    if (unit := preview.shares.unit) and "weight" in plan.columns:
+        total = unit.format(preview.total_weight)
+        lines.append(f"shares: {total} in the file, kept exactly in steps of {unit.text}")
     if done is None:
         lines.append("nothing was done")
     else:
@@ -136,18 +145,20 @@ def print_import(
         "without_code": [voter.name for voter in preview.without_code],
         "new_codes": recoded,
     }
+    if unit:
+        document |= {"weight_unit": unit.text, "total_weight": preview.total_weight}
     console.print_result(document, *lines, as_json=as_json)
 
 
 def _kinds(preview: Preview) -> list[tuple[str, list[str]]]:
-    plan = preview.plan
+    plan, old, new = preview.plan, preview.former_shares.unit, preview.shares.unit
     return [
-        ("+", [f"{e.name} ({e.group}, weight {e.weight or 1})" for e in plan.new]),
+        ("+", [f"{e.name} ({e.group}, {describe_weight(e.weight or 1, new)})" for e in plan.new]),
         (
             "~",
             [
-                f"{v.name}: {v.group}, weight {v.weight} -> {e.group or v.group}, weight"
-                f" {e.weight or v.weight}"
+                f"{v.name}: {v.group}, {describe_weight(v.weight, old)} -> {e.group or v.group}, "
+                + describe_weight(e.weight or v.weight, new)
                 for v, e in plan.changed
             ],
         ),

@@ -19,6 +19,7 @@ from quorate_office.election_toml.formatting import (
 from quorate_office.election_toml.keys import ACCESS_FIELDS, SEALED_FIELDS, TERMS, check_keys
 from quorate_office.election_toml.lines import line_of
 from quorate_office.election_toml.parsing import (
+    USUAL_PAPER_DAYS,
     parse_election_table,
     read_election_file,
     read_time,
@@ -31,6 +32,7 @@ __all__ = [
     "ACCESS_FIELDS",
     "SEALED_FIELDS",
     "TERMS",
+    "USUAL_PAPER_DAYS",
     "ElectionFileError",
     "SealedTerms",
     "Table",

@@ -146,8 +146,13 @@ def _paper_seconds(value: object) -> int:
     if not 0 < seconds <= MAX_PAPER_S:
         raise ElectionFileError(
             ("paper",),
-            'must be true, or how long after the end papers may be entered, such as "7d"; '
-            f"at most {MAX_PAPER_S // DAY_S} days",
+            Message(
+                'must be true, or how long after the end papers may be entered, such as "7d"; '
+                f"at most {MAX_PAPER_S // DAY_S} days",
+                code="number-range",
+                least=1,
+                most=MAX_PAPER_S // DAY_S,
+            ),
         )
     return seconds
 

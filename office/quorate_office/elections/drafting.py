@@ -123,6 +123,7 @@ def save_sealed(
     """Write a sealed election's file as `save_election` does, and keep its attachments with it."""
     require_future_end(client, written.definition)
     require_free_name(client, written.name)
+    with_list_unit(written, lambda: codes_in(folder))  # what it refuses is not saved
     for each in attachments_of(written.definition.questions):
         if each not in written.attachments and not read_attachment(folder, each):
             write_attachments(folder, {each: client.get_attachment(each)})

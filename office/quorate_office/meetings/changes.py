@@ -22,11 +22,12 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_common.data_format import NEEDS_FORMAT_6
 from quorate_counting.definition import LASTING_CODES
-from quorate_office.meetings.codes import creating, follow_members, with_unit_of
+from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.units import check_rules, with_unit_of
 from quorate_record.meetings import MAX_MEETING_VOTES, MeetingTerms, VoteDraft
 
 _PAGE_SIZE = 1000
@@ -58,7 +59,7 @@ def create_meeting(
         if is_alike and client.get_meeting(each.name).terms.meeting_id == terms.meeting_id:
             return each.name, ()
     name = next(name for name in names if name not in taken)
-    terms = with_unit_of(letters, terms)
+    check_rules(terms := with_unit_of(letters, terms), ())
     with creating(letters, terms):
         require(put := client.put_meeting(name, terms, act_id=act_id))
     follow_members(client, letters, client.get_meeting(name))
@@ -117,6 +118,7 @@ def change_meeting(
     old = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
     changed = {vote: draft for vote, draft in drafts.items() if draft.digest != old.get(vote)}
     _check_votes(client, known, changed)
+    check_rules(terms, changed.values())
     if terms.paper and not terms.has_electorate:
         raise local_error(
             f"{name} has no list of members of its own, which paper ballots need; create a new "

@@ -10,7 +10,6 @@ import logging
 import os
 from collections.abc import Generator, Iterable
 from contextlib import contextmanager
-from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
@@ -34,7 +33,7 @@ from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.secret import delete_secrets, make_secret
 from quorate_office.roll.electorates.upkeep import used_in_open_vote
 from quorate_office.roll.members import correct_member
-from quorate_office.roll.units import settled_unit
+from quorate_office.roll.units import with_unit_of
 from quorate_record.meetings import MeetingTerms
 
 log = logging.getLogger(__name__)
@@ -64,13 +63,6 @@ def creating(letters: CodeList | None, terms: MeetingTerms) -> Generator[None]:
     except (MeetingRefused, InvalidRequest):
         delete_secrets(letters, [terms.meeting_id])
         raise
-
-
-def with_unit_of(letters: CodeList | None, terms: MeetingTerms) -> MeetingTerms:
-    """Return the terms with the member list's unit, if the list is here. Raises LocalError."""
-    if letters is None or not letters.exists:
-        return terms
-    return replace(terms, weight_unit=settled_unit(letters).text)
 
 
 def follow_members(

@@ -23,11 +23,12 @@ from quorate_office.election_toml import (
 )
 from quorate_office.meetings import weighting
 from quorate_office.meetings.changes import change_meeting, with_access_of, with_paper
-from quorate_office.meetings.codes import creating, follow_members, with_unit_of
+from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.units import with_unit_of
 from quorate_proto.signing.confusables import legibility_error
 from quorate_record.formats.definition import SMALL_CLASS_POLICIES
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms, VoteDraft

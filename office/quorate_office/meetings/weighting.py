@@ -13,10 +13,13 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from quorate_client import Client, Meeting, MeetingVote
+from quorate_client.errors import local_error
 from quorate_common.data_format import DataFormat
 from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.questions import QuestionError, check_weighting
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import is_unopened
+from quorate_office.roll.units import check_rules
 from quorate_record.formats.definition import needs_weights
 from quorate_record.meetings import VoteDraft
 
@@ -76,10 +79,17 @@ def weighting_of(draft: VoteDraft) -> bool | None:
 
 
 def weigh(meeting: Meeting, draft: VoteDraft, *, weighted: bool | None = None) -> VoteDraft:
-    """Return the draft as `weighted` says, or else by the meeting's rule."""
+    """Return the draft as `weighted` says, or else by the meeting's rule. Raises LocalError."""
     rule = rule_of(meeting)
     if (chosen := rule if weighted is None else weighted) is not None:
-        return with_weighting(draft, weighted=chosen, overrides=chosen != rule)
+        draft = with_weighting(draft, weighted=chosen, overrides=chosen != rule)
+    asked = draft.definition(meeting.terms, 0)
+    try:
+        for each in asked.questions:
+            check_weighting(each, weighted=asked.is_weighted(each))
+    except QuestionError as error:
+        raise local_error(str(error), code=error.code) from None
+    check_rules(meeting.terms, [draft])
     return draft
 
 
@@ -100,6 +110,7 @@ def follow_rule(meeting: Meeting, *, weighted: bool | None) -> dict[str, VoteDra
         for vote in meeting.votes
         if weighted != before and is_unopened(vote)
         if all(each.weighted in {None, before} for each in vote.draft.questions)
+        if not any(each.heads_majority for each in vote.draft.questions)  # it needs the weights
     }
 
 

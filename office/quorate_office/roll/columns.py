@@ -12,6 +12,7 @@ from pathlib import Path
 from quorate_client import LocalError
 from quorate_common.messages import Message
 from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key, plain_digits
+from quorate_office.roll.shares import is_share
 
 FIELDS: Mapping[str, Sequence[str]] = {
     "name": (
@@ -80,6 +81,10 @@ _WEIGHT = re.compile(
     "|stimm(?:en)?(?:rechte?|anteile?|(?:an)?zahl|kraft|gewicht(?:ung)?)|tantièmes|votos"
 )
 """Headings that mean a weight if whole numbers stand below them."""
+_SHARES = re.compile(
+    rf"(?:{_WEIGHT.pattern}|mea|millièmes|wertquote|(?:ownership|unit)(?:share|entitlement))"
+    "(?:in)?(?:percent|prozent|[0-9]*)"
+)
 _MAYBE_WEIGHT = re.compile(
     "vot|share|weight|units|entitlement|stimm|anteil|gewicht|voix|poids|^mea$"
 )
@@ -183,6 +188,15 @@ def find_by_content(
         elif _WEIGHT.fullmatch(key) and _are_weights(cells):
             found.setdefault("weight", [place])
     return {field: at for field, at in found.items() if field not in columns and field not in named}
+
+
+def find_shares(header: Row, rows: Sequence[Row], columns: Columns, *, whole_too: bool) -> Columns:
+    """Return a column of shares that no known heading has given, as the field `weight`."""
+    for place, key, cells in () if "weight" in columns else _unused(header, rows, columns):
+        has_shares = 2 * sum(map(is_share, cells)) > len(cells)
+        if _SHARES.fullmatch(key) and has_shares and (whole_too or not _are_weights(cells)):
+            return {"weight": [place]}
+    return {}
 
 
 def _are_weights(cells: Iterable[str]) -> bool:

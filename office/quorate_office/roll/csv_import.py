@@ -27,9 +27,9 @@ from quorate_counting.formats.table import (
     Table,
     is_remark,
     is_total,
-    plain_digits,
     stated_count,
 )
+from quorate_counting.shares import WeightUnit
 from quorate_office.roll.columns import FIELDS as FIELDS  # noqa: PLC0414
 from quorate_office.roll.columns import (
     Columns,
@@ -38,6 +38,7 @@ from quorate_office.roll.columns import (
     find_by_content,
     find_column,
     find_columns,
+    find_shares,
     former_name_columns,
     has_header,
     possible_weights,
@@ -47,13 +48,17 @@ from quorate_office.roll.csv_table import parse_tables
 from quorate_office.roll.eligibility import Filter, apply_filters, find_lapsed
 from quorate_office.roll.findings import Finding as Finding  # noqa: PLC0414
 from quorate_office.roll.findings import note
-from quorate_office.roll.memberships import one_row_each
+from quorate_office.roll.memberships import one_row_each, rows_by_owner
+from quorate_office.roll.shares import MAX_WEIGHT as MAX_WEIGHT  # noqa: PLC0414
+from quorate_office.roll.shares import ShareColumn
+from quorate_office.roll.weights import Weights
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, legibility_error, tidy, visual_form
 from quorate_proto.signing.ed25519 import is_voter_key
 
-MAX_WEIGHT = 1_000_000
 MAX_MISTAKES = 10_000  # reading stops after so many
 MAX_EMAIL_CHARS = 254
+SUMMABLE = frozenset({"name-duplicate", "membership-repeated"})
+"""The errors that `sums_weights` may cure, in a list with weights."""
 _MAX_DIGITS = 15  # of any number here
 _EMAIL = re.compile(r"""(?![=+-])[^\s@<>(),;:"\\]+@[\w-]+(?:\.[\w-]+)+""")
 _NO_NAME = re.compile(r".*(?::|[0-9][-./][0-9]+[-./][0-9]).*|[\W\d_]+|(?i:n/a)")
@@ -75,6 +80,10 @@ class ListOptions:
         filters: conditions that a row must meet.
         number_namesakes: add the member number to each name that several members have.
         reads_key_files: whether the column `key` may name files on this machine.
+        weight_unit: the weights are shares of this unit. An import takes the store's for None.
+        picks_unit: take the unit that the shares need, if they do not fit `weight_unit`.
+        decimal_mark: "." or ",", for shares such as `1,250`.
+        sums_weights: add up the lines of one owner. An import does as the last one for None.
     """
 
     encoding: str | None = None
@@ -83,6 +92,10 @@ class ListOptions:
     filters: Sequence[Filter] = ()
     number_namesakes: bool = False
     reads_key_files: bool = True
+    weight_unit: WeightUnit | None = None
+    picks_unit: bool = False
+    decimal_mark: str = ""
+    sums_weights: bool | None = None
 
 
 class Entry(NamedTuple):
@@ -137,6 +150,11 @@ def read_member_list(data: bytes, path: Path, options: ListOptions) -> Entries:
 
     `path` appears in errors, and key files are relative to its folder.
     """
+    return read_with_unit(data, path, options)[0]
+
+
+def read_with_unit(data: bytes, path: Path, options: ListOptions) -> tuple[Entries, WeightUnit]:
+    """Like `read_member_list`, with the unit of the weights."""
     tables = parse_tables(data, path, options.encoding, options.sheet)
     lists = [table for table in tables if has_header(table.rows, options.named)]
     if len(lists) > 1:
@@ -149,16 +167,16 @@ def read_member_list(data: bytes, path: Path, options: ListOptions) -> Entries:
             )
         )
     table = max(lists or tables, key=lambda table: len(table.rows))
-    entries = _find_entries(table.rows, path, options)
+    entries, unit = _find_entries(table.rows, path, options)
     entries.findings[:0] = _workbook_notes(table, tables)
-    return entries
+    return entries, unit
 
 
 def find_entries(
     rows: Sequence[Row], path: Path, *, named: Mapping[str, str] | None = None
 ) -> Entries:
     """Like `read_member_list`, for a table's rows."""
-    return _find_entries(rows, path, ListOptions(named=named or {}))
+    return _find_entries(rows, path, ListOptions(named=named or {}))[0]
 
 
 def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
@@ -170,11 +188,13 @@ def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
         yield note(0, Message(text, code="rows-hidden"))
 
 
-def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entries:
+def _find_entries(
+    rows: Sequence[Row], path: Path, options: ListOptions
+) -> tuple[Entries, WeightUnit]:
     at, columns = find_columns(rows, path, options.named)
     header, findings = rows[at], list[Finding]()
     members = without_remarks(rows, at, columns, findings)
-    guessed = find_by_content(header, members, columns, options.named)
+    guessed = _guess_columns(header, members, columns, options)
     columns |= guessed
     findings += _column_notes(header, members, columns, guessed)
     titles = {name: [header.cells[place] for place in places] for name, places in columns.items()}
@@ -195,9 +215,8 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
     )
     passed, filter_notes = apply_filters(header, members, options.filters, path)
     left_out = _left_out(members, passed, columns)
-    members, repeated = one_row_each(
-        header, passed, columns, has_namesakes=options.number_namesakes
-    )
+    members, further, repeated = _first_rows(header, passed, columns, options)
+    weights, unit = _weights(header, passed, columns, options)
     findings += filter_notes + repeated
     readings = [columns["name"], *former_name_columns(header, columns["name"])]
     voters, mistakes = list[Entry](), 0
@@ -206,12 +225,14 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
         if mistakes >= MAX_MISTAKES:
             text = f"stopped after {MAX_MISTAKES:,} mistakes; is it the right file?"
             stopped = Finding(0, Message(text, code="csv-too-many-errors", most=MAX_MISTAKES))
-            return Entries(voters, [stopped, *findings], titles)
+            return Entries(voters, [stopped, *findings], titles), unit
         before = len(findings)
-        if any(row.cells[len(header.cells) :]):
-            findings.append(_too_many_cells(row, header))
+        lines = further.get(row.line) or (row,)
+        if wide := [each for each in lines if any(each.cells[len(header.cells) :])]:
+            findings.append(_too_many_cells(wide[0], header))
         else:
             entry = _parse_entry(row, columns, key_folder, findings)
+            entry = _with_all_lines(entry, lines, columns, weights, findings)
             voters.append(_with_aliases(entry, [row.text(each) for each in readings]))
         mistakes += sum(finding.wrong for finding in findings[before:])
     if options.number_namesakes:
@@ -227,7 +248,64 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
     findings += find_lapsed(
         header, members, [*others, *columns.get("group", ())], columns["name"], today
     )
-    return Entries(voters, findings, titles, header.filled, left_out)
+    can_sum = "weight" in columns and not options.sums_weights
+    findings = list(map(_offering_sum, findings)) if can_sum else findings
+    return Entries(voters, findings, titles, header.filled, left_out), unit
+
+
+def _guess_columns(
+    header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions
+) -> Columns:
+    guessed = find_by_content(header, rows, columns, options.named)
+    if (options.weight_unit or options.picks_unit) and "weight" not in options.named:
+        guessed |= find_shares(header, rows, columns | guessed, whole_too=bool(options.weight_unit))
+    return guessed
+
+
+def _first_rows(
+    header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions
+) -> tuple[list[Row], dict[int, list[Row]], list[Finding]]:
+    """Return a row for each member, and by its line all rows of those that are added up."""
+    owners, unsummable = list[list[Row]](), list[Finding]()
+    has_namesakes = options.number_namesakes
+    if options.sums_weights and "weight" in columns:
+        owners, unsummable = rows_by_owner(header, rows, columns, has_namesakes=has_namesakes)
+        rows = [each[0] for each in owners]
+    kept, repeated = one_row_each(header, rows, columns, has_namesakes=has_namesakes)
+    return kept, {each[0].line: each for each in owners if each[1:]}, unsummable + repeated
+
+
+def _weights(
+    header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions
+) -> tuple[Weights, WeightUnit]:
+    """Return the weights' reader, and their unit. An export's `weight` is whole in any unit."""
+    places, unit = columns.get("weight", ()), options.weight_unit or WeightUnit()
+    if unit and "roll number" in columns and header.text(places) == "weight":
+        return Weights(rows, places, WeightUnit()), unit
+    picks, mark = options.picks_unit, options.decimal_mark
+    weights = Weights(rows, places, unit, picks_unit=picks, decimal_mark=mark)
+    return weights, weights.unit
+
+
+def _with_all_lines(
+    entry: Entry, rows: Sequence[Row], columns: Columns, weights: Weights, findings: list[Finding]
+) -> Entry:
+    """Return an entry with the weight of its owner's rows, and the first address among them."""
+    if "weight" not in columns:
+        return entry
+    email = entry.email
+    for row in rows[1:]:
+        email = email or _parse_email(row.text(columns.get("email", ())), row.line, findings)
+    empty = tuple(each for each in entry.empty if each != "email" or not email)
+    weight = weights.sum_of(entry.name, rows, findings)
+    return entry._replace(weight=weight, email=email, empty=empty)
+
+
+def _offering_sum(finding: Finding) -> Finding:
+    if finding.code not in SUMMABLE or not isinstance(old := finding.text, Message):
+        return finding
+    text = f"{old}; to add up one owner's lines, add --sum-weights"
+    return finding._replace(text=Message(text, old.code, **old.params))
 
 
 def _left_out(rows: Sequence[Row], passed: Sequence[Row], columns: Columns) -> list[Entry]:
@@ -249,6 +327,10 @@ def _column_notes(
             f"{title!r} may have weights, but is not read, so new voters get one vote each; to "
             f"use it, add --map {quote(f'weight={title}')}"
         )
+        if shares := find_shares(header, rows, columns, whole_too=False):
+            unit = ShareColumn(row.text(shares["weight"]) for row in rows).fitting_unit()
+            is_meant = header.text(shares["weight"]) == title
+            text += f" --weight-unit {unit.text or '0.001'}" * is_meant
         yield note(header.line, Message(text, code="weights-unused", column=title))
 
 
@@ -339,18 +421,6 @@ def _parse_entry(
                 problem=problem,
             )
         )
-    digits = weight if not weight or _is_number(weight) else plain_digits(weight)
-    votes = int(digits) if _is_number(digits) else 0
-    if weight and not 0 < votes <= MAX_WEIGHT:
-        say(
-            Message(
-                f"the weight {weight!r} is not a whole number from 1 to {MAX_WEIGHT:,}",
-                code="weight-invalid",
-                weight=weight,
-                most=MAX_WEIGHT,
-            )
-        )
-        votes = 0
     keys = None
     try:
         keys = _parse_keys(cell("key"), cell("login key"), cell("ballot key"), key_folder)
@@ -361,7 +431,7 @@ def _parse_entry(
     member = cell("member number")
     given = {"weight": weight, "group": group, "email": address, "member number": member}
     empty = tuple(field for field, text in given.items() if not text and field in columns)
-    return Entry(row.line, name, group, votes, keys, on_roll, member, email, empty=empty)
+    return Entry(row.line, name, group, 0, keys, on_roll, member, email, empty=empty)
 
 
 def is_email(text: str) -> bool:

@@ -17,6 +17,7 @@ from quorate_common.messages import Message
 from quorate_counting.formats.table import Row as Row  # noqa: PLC0414
 from quorate_counting.formats.table import Table, read_tables
 from quorate_counting.formats.text import InputError
+from quorate_counting.shares import WeightUnit
 from quorate_proto.v1.roll_pb2 import Voter
 
 MAX_BYTES = 256 << 20  # two million voters with long names
@@ -132,13 +133,15 @@ def voter_row(voter: Voter) -> list[str]:
     return [voter.name, voter.group, str(voter.weight or 1), number, *keys]
 
 
-def roll_as_csv(roll: Iterable[Voter]) -> str:
-    """Return the roll as CSV with a header."""
+def roll_as_csv(roll: Iterable[Voter], unit: WeightUnit | None = None) -> str:
+    """Return the roll as CSV with a header. With a unit, `share` takes the place of `weight`."""
     text = io.StringIO(newline="")
     rows = csv.writer(text)
-    rows.writerow(COLUMNS)
+    rows.writerow("share" if unit and title == "weight" else title for title in COLUMNS)
     for voter in roll:
         cells = voter_row(voter)
         cells[_NUMBER_COLUMN] = format_roll_number(voter.number) if voter.number else ""
+        if unit:
+            cells[COLUMNS.index("weight")] = unit.format(voter.weight or 1)
         rows.writerow(escape_formulas(cells))
     return text.getvalue()

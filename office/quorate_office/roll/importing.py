@@ -14,13 +14,17 @@ from typing import NamedTuple
 from quorate_client import Client, LocalError, PutRollBatchOutcome, RollChanged
 from quorate_client.errors import local_error
 from quorate_common import sample_members
+from quorate_common.messages import Message
+from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
-from quorate_office.roll import intents
+from quorate_counting.shares import WeightUnit
+from quorate_office.roll import intents, units
 from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.csv_import import ListOptions, read_with_unit
 from quorate_office.roll.electorates.upkeep import Renewal, follow_roll, replacing_codes
+from quorate_office.roll.findings import Finding
 from quorate_office.roll.import_settings import (
     ImportSettings,
     Remembered,
@@ -30,6 +34,7 @@ from quorate_office.roll.import_settings import (
 from quorate_office.roll.inspection import inspect_member_list
 from quorate_office.roll.latecomers import Latecomers, find_latecomers
 from quorate_office.roll.plan import Plan, compare, find_respelled, leaves_address
+from quorate_office.roll.units import ShareSettings, share_settings
 from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000
@@ -80,6 +85,9 @@ class Preview:
         without_code: members who stay, and whose valid code is not in the code list.
         settings: to remember for the next import.
         replaced: the corrections by hand that the plan knows of.
+        shares: the unit of the plan's weights, and whether lines were added up.
+        former_shares: what the store has.
+        total_weight: of the file's members.
     """
 
     choices: ImportChoices
@@ -91,6 +99,14 @@ class Preview:
     without_code: Sequence[Voter]
     settings: ImportSettings
     replaced: Replaced
+    shares: ShareSettings = field(default_factory=ShareSettings)
+    former_shares: ShareSettings = field(default_factory=ShareSettings)
+    total_weight: int = 0
+
+    @property
+    def changes_unit(self) -> bool:
+        """Whether it gives the list another unit, or finishes doing so."""
+        return self.shares.unit != self.former_shares.unit or self.former_shares.is_changing
 
     @property
     def count(self) -> int:
@@ -100,7 +116,8 @@ class Preview:
     @property
     def has_work(self) -> bool:
         """Whether it can be applied, and has changes or new codes to offer."""
-        return not self.refusal and bool(self.count or self.without_code or self.plan.exposed)
+        has_changes = self.count or self.changes_unit
+        return not self.refusal and bool(has_changes or self.without_code or self.plan.exposed)
 
     @property
     def left_alone(self) -> list[Voter]:
@@ -153,7 +170,11 @@ def preview_import(
     client: Client, letters: CodeList | None, file: MemberList, choices: ImportChoices
 ) -> Preview:
     """Compare a list with the roll. Raises LocalError if it cannot be read at all."""
-    entries = read_member_list(*file)
+    former, asked = share_settings(letters), file.options
+    sums = former.sums if asked.sums_weights is None else asked.sums_weights
+    unit = former.unit if asked.weight_unit is None else asked.weight_unit
+    options = replace(asked, weight_unit=unit, sums_weights=sums)
+    entries, unit = read_with_unit(file.content, file.path, options)
     if letters is not None:
         intents.settle_if_idle(client, letters)
     roll = client.list_voters(page_size=_PAGE_SIZE)
@@ -174,7 +195,9 @@ def preview_import(
     removing = replace(plan, absent=removed)
     if letters is not None:
         plan.exposed.extend(_still_exposed(letters, removing, roll))
-    return Preview(
+    changes_unit = unit != former.unit or former.is_changing
+    plan.findings.extend(_without_share(plan, unit, changes_unit=changes_unit))
+    preview = Preview(
         choices=choices,
         plan=plan,
         removed=removed,
@@ -184,7 +207,47 @@ def preview_import(
         without_code=RollUpdater(client, letters).without_code(removing, roll, remove=True),
         settings=ImportSettings.of(entries, file.options),
         replaced=replaced,
+        shares=ShareSettings(unit, sums),
+        former_shares=former,
+        total_weight=sum(entry.weight for entry in entries.voters),
     )
+    return replace(preview, refusal=preview.refusal or _unit_refusal(client, letters, preview))
+
+
+def _without_share(plan: Plan, unit: WeightUnit, *, changes_unit: bool) -> list[Finding]:
+    """Report members who would get the weight 1 of a unit, or keep a weight of another unit."""
+    wrong = {finding.line for finding in plan.wrong}
+    found = list[Finding]()
+    for entry in [*plan.new * bool(unit), *plan.known * changes_unit]:
+        if not entry.weight and entry.line not in wrong:
+            name = entry.display_name
+            text = f"{quoted(name)} has no share; fill it in, or add --map weight=COLUMN"
+            found.append(Finding(entry.line, Message(text, code="share-missing", name=name)))
+    lines = {finding.line for finding in found}
+    plan.findings[:] = (f for f in plan.findings if f.code != "cell-empty" or f.line not in lines)
+    return found
+
+
+def _unit_refusal(client: Client, letters: CodeList | None, preview: Preview) -> LocalError | None:
+    """Return why the list's unit cannot change, if it would."""
+    if not preview.changes_unit:
+        return None
+    if letters is None:
+        return LocalError("give --codes FILE.csv, with which the unit is kept; nothing was done")
+    if others := [voter.display_name or voter.name for voter in preview.left_alone]:
+        return local_error(
+            f"the shares get the unit {preview.shares.unit.text or 1}, so the file must have every "
+            f"member, and it lacks {listing(others)}; add them, or --remove-absent. Nothing was "
+            "done",
+            code="weight-unit-partial",
+            unit=preview.shares.unit.text or 1,
+            names=listing(others),
+        )
+    try:
+        units.check_unit_can_change(client)
+    except LocalError as error:
+        return error.with_traceback(None)
+    return None
 
 
 def apply_import(  # noqa: PLR0913 - the officer's answers
@@ -213,6 +276,7 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
         if letters is not None:
             preview.settings.save(letters)
             _note_exposed(letters, plan, recoded)
+            preview.shares._replace(is_changing=preview.changes_unit).save(letters)
         with _replacing(client, letters, plan) as renewed:
             changes = updater.apply(replace(plan, absent=list(preview.removed)), remove=True)
         new_codes = RollChanged(PutRollBatchOutcome.DONE, 0)
@@ -222,6 +286,7 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
             end_corrections(letters, plan.ended_corrections)
         if letters is not None:
             follow_roll(client, letters)  # everybody: an earlier attempt may have been killed
+            _settle_unit(client, letters, preview, changes)
     return Imported(
         changes,
         new_codes,
@@ -229,6 +294,15 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
         bool(plan.new or plan.renamed) and not client.get_roll_head().takes_details,
         renewed,
     )
+
+
+def _settle_unit(client: Client, letters: CodeList, preview: Preview, changes: RollChanged) -> None:
+    """Unmark the list if all its weights have the new unit, or all still have the former one."""
+    if preview.changes_unit and changes.outcome == PutRollBatchOutcome.DONE:
+        units.spread_unit(client, preview.shares.unit)
+        preview.shares.save(letters)
+    elif preview.changes_unit and not changes.done:
+        preview.former_shares.save(letters)
 
 
 def _replacing(
@@ -290,7 +364,10 @@ def _check(
             f"{_count(plan.renamed, 'corrected name')}: give --codes FILE.csv, which has the "
             "names for the letters; nothing was done"
         )
-    if letters is not None and replaced_values(letters) != preview.replaced:
+    if refusal := _unit_refusal(client, letters, preview):
+        raise refusal
+    is_outdated = share_settings(letters) != preview.former_shares
+    if letters is not None and (is_outdated or replaced_values(letters) != preview.replaced):
         problem = "a member was corrected after the list was checked; nothing was done"
         raise local_error(problem, code="import-outdated")
 

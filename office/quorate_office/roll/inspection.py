@@ -23,6 +23,7 @@ from quorate_office.roll.columns import (
     find_by_content,
     find_column,
     find_columns,
+    find_shares,
     guess_header,
     has_header,
 )
@@ -112,6 +113,7 @@ def inspect_member_list(
     at, fields = _find_header(table, path)
     header, rows = table.rows[at], without_remarks(table.rows, at, fields, [])
     fields |= find_by_content(header, rows, fields, {})
+    fields |= find_shares(header, rows, fields, whole_too=False)
     if are_row_numbers(header, rows, fields.get("member number", ())):
         del fields["member number"]
     personal = {at for name in ("name", "email", "member number") for at in fields.get(name, ())}

@@ -5,6 +5,7 @@ functions that change one raise `MemberError` for a wrong value and `RollRefused
 refuses. Nothing is changed then.
 """
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple, TypedDict, Unpack
@@ -19,7 +20,7 @@ from quorate_client import (
     RollChanged,
 )
 from quorate_common import sample_members
-from quorate_common.messages import Message
+from quorate_common.messages import Message, message_of
 from quorate_counting.display import quoted
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater, open_elections
@@ -39,7 +40,9 @@ from quorate_office.roll.electorates.upkeep import follow_roll, replacing_codes
 from quorate_office.roll.matching import Matcher, Person, person_of, typo_variants
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan, leaves_address
 from quorate_office.roll.roll_copy import search_text
+from quorate_office.roll.shares import parse_share
 from quorate_office.roll.stored_codes import Intent
+from quorate_office.roll.units import settled_unit
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter
@@ -121,6 +124,23 @@ def count_by_group(members: Iterable[Member]) -> dict[str, int]:
     return dict(sorted(Counter(each.group for each in members).items()))
 
 
+def read_weight(letters: CodeList | None, text: str, *, decimal_mark: str = "") -> int:
+    """Return a typed share as a weight in the list's unit. Without a unit, an empty one is 1.
+
+    Raises MemberError, and LocalError while the unit is changing.
+    """
+    unit, text = settled_unit(letters), text.strip()
+    if not unit and re.fullmatch("([+-]?[0-9]{1,16})?", text):
+        return int(text or 1)  # its range is checked with the member
+    if not text:
+        problem = Message("the members have shares; give one with --weight", code="share-empty")
+        raise MemberError(problem, "weight")
+    try:
+        return parse_share(text, unit, decimal_mark=decimal_mark)
+    except LocalError as error:
+        raise MemberError(message_of(error), "weight") from None
+
+
 def add_member(  # noqa: PLR0913 - a member has that many properties
     client: Client,
     letters: CodeList,
@@ -136,8 +156,9 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
 
     Somebody with the name or the member number of a voter is refused with the code "namesake",
     unless `namesake` confirms that they are another person. `group` may be left out while the roll
-    has only the default group.
+    has only the default group. `weight` is whole; see `read_weight`.
     """
+    settled_unit(letters)
     name, group, email, number = tidy(name), tidy(group), email.strip(), tidy(member_number)
     _check(name, email, number, group or None, weight)
     _check_no_samples(group)
@@ -181,6 +202,8 @@ def edit_member(  # noqa: PLR0913 - a member has that many properties
         number = before.member_number if member_number is None else tidy(member_number)
         group = before.group if group is None or group == before.group else tidy(group)
         weight = before.weight if weight is None else weight
+        if weight != before.weight:
+            settled_unit(letters)
         _check(name, email, number, None if group == before.group else group, weight)
         if group != before.group:
             _check_no_samples(group, before.group)

@@ -1,4 +1,4 @@
-"""Finds people whom a member list has once for each of their memberships."""
+"""Finds people whom a member list has once for each of their memberships, or their flats."""
 
 from collections.abc import Sequence
 
@@ -7,12 +7,66 @@ from quorate_counting.display import quoted
 from quorate_counting.formats.table import Row, fold, heading_key
 from quorate_office.roll.columns import Columns
 from quorate_office.roll.findings import Finding, note
+from quorate_proto.signing.confusables import tidy
 
 _PERSONAL = (
     *("contactid", "personid", "individualid", "constituentid", "userid", "kontaktid"),
     *("dateofbirth", "birthdate", "dob", "geburtsdatum"),
 )
 """Headings of values that all of a person's memberships share, and that namesakes do not."""
+_MAX_NAMESAKES = 100
+
+
+def rows_by_owner(
+    header: Row, rows: Sequence[Row], columns: Columns, *, has_namesakes: bool
+) -> tuple[list[list[Row]], list[Finding]]:
+    """Return the rows in groups whose weights can be added up, and why others cannot be.
+
+    One owner's rows have one name, and nothing that would let them pass for two people's.
+    """
+    contact, email = _contact_column(header), columns.get("email", ())
+    number, weight = columns.get("member number", ()), columns.get("weight", ())
+    alike = [at for name, its in columns.items() if name.endswith(("group", "key")) for at in its]
+
+    def are_one(row: Row, other: Row) -> bool:
+        ids, numbers, addresses = (
+            {fold(each.text(places)).lstrip("0") for each in (row, other)}
+            for places in (contact, number, email)
+        )
+        if len(ids) == 1 and all(ids):
+            return True
+        if all(numbers):
+            is_shared = len(addresses) == 1 and all(addresses) and not has_namesakes
+            return len(numbers) == 1 or (is_shared and not all(ids))
+        return len(addresses) == 1 or not all(addresses)
+
+    by_name, owners, findings = dict[str, list[list[Row]]](), list[list[Row]](), list[Finding]()
+    for row in rows:
+        known = by_name.setdefault(name, []) if (name := tidy(row.text(columns["name"]))) else []
+        same = [each for each in known[:_MAX_NAMESAKES] if are_one(row, each[0])]
+        same = [each for each in same if all(are_one(row, it) for it in each[-_MAX_NAMESAKES:])]
+        if len(same) != 1:  # with several, the line is reported as a duplicate
+            known.append([row])
+            owners.append(known[-1])
+            continue
+        first = same[0][0]
+        if row.text(alike) == first.text(alike) and row.text(weight) and first.text(weight):
+            same[0].append(row)
+            continue
+        message = Message(
+            f"{quoted(name)} is also on line {first.line}; to add them up, give both lines a "
+            "weight and the same group",
+            code="weights-unsummable",
+            name=name,
+            line=first.line,
+        )
+        findings.append(Finding(row.line, message))
+    return owners, findings
+
+
+def _contact_column(header: Row) -> list[int]:
+    keys = list(map(heading_key, header.cells))
+    return [keys.index(key) for key in _PERSONAL if key in keys][:1]
 
 
 def one_row_each(
@@ -23,8 +77,7 @@ def one_row_each(
     Rows with one name and one contact id are one person. With only the name and the address to go
     by, they may be parent and child. That is an error unless the officer says `has_namesakes`.
     """
-    keys = list(map(heading_key, header.cells))
-    personal = [keys.index(key) for key in _PERSONAL if key in keys][:1]
+    personal = _contact_column(header)
     email, number = columns.get("email", ()), columns.get("member number", ())
     group = columns.get("group", ())
     seen, kept, findings = dict[tuple[str, str], Row](), list[Row](), list[Finding]()

@@ -4,15 +4,31 @@ Rule 1. All weights of a list have one unit, which the store keeps.
 Rule 2. An import that changes the unit marks the list before it changes any weight, and unmarks it
         after the last. Until then nothing else reads or writes a share.
 Rule 3. A definition that uses weights states the list's unit. Without a list, it keeps its own.
+Rule 4. The unit changes only for the whole list at once, and not while votes are counted by it.
 """
 
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from quorate_client.errors import local_error
+from quorate_client import ActionOutcome, Client, ElectionState, Meeting, MeetingState
+from quorate_client.errors import LocalError, local_error
+from quorate_common.messages import Message
 from quorate_counting.definition import Definition
+from quorate_counting.formats.model import listing
+from quorate_counting.questions import Question
+from quorate_counting.rules import Quorum
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.credentials import CodeList
+from quorate_proto.signing.encoding import from_json
+from quorate_proto.v1.office_pb2 import Draft
+from quorate_record.meetings import MeetingTerms, VoteDraft
+
+_PAGE_SIZE = 1000
+
+
+class UnitError(LocalError):
+    """A rule or a share has no clear meaning in the list's unit."""
 
 
 class ShareSettings(NamedTuple):
@@ -48,11 +64,7 @@ def weight_unit(letters: CodeList | None) -> WeightUnit:
 def settled_unit(letters: CodeList | None) -> WeightUnit:
     """Return the unit, to store a share or to count by. Raises LocalError (rule 2)."""
     if (settings := share_settings(letters)).is_changing:
-        raise local_error(
-            "an import that changes the unit of the shares has not finished; import the whole "
-            "member list again",
-            code="weight-unit-changing",
-        )
+        raise _unfinished()
     return settings.unit
 
 
@@ -60,6 +72,114 @@ def with_unit(definition: Definition, letters: CodeList | None) -> Definition:
     """Return the definition as rule 3 has it. Raises LocalError."""
     if not definition.uses_weights:
         return replace(definition, weight_unit="")
+    if letters is not None and letters.exists:
+        definition = replace(definition, weight_unit=settled_unit(letters).text)
+    if "." in definition.weight_unit and _has_fixed_weight(definition):
+        raise _fixed_weight_error()
+    return definition
+
+
+def with_unit_of(letters: CodeList | None, terms: MeetingTerms) -> MeetingTerms:
+    """Return a meeting's terms with the list's unit, if the list is here. Raises LocalError."""
     if letters is None or not letters.exists:
-        return definition
-    return replace(definition, weight_unit=settled_unit(letters).text)
+        return terms
+    return replace(terms, weight_unit=settled_unit(letters).text)
+
+
+def check_rules(terms: MeetingTerms, drafts: Iterable[VoteDraft]) -> None:
+    """Raise LocalError for a rule that could be taken for shares as well as for weights."""
+    if "." in terms.weight_unit and _has_fixed_weights(terms, drafts):
+        raise _fixed_weight_error()
+
+
+def _fixed_weight_error() -> UnitError:
+    text = (
+        "the members have shares with decimals, so a quorum or a majority by weight cannot be a "
+        'fixed number; write it as a fraction of all shares, such as "1/2"'
+    )
+    return UnitError(Message(text, code="weight-rule-fixed"))
+
+
+def _is_fixed(quorum: Quorum | None) -> bool:
+    return quorum is not None and quorum.by != "heads" and not quorum.threshold.denominator
+
+
+def _has_fixed_weight(definition: Definition) -> bool:
+    """Return whether a rule names a number of weights, whose meaning depends on the unit."""
+
+    def has_one(question: Question) -> bool:
+        majority = question.majority if definition.is_weighted(question) else None
+        return _is_fixed(question.quorum) or bool(majority and not majority.threshold.denominator)
+
+    return any(map(has_one, definition.questions))
+
+
+def _has_fixed_weights(terms: MeetingTerms, drafts: Iterable[VoteDraft]) -> bool:
+    definitions = (each.definition(terms, 0) for each in drafts)
+    return _is_fixed(terms.quorum) or any(map(_has_fixed_weight, definitions))
+
+
+def check_unit_can_change(client: Client) -> None:
+    """Raise LocalError if something depends on the present unit (rule 4)."""
+    if names := list(_counting_by_unit(client)):
+        raise local_error(
+            f"the unit of the shares cannot change while {listing(names)} is under way; import "
+            "the list afterwards. Nothing was done",
+            code="weight-unit-in-use",
+            names=listing(names),
+        )
+    names = [each.name for each, it in _weighted_drafts(client) if _has_fixed_weight(it)]
+    for meeting in _planned_meetings(client):
+        if _has_fixed_weights(meeting.terms, (vote.draft for vote in meeting.votes)):
+            names.append(meeting.name)
+    if names:
+        raise local_error(
+            f"another unit would change the meaning of a quorum or a majority in {listing(names)}; "
+            'first write it as a fraction, such as "1/2". Nothing was done',
+            code="weight-unit-in-rule",
+            names=listing(names),
+        )
+
+
+def _counting_by_unit(client: Client) -> Iterator[str]:
+    yield from (each.name for each in client.list_meetings() if each.state == MeetingState.OPEN)
+    for each in client.list_elections(page_size=_PAGE_SIZE):
+        is_running = each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
+        if (is_running or each.paper.awaited) and not each.meeting:
+            details = client.get_election_details(each.name, as_officer=True)
+            yield from [each.name] * details.definition.uses_weights
+
+
+def _weighted_drafts(client: Client) -> Iterator[tuple[Draft, Definition]]:
+    for listed in client.list_drafts(page_size=_PAGE_SIZE):
+        draft = client.get_draft(listed.name)
+        if (definition := Definition.from_json(from_json(draft.definition))).uses_weights:
+            yield draft, definition
+
+
+def _planned_meetings(client: Client) -> list[Meeting]:
+    planned = (each for each in client.list_meetings() if each.state == MeetingState.PLANNED)
+    return [client.get_meeting(each.name) for each in planned]
+
+
+def spread_unit(client: Client, unit: WeightUnit) -> None:
+    """Give the drafts and the planned meetings a new unit. Raises LocalError; then repeat it."""
+    acts = [
+        client.put_draft(it.name, replace(old, weight_unit=unit.text), replaces=it.definition_hash)
+        for it, old in _weighted_drafts(client)
+        if old.weight_unit != unit.text
+    ]
+    acts += (
+        client.put_meeting(
+            it.name, replace(it.terms, weight_unit=unit.text), replaces=it.terms.digest
+        )
+        for it in _planned_meetings(client)
+        if it.terms.weight_unit != unit.text
+    )
+    if any(each.outcome != ActionOutcome.DONE for each in acts):
+        raise _unfinished()
+
+
+def _unfinished() -> UnitError:
+    text = "an import that changes the shares' unit has not finished; import the whole list again"
+    return UnitError(Message(text, code="weight-unit-changing"))

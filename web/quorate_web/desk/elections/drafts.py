@@ -16,11 +16,12 @@ from starlette.responses import Response
 from quorate_client import ActionOutcome, LocalError, NotFound, QuorateError, WrittenElection
 from quorate_common.data_format import DataFormat
 from quorate_counting.definition import Definition
-from quorate_office.election_toml import Table, write_attachments
+from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
 from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.units import UnitError
 from quorate_office.runoff import questions_to_repeat, sealed_terms
 from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
 from quorate_proto.signing.encoding import from_base64, to_base64
@@ -173,6 +174,8 @@ async def write(ctx: DeskContext) -> Response:
         return await _form(ctx, filled, 409, errors=[FieldError("title", describe_error(taken))])
     except EndPassedError as error:
         return await _form(ctx, filled, 422, errors=[FieldError("ends", describe_error(error))])
+    except UnitError as error:
+        return await _form(ctx, filled, 422, errors=[FieldError("quorum", describe_error(error))])
 
 
 async def _named(ctx: DeskContext, filled: FormFields) -> FormFields:
@@ -332,6 +335,7 @@ async def _form(
         methods=METHOD_NAMES,
         preview=preview_ballot(filled),
         questions=questions_in(filled),
+        usual_paper_days=USUAL_PAPER_DAYS,
         zones=zone_options(form_value(filled, "zone")),
         **hints,
     )

@@ -13,6 +13,7 @@ from typing import cast
 from zoneinfo import ZoneInfo
 
 from quorate_client import SealedTerms, WrittenElection
+from quorate_client.models import DAY_S
 from quorate_client.validation import format_duration, from_microseconds
 from quorate_common.messages import message_of
 from quorate_counting.definition import (
@@ -95,6 +96,7 @@ _ANY_ELECTION = {
     "ends": ["2100-01-01T00:00"],
     "zone": ["UTC"],
     "sealed": ["no"],
+    "weighted": ["yes"],
 }
 _QUESTION_FIELD = re.compile(r"q([0-9]{1,3})\.([a-z0-9_]+)")
 
@@ -173,6 +175,7 @@ def fields_of(
         "audience": [definition.audience],
         "latecomers": ["" if definition.latecomers is None else str(definition.latecomers)],
     }
+    filled |= _paper_fields(definition.paper_s)
     if sealed is not None and sealed.key_holder:
         is_usual = sealed.min_class == SealedTerms.held_by_officer().min_class
         filled |= {"sealed": [OFFICER], HELD_MIN_CLASS: ["" if is_usual else str(sealed.min_class)]}
@@ -199,6 +202,13 @@ def fields_of(
         filled["weighted"] = ["no"]
         questions = [{**each, "weighted": ""} for each in questions]
     return with_questions(filled, questions)
+
+
+def _paper_fields(seconds: int) -> FormFields:
+    """Return the fields for paper. A file's time that is no whole number of days keeps its unit."""
+    days, rest = divmod(seconds, DAY_S)
+    shown = format_duration(timedelta(seconds=seconds)) if rest else str(days)
+    return {"paper": ["yes"], "paper_days": [shown]} if seconds else {}
 
 
 def _time_field(moment_us: int, zone: str) -> str:
@@ -258,6 +268,7 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
         field = _field(filled, error.place)
         field = "title" if field == "name" and "sealed" not in table else field
         field = HELD_MIN_CLASS if field == "min_class" and "key_holder" in table else field
+        field = "paper_days" if field == "paper" else field
         raise FormError(FieldError(field, _error_text(table, error))) from None
     if election.sealed is None or not election.definition.uses_weights:
         return election, table
@@ -334,9 +345,10 @@ def _table(filled: FormFields) -> Table:
     table |= {flag: True for flag in FLAGS if form_value(filled, fields.get(flag, flag))}
     if text := form_value(filled, "latecomers").strip():
         table["latecomers"] = read_number("latecomers", text)
-    audience = form_value(filled, "audience")
+    audience, days = form_value(filled, "audience"), form_value(filled, "paper_days").strip()
     optional = {
         "codes": form_value(filled, "codes"),
+        "paper": form_value(filled, "paper") and (f"{days}d" if days.isdecimal() else days or True),
         "audience": "" if audience == PUBLIC else audience,
         "description": read_paragraphs(form_value(filled, "description")),
         "quorum": rule_table("quorum", {name: form_value(filled, name) for name in filled}),

@@ -26,7 +26,7 @@ Fields = Mapping[str, str]
 NUMBERS = ("seats", "min", "max", "top", "runoff", "option_quorum")
 FLAGS = ("casting_vote", "no_opinion", "shuffle")
 NO_QUORUM = "0"
-_BASE_KEYS = {"quorum": "by", "majority": "of", "threshold": ""}
+_BASE_KEYS = {"quorum": "by", "majority": "of", "heads_majority": "of", "threshold": ""}
 _DETAILS = ("statement", "link", "photo")
 _DETAILS_FIELD = re.compile(r"c([0-9]{1,3})_([a-z]+)")
 
@@ -65,6 +65,11 @@ def question_table(prefix: str, fields: Fields) -> Table:
         "details": _details(prefix, fields),
     }
     table |= {name: value for name, value in optional.items() if value}
+    if fields.get("heads"):
+        table["heads_majority"] = table.get("heads_majority") or table.get("majority", {})
+    elif "heads_majority" in table:
+        error = lazy("Tick “It needs a majority of both heads and shares”, or clear this.")
+        raise FormError(FieldError(f"{prefix}heads_majority", error))
     if fields.get("quorum", "").strip() == NO_QUORUM:
         table["quorum"] = False
     if weighted := fields.get("weighted"):
@@ -180,6 +185,8 @@ def question_fields(question: Question, statements: Mapping[str, str]) -> dict[s
     """Return a question's fields. `statements` has the text of each long statement, by hash."""
     members = question_settings(question)
     fields = {name: str(members[name]) for name in NUMBERS if name in members}
+    if question.heads_majority == question.required_majority:
+        members.pop("heads_majority", None)  # so it follows when the other one is edited
     for name in _BASE_KEYS:
         fields |= rule_fields(name, cast("Table", members.get(name, {})))
     if question.details:
@@ -200,6 +207,7 @@ def question_fields(question: Question, statements: Mapping[str, str]) -> dict[s
         choices = choices[:-1]
     return fields | {
         **{name: "yes" if getattr(question, name) else "" for name in ("blank", *FLAGS)},
+        "heads": "yes" if question.heads_majority else "",
         "id": question.id,
         "text": question.text,
         "description": question.description,

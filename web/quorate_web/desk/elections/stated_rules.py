@@ -20,7 +20,13 @@ def stated_rules(ctx: DeskContext, definition: Definition) -> list[tuple[Questio
             sentences.append(gettext("Seats: {}.").format(question.seats))
         names = list(map(isolated, question.choices))
         weighted = definition.is_weighted(question)
-        sentences += describe_rules(question, weighted=weighted, gettext=gettext, names=names)
+        sentences += describe_rules(
+            question,
+            weighted=weighted,
+            gettext=gettext,
+            names=names,
+            weight_unit=definition.weight_unit,
+        )
         sentences += describe_tie_rule(question, gettext)
         if question.ties == "lot" and not method.is_motion:
             sentences.append(gettext("To hold a run-off instead, edit the question."))

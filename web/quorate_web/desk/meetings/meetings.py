@@ -21,7 +21,7 @@ from quorate_counting.rules import Quorum
 from quorate_office.electorate.export import read_link
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
-from quorate_office.meetings.changes import change_terms, create_meeting
+from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
 from quorate_office.meetings.minutes import Minutes, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -86,6 +86,7 @@ def _fields_of(meeting: Meeting, zone: str) -> FormFields:
         "check_in": "self" if terms.self_check_in else "door",
         "description": terms.description,
         "max_proxies": str(terms.max_proxies),
+        "paper": "yes" if terms.paper else "",
         "quorum_counts": quorum.counts if quorum else "represented",
         "starts": written(from_microseconds(terms.starts_us), zone) if terms.starts_us else "",
         "title": terms.title,
@@ -190,7 +191,7 @@ def _read_terms(ctx: DeskContext) -> MeetingTerms:
     if starts := form_value(filled, "starts"):
         moment = parse_time(moment_of("starts", starts, ctx.zone))
         starts_us = timestamp(moment, "starts").ToMicroseconds()
-    return MeetingTerms(
+    terms = MeetingTerms(
         meeting_id=sha256(ctx.action_id).digest()[:ID_BYTES],
         title=title,
         groups=tuple(sorted(groups)),
@@ -204,6 +205,7 @@ def _read_terms(ctx: DeskContext) -> MeetingTerms:
         audience=MEMBERS if form_value(filled, "audience") == MEMBERS else PUBLIC,
         officers_see_voters=bool(form_value(filled, "officers_see_voters")),
     )
+    return with_paper(terms, allowed=bool(form_value(filled, "paper")))
 
 
 def check_length(field: str, text: str, most: int) -> None:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
 from quorate_client import Client, NotDone
@@ -14,6 +15,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
+from quorate_office.roll.units import weight_unit
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.new_codes import elections_with, send_new_codes, unreplaced_texts
@@ -51,8 +53,12 @@ async def _form(
 ) -> Response:
     """Show a member's page, or with None the form for a new one."""
     logins = [member.login_id] if member else []
-    groups, late = await ctx.desk.members(
-        lambda found: (found.counts().by_group, find_latecomers(found.client, logins))
+    groups, late, unit = await ctx.desk.members(
+        lambda it: (
+            it.counts().by_group,
+            find_latecomers(it.client, logins),
+            weight_unit(it.letters),
+        )
     )
     groups.pop(practice.GROUP, None)
     missed = {each.election.name for each in late}
@@ -73,6 +79,7 @@ async def _form(
         outcome=ctx.query("done"),
         renewed_in=ctx.query("renewed").splitlines(),
         used_in=ctx.query("used").splitlines(),
+        unit=unit.text,
         usual_group=max(groups, key=groups.__getitem__, default=DEFAULT_GROUP),
     )
 
@@ -137,12 +144,20 @@ async def _replace_and_send(ctx: DeskContext, edited: members.Edited) -> Respons
     )
 
 
+def typed_weight(ctx: DeskContext, letters: CodeList) -> int:
+    """Return the weight in a form's `weight_field`. Raises FormError and MemberError."""
+    text = form_value(ctx.filled, "weight").strip()
+    if not weight_unit(letters):
+        return read_number("weight", text or "1")
+    return members.read_weight(letters, text, decimal_mark=get_decimal_symbol(ctx.language))
+
+
 def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited:
     name, email, number, group = (
         form_value(ctx.filled, field).strip()
         for field in ("display_name", "email", "member_number", "group")
     )
-    weight = read_number("weight", form_value(ctx.filled, "weight").strip() or "1")
+    weight = typed_weight(ctx, letters)
     details: dict[str, Any] = {
         "email": email,
         "member_number": number,

@@ -3,6 +3,7 @@
 import asyncio
 from datetime import datetime
 from functools import partial
+from typing import NamedTuple
 
 from starlette.concurrency import run_in_threadpool
 from starlette.responses import Response
@@ -11,6 +12,7 @@ from quorate_office import practice
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.directory import Counts, Directory
 from quorate_office.roll.members import Member
+from quorate_office.roll.units import settled_unit, weight_unit
 from quorate_office.sealed.freezes import planned_ends
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.paging import (
@@ -20,6 +22,15 @@ from quorate_web.desk.paging import (
     fetch_page,
 )
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
+
+
+class _Listing(NamedTuple):
+    """A page of members. If they have shares of a `unit`, `total` is that of their group."""
+
+    counts: Counts
+    page: TablePage[Member]
+    unit: str
+    total: int
 
 
 async def frozen_until(ctx: DeskContext) -> datetime | None:
@@ -42,31 +53,34 @@ async def roll(ctx: DeskContext) -> Response:
     """Show the members who match the query, or ask for a list if there are none yet."""
     wanted, group = ctx.query("q").strip(), ctx.query("group")
 
-    def read(directory: Directory) -> tuple[Counts, TablePage[Member]]:
+    def read(directory: Directory) -> _Listing:
         search = partial(
             directory.search, wanted, group=group, without_email=ctx.query("email") == "none"
         )
-        return directory.counts(), fetch_page(ctx, lambda at, most: search(offset=at, limit=most))
+        page = fetch_page(ctx, lambda at, most: search(offset=at, limit=most))
+        unit = weight_unit(directory.letters).text
+        weights = directory.count_signed().items() if unit else ()
+        total = sum(
+            weight * n for (of, weight), n in weights if of != practice.GROUP and group in {"", of}
+        )
+        return _Listing(directory.counts(), page, unit, total)
 
     if ctx.is_unreachable:
 
-        def read_copy() -> tuple[Counts, TablePage[Member]]:
+        def read_copy() -> _Listing:
             with ctx.desk.connect() as client:
                 return read(Directory.offline(client, ctx.desk.codes()))
 
-        counts, page = await run_in_threadpool(read_copy)
-        return ctx.render_desk(
-            "members/list.html", counts=counts, freezes=[], frozen_until=None, page=page
-        )
-    counts, page = await ctx.desk.members(read)
-    if not (wanted or group) and counts.by_group.keys() <= {practice.GROUP}:
-        return ctx.render_desk("members/upload.html", is_first=True, samples=page.rows)
+        copied = (await run_in_threadpool(read_copy))._asdict()
+        return ctx.render_desk("members/list.html", freezes=[], frozen_until=None, **copied)
+    found = await ctx.desk.members(read)
+    if not (wanted or group) and found.counts.by_group.keys() <= {practice.GROUP}:
+        return ctx.render_desk("members/upload.html", is_first=True, samples=found.page.rows)
     return ctx.render_desk(
         "members/list.html",
-        counts=counts,
         freezes=await orphaned_freezes(ctx),
         frozen_until=await frozen_until(ctx),
-        page=page,
+        **found._asdict(),
     )
 
 
@@ -74,6 +88,7 @@ async def roll(ctx: DeskContext) -> Response:
 async def export(ctx: DeskContext) -> Response:
     """Download the roll as CSV, without codes."""
     everybody = [each async for each in ctx.client.list_voters(page_size=PAGE_SIZE)]
-    written = roll_as_csv(everybody).encode("utf-8-sig")  # Excel looks for the mark
+    unit = await asyncio.to_thread(lambda: settled_unit(ctx.desk.codes()))
+    written = roll_as_csv(everybody, unit).encode("utf-8-sig")  # Excel looks for the mark
     headers = {"Content-Disposition": 'attachment; filename="roll.csv"'}
     return Response(written, media_type="text/csv", headers=headers)

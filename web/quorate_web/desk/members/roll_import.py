@@ -14,13 +14,14 @@ from starlette.responses import JSONResponse, Response
 
 from quorate_client import LocalError, PutRollBatchOutcome
 from quorate_common.memory import return_freed_memory
+from quorate_common.messages import Message
 from quorate_office import practice, sharing
 from quorate_office.electorate import Replaced
 from quorate_office.jobs.roll_import import ImportJob
 from quorate_office.roll import importing
 from quorate_office.roll.columns import HeaderError
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import ListOptions
+from quorate_office.roll.csv_import import SUMMABLE, ListOptions
 from quorate_office.roll.csv_table import EncodingError
 from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import summarize
@@ -56,7 +57,7 @@ MAX_SHOWN = 200
 """The most lines of one kind that are listed. The rest are counted."""
 _CHOSEN = frozenset({"csv-unused-columns", "sheet-chosen", "filter-value-unknown", "group-default"})
 """Notes that repeat what the officer has just chosen."""
-_ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "filter-leaves-out"})
+_ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "filter-leaves-out", "weights-summed"})
 """Notes that need no checking."""
 _ANSWER = re.compile("line-([0-9]{1,9})")
 _TOO_LARGE = lazy(
@@ -111,6 +112,9 @@ class _Upload:
             filters=filters,
             number_namesakes=bool(form_value(filled, "namesakes")),
             reads_key_files=not desk.hosted,
+            picks_unit=True,
+            decimal_mark={"point": ".", "comma": ","}.get(form_value(filled, "mark"), ""),
+            sums_weights={"yes": True, "no": False}.get(form_value(filled, "sum")),
         )
         return importing.MemberList(self.content, self.path, options)
 
@@ -250,9 +254,14 @@ async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview
     hidden = _CHOSEN if "chosen" in file.filled else ()
     asked_later = {each.finding for each in plan.doubts}
     found = summarize(f for f in plan.findings if f not in asked_later and f.code not in hidden)
+    codes = {each.code: each.text for each in reversed(found)}
+    unclear = codes.get("share-ambiguous")
     return ctx.render_desk(
         "members/plan.html",
         422 if plan.wrong else 200,
+        can_sum="weight" in plan.columns and not preview.shares.sums and codes.keys() & SUMMABLE,
+        has_summed="weights-summed" in codes,
+        unclear=str(unclear.params["share"]).strip("'") if isinstance(unclear, Message) else "",
         file=file.name,
         findings=[(each, error_text(each.text)) for each in found if each.code not in _ROUTINE],
         remarks=[error_text(each.text) for each in found if each.code in _ROUTINE],
@@ -267,6 +276,7 @@ def _field_error(error: LocalError) -> FieldError:
     """Return why a list cannot be read, at the field that can fix it."""
     code = getattr(error.args[0], "code", "")
     name = {"removes-most-voters": "most", "filter-leaves-nobody": "filters"}.get(code)
+    name = "column-weight" if code.startswith("weight-unit-") else name
     unread = FieldError(name or "column-name", describe_error(error))
     return _NO_NAMES if isinstance(error, HeaderError) else unread
 

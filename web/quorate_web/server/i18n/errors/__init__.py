@@ -20,6 +20,7 @@ from quorate_web.server.i18n.errors import (
     members,
     sealed,
     settings,
+    shares,
     store,
 )
 
@@ -33,6 +34,7 @@ ERROR_TEXTS: Mapping[str, Text] = {
     **members.TEXTS,
     **sealed.TEXTS,
     **settings.TEXTS,
+    **shares.TEXTS,
     **store.TEXTS,
 }
 

@@ -1,0 +1,56 @@
+"""The wording of errors about shares, and about the settings for paper and double majorities."""
+
+from quorate_web.server.i18n import lazy
+
+TEXTS = {
+    # A member's share
+    "share-ambiguous": lazy("The share %(share)s may have decimals or thousands."),
+    "share-invalid": lazy("%(share)s is not a valid share. Write a number such as %(example)s."),
+    "share-too-fine": lazy(
+        "The share %(share)s cannot be kept exactly in steps of %(unit)s, and is never rounded. "
+        "Correct it, or import the whole member list with such shares. Write a third as 1/3."
+    ),
+    "share-too-large": lazy(
+        "The share %(share)s is above the limit of %(most)s. Correct it, or give all shares fewer "
+        "digits."
+    ),
+    "share-form-differs": lazy(
+        "The share %(share)s is not written like the others. Write it like %(example)s."
+    ),
+    "share-missing": lazy("%(name)s has no share. Every member of this list needs one."),
+    "share-empty": lazy("Enter the member's share."),
+    "weights-summed": lazy("The lines %(text)s of %(name)s are added up to %(value)s."),
+    "weights-unsummable": lazy(
+        "%(name)s is also on line %(line)s. To add them up, give both lines a share and the same "
+        "group."
+    ),
+    # The list's unit
+    "weight-unit-changing": lazy(
+        "An import of new shares has not finished. Import the whole member list again."
+    ),
+    "weight-unit-partial": lazy(
+        "These shares need steps of %(unit)s, unlike those that you have. So your file must have "
+        "every member, and it lacks %(names)s. Add them to the file, or choose to remove them."
+    ),
+    "weight-unit-in-use": lazy(
+        "These shares need other steps than those that you have, and %(names)s is under way. "
+        "Import the list when that is over."
+    ),
+    "weight-unit-in-rule": lazy(
+        "These shares would change the meaning of a quorum or a majority in %(names)s. First "
+        "write that rule as a fraction, such as 1/2."
+    ),
+    "weight-rule-fixed": lazy(
+        "Your members have shares with decimals. Write a quorum or a majority by weight as a "
+        "fraction, such as 1/2, and not as a number."
+    ),
+    # Settings
+    "heads-majority-unweighted": lazy(
+        "A majority of both heads and shares needs ballots that count by weight. Choose that, or "
+        "untick this rule."
+    ),
+    "meeting-paper-impossible": lazy(
+        "This meeting was created without the settings that paper ballots need. Create a new "
+        "meeting, and allow paper ballots there."
+    ),
+}
