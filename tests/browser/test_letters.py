@@ -1,14 +1,18 @@
 """A printed letter fits one sheet. A second sheet would go into the next voter's envelope."""
 
 import re
+from dataclasses import replace
 from datetime import UTC
 
 import pytest
 
 from quorate_office.i18n import LANGUAGES
+from quorate_office.letters.agenda import AgendaItem
 from quorate_office.letters.mailing import PAPERS, LetterElection, Mailing
 from quorate_office.letters.render import MAX_OWN_LINES, write_pages
+from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import Letter
+from quorate_record.meetings import MeetingTerms
 from support import fake_sealed
 
 pytestmark = pytest.mark.long
@@ -16,10 +20,15 @@ pytestmark = pytest.mark.long
 SITES = ("https://vote.example.org/", "https://vote2.example.org/", "https://vote3.example.org/")
 ADA = Letter(123456789012, "Ada Lovelace", "members", 3, "1TCHBGTBYNXBF8EV18KCMYP96A", "00ff" * 8)
 OPENS_US, ENDS_US = 1_896_000_000_000_000, 1_897_000_000_000_000
+TERMS = MeetingTerms(bytes(16), "General meeting", ("members",), starts_us=OPENS_US, paper=True)
 ELECTIONS = {
     "invitation": None,
     "plain": LetterElection("board", "Board of the club", ("members",), OPENS_US, ENDS_US, True),
-    "sealed": LetterElection.of_sealed(fake_sealed.definition()),
+    "sealed": replace(LetterElection.of_sealed(fake_sealed.definition()), paper=True),
+    "meeting": replace(
+        LetterElection.of_meeting("agm", TERMS),
+        agenda=[AgendaItem(draft_of(motion("Shall we repair the roof? " * 4)))] * 30,
+    ),
 }
 
 
@@ -34,6 +43,7 @@ def page(chromium):
 @pytest.mark.parametrize("kind", ELECTIONS)
 def test_each_letter_is_printed_on_one_sheet(page, pictures, kind, language, paper):
     contact, words = "Grace Hopper, 030 1234567", "\n".join(["Our own words."] * MAX_OWN_LINES)
+    words = "Our own words." if kind == "meeting" else words  # the agenda takes the rest
     mailing = Mailing("Sailing club", contact, SITES, UTC, ELECTIONS[kind], words)
     page.set_content("".join(write_pages(mailing, [ADA, ADA], language=language, paper=paper)))
     pdf = page.pdf(path=pictures / f"{kind}-{language}-{paper}.pdf", prefer_css_page_size=True)

@@ -17,6 +17,7 @@ from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
 from quorate_office.election_toml import read_election_file
+from quorate_office.letters.agenda import AgendaItem, read_agenda
 from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import Letter
@@ -50,6 +51,7 @@ class LetterElection:
     `opens_us` is 0 if it opens when announced. `sealed` is its definition if it is sealed.
     `meeting` has the terms of a meeting, whose `ends_us` is 0. `codes` is the kind of codes if it
     has an electorate, and otherwise empty. `read_token` is for links, if it is for members only.
+    `paper` says that it allows paper ballots. `agenda` has a meeting's votes.
     """
 
     name: str
@@ -64,6 +66,9 @@ class LetterElection:
     members_only: bool = False
     officers_see_voters: bool = False
     read_token: bytes = field(default=b"", repr=False)
+    paper: bool = False
+    weight_unit: str = ""
+    agenda: Sequence[AgendaItem] = field(default=(), compare=False)
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
@@ -80,6 +85,8 @@ class LetterElection:
             codes=d.codes,
             members_only=bool(d.audience),
             officers_see_voters=d.officers_see_voters,
+            paper=bool(d.paper_s),
+            weight_unit=d.weight_unit,
         )
 
     @classmethod
@@ -98,6 +105,8 @@ class LetterElection:
             codes=(rules.codes or LASTING_CODES) if has_electorate else "",
             members_only=rules.audience == MEMBERS,
             officers_see_voters=rules.officers_see_voters,
+            paper=rules.paper if isinstance(rules, MeetingTerms) else bool(rules.paper_s),
+            weight_unit=rules.weight_unit,
         )
 
     def with_read_token(self, client: Client) -> "LetterElection":
@@ -240,7 +249,8 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
         if meeting.state == MeetingState.ENDED:
             problem = f"{name}: the meeting has ended, so nobody is invited"
             raise local_error(problem, code="meeting-over", name=name) from None
-        return LetterElection.of_meeting(name, meeting.terms).with_read_token(client), True
+        found = LetterElection.of_meeting(name, meeting.terms).with_read_token(client)
+        return replace(found, agenda=read_agenda(client, meeting)), True
     if now.election.state in _OVER:
         raise local_error(
             f"{name}: the election is over, so no letters are needed",

@@ -66,11 +66,16 @@ def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
     opening = "" if ballot is None else wording(invitation, title=title)
     own_words = mailing.text if fits_letter(mailing.text) else ""
     notes = "" if ballot is None else ballot.notes
+    notes = notes if fits_letter(f"{own_words}\n{notes}".strip()) else ""
+    above = [each for each in (own_words, notes) if each]
+    agenda = wording.agenda(
+        ballot.agenda if ballot else (), lambda text: fits_letter("\n".join([*above, text]))
+    )
     return {
         "organisation": mailing.organisation,
         "title": title,
         "own_words": own_words,
-        "notes": notes if fits_letter(f"{own_words}\n{notes}".strip()) else "",
+        "notes": "\n".join(filter(None, (notes, agenda))),
         "opening": opening,
         "when": wording.period(mailing),
         "scan": wording("letter.scan" if len(pages) == 1 else "letter.scan_several"),

@@ -41,7 +41,10 @@ def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Par
     if sealed is not None:
         yield from _sealed(wording, sealed)
     elif ballot is not None and ballot.weighted:
-        yield Paragraph(wording("weight.title"), wording("weight.plain"))
+        yield Paragraph(
+            wording("weight.title"),
+            wording("weight.shares" if ballot.weight_unit else "weight.plain"),
+        )
     command, key_file = _command(*_vote_command(ballot)), _command("--key", "FILE.pem")
     typed = wording("typed.text", command=command, code=_command("--code"), key_file=key_file)
     yield Paragraph(wording("typed.title"), typed)
@@ -60,6 +63,7 @@ def _access(wording: Wording, ballot: LetterElection) -> Iterator[Paragraph]:
     has = {
         "audience": ballot.members_only,
         "voters": ballot.officers_see_voters,
+        "paper": ballot.paper,
         "late": ballot.codes and ballot.meeting is None,
     }
     for key in filter(has.get, has):
@@ -71,6 +75,7 @@ def _meeting(wording: Wording, terms: MeetingTerms) -> Iterator[Paragraph]:
     if terms.charter:
         names = wording.names([each.name for each in Charter.read(terms.charter).trustees])
         yield Paragraph(wording("trustees.title"), wording("trustees.meeting", names=names))
+    yield Paragraph(wording("roll_call.title"), wording("roll_call.text"))
     yield Paragraph(wording("attendance.title"), wording("attendance.text"))
     yield Paragraph(wording("roll.title"), wording("roll.text"))
 
@@ -136,6 +141,16 @@ def _verification_notes(wording: Wording, definition: Definition) -> Iterator[Ma
 
 
 def _weight(wording: Wording, definition: Definition) -> Markup:
+    if unit := definition.weight_unit:
+        shares = (
+            wording(
+                "weight.share",
+                share=wording.share(c.weight, unit),
+                holders=wording.number(c.holders),
+            )
+            for c in definition.classes
+        )
+        return Markup(" ").join((wording("weight.shares"), *shares))
     if len(definition.classes) == 1:
         [only] = definition.classes
         times = wording("weight.times", count=only.weight)

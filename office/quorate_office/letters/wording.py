@@ -9,19 +9,22 @@ In `TEXTS`, braces are placeholders. A key that ends in `.one` is the form for a
 Translations are in `quorate_office.i18n`.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
 
 from babel.lists import format_list
-from babel.numbers import format_decimal
+from babel.numbers import format_decimal, get_decimal_symbol
 from babel.units import format_unit
 from markupsafe import Markup, escape
 
 from quorate_counting.display import visible
 from quorate_counting.publishing import markup
+from quorate_counting.shares import WeightUnit
 from quorate_office.i18n import LANGUAGES, format_time, translations
+from quorate_office.letters.agenda import AgendaItem
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.roll.credentials import Letter
+from quorate_record.meetings import guest_name
 
 TEXTS: Mapping[str, str] = {
     "locale": "en_GB",
@@ -56,6 +59,8 @@ TEXTS: Mapping[str, str] = {
     "letter.small_print": "What you should know",
     "letter.scan_label": "QR code with your voting link",
     "letter.weight": "Your weight",
+    "letter.share": "Your share",
+    "letter.paper": "You can also vote on paper: ask us for a paper ballot.",
     "letter.login": "Login name",
     "meeting.subject": "Invitation: {title}",
     "meeting.text": "You are invited to “{title}”.",
@@ -63,6 +68,11 @@ TEXTS: Mapping[str, str] = {
     "meeting.how": (
         "Bring your phone, and open your link at the meeting. Each question appears by itself."
     ),
+    "meeting.paper": "Without a phone, you can vote on paper there.",
+    "meeting.agenda": "To be voted on:",
+    "meeting.secret": "{item} (secret vote)",
+    "meeting.roll_call": "{item} (roll call)",
+    "meeting.more": "Your link shows the whole agenda.",
     "meeting.open": "Open the meeting",
     "meeting.fingerprint": "Meeting fingerprint",
     "trustee.button": "Open your trustee page",
@@ -213,6 +223,18 @@ TEXTS: Mapping[str, str] = {
         "can find out how you voted, and could change your vote. A secret vote is encrypted on "
         "your phone, but the page's operator could send you a false page that reads or changes it."
     ),
+    "roll_call.title": "Roll calls.",
+    "roll_call.text": (
+        "In a roll call, your name and your answer go into the minutes. Its ballot says so before "
+        "you vote."
+    ),
+    "paper.title": "Paper ballots.",
+    "paper.text": (
+        "Once an officer has noted that you vote on paper, you cannot vote online. If the page "
+        "says so though you did not ask for paper, contact us at once. Tellers type the papers "
+        "in, and nobody can follow a paper into the count. The tellers know the papers, so only "
+        "the other online ballots hide an online vote from them."
+    ),
     "attendance.title": "What is recorded.",
     "attendance.text": (
         "The minutes show when you arrived and left, and whom you represented or who represented "
@@ -255,6 +277,11 @@ TEXTS: Mapping[str, str] = {
         "Your ballot counts once, or as many times as the weight on your invitation. The weight is "
         "published with each vote: the fewer share it, the easier yours is guessed."
     ),
+    "weight.shares": (
+        "Where ballots are weighted, yours counts with the share on your invitation. If few "
+        "others with the same share vote, the result can reveal how you voted."
+    ),
+    "weight.share": "Voters with a share of {share}: {holders}.",
     "weight.class": "Voters with weight {weight}: {holders}.",
     "weight.plain": (
         "Your ballot counts once, or as many times as the weight on your invitation. If few "
@@ -333,7 +360,37 @@ class Wording:
         if ballot is None:
             return self.plain("letter.ahead")
         if ballot.meeting is not None:
-            return self._meeting_time(mailing, ballot.opens_us)
+            when, paper = self._meeting_time(mailing, ballot.opens_us), "meeting.paper"
+        else:
+            when, paper = self._voting_time(mailing, ballot), "letter.paper"
+        return f"{when} {self.plain(paper)}" if ballot.paper else when
+
+    def agenda(self, items: Sequence[AgendaItem], fits: Callable[[str], bool]) -> str:
+        """Return a meeting's votes, one a line, without markup; "" if there are none.
+
+        If their whole wording is too long for `fits`, it has their titles, or only the first ones.
+        """
+        if not items:
+            return ""
+        heading, more = self.plain("meeting.agenda"), self.plain("meeting.more")
+        if fits(whole := "\n".join([heading, *self._agenda_lines(items, is_whole=True)])):
+            return whole
+        lines = list[str]()
+        for line in self._agenda_lines(items, is_whole=False):
+            if not fits("\n".join([heading, *lines, line, more])):
+                break
+            lines.append(line)
+        return "\n".join([heading, *lines, more]) if lines else more * fits(more)
+
+    def _agenda_lines(self, items: Sequence[AgendaItem], *, is_whole: bool) -> Iterator[str]:
+        for number, item in enumerate(items, 1):
+            line = item.wording(is_whole=is_whole)
+            if item.draft.secret or item.draft.roll_call:
+                key = "meeting.secret" if item.draft.secret else "meeting.roll_call"
+                line = self.plain(key, item=line)
+            yield "\n".join([f"{number}. {line}", *item.outcomes(self._translations.gettext)])
+
+    def _voting_time(self, mailing: Mailing, ballot: LetterElection) -> str:
         ends = mailing.local(ballot.ends_us)
         until = self.format_time(ends).unescape()
         if not ballot.opens_us:
@@ -356,7 +413,10 @@ class Wording:
             facts = [("letter.election" if ballot.sealed else "meeting.fingerprint", ballot.e)]
         if ballot is not None and ballot.sealed is not None:
             facts.append(("letter.number", str(letter.number)))
-        if ballot is not None and ballot.weighted and letter.weight != 1:
+        if ballot is not None and ballot.weight_unit and (ballot.weighted or ballot.meeting):
+            if letter.name != guest_name(letter.number):
+                facts.append(("letter.share", self.share(letter.weight, ballot.weight_unit)))
+        elif ballot is not None and ballot.weighted and letter.weight != 1:
             facts.append(("letter.weight", str(self.number(letter.weight))))
         facts.append(("letter.login", visible(letter.name)))
         return [*advice, *(f"{self.plain(key)}: {value}" for key, value in facts)]
@@ -364,6 +424,10 @@ class Wording:
     def number(self, amount: int) -> Markup:
         """Format a number with thousands separators."""
         return escape(format_decimal(amount, locale=self._locale))
+
+    def share(self, weight: int, unit: str) -> str:
+        """Format a weight as the share that it stands for."""
+        return WeightUnit(unit).format(weight, get_decimal_symbol(self._locale))
 
     def names(self, names: Sequence[str]) -> Markup:
         """Format a list of names, such as `Ann, Ben and Cyn`."""

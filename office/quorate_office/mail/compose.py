@@ -14,7 +14,7 @@ from quorate_common.messages import Message
 from quorate_counting.display import visible
 from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sentences import CountWording, display_names
+from quorate_counting.publishing.sections import wording
 from quorate_counting.publishing.verdict import announcement
 from quorate_office.i18n import translations
 from quorate_office.letters.mailing import Mailing
@@ -27,6 +27,7 @@ from quorate_proto.signing.codes import format_code
 
 MAX_SUBJECT_CHARS = 200
 MAX_TEXT_CHARS = 5000
+MAX_AGENDA_CHARS = 10_000
 _SMALL_LINES = 2  # of `Publication.about_sealed`: the fingerprint, and who held the keys
 
 
@@ -85,10 +86,13 @@ class Composer:
         self._foot = (
             [*map(one_line, publication.about_sealed[:_SMALL_LINES])] if publication else []
         )
+        agenda = self._wording.agenda(
+            mailing.ballot.agenda, lambda text: len(text) <= MAX_AGENDA_CHARS
+        )
         self._opening = [
             *(own or [self._say(f"{about}.text", title=self._title)]),
             *(self._period() if publication is None else _outcomes(publication, language)),
-            *filter(None, [visible(mailing.ballot.notes, keep="\n\t")]),
+            *filter(None, [visible(mailing.ballot.notes, keep="\n\t"), agenda]),
         ]
 
     def compose(
@@ -176,10 +180,7 @@ def _outcomes(publication: Publication, language: str) -> Sequence[str]:
 
     def questions() -> Iterator[str]:
         for question, result in publication.counted:
-            names = [one_line(name) for name in display_names(question, gettext)]
-            said = announcement(
-                CountWording(question, result, names, gettext=gettext, neutral=True)
-            )
+            said = announcement(wording(publication, question, result, gettext, one_line))
             asked = "\n".join(map(one_line, question.text.splitlines()))
             disputed = describe_dispute(publication, question, result, gettext)
             yield f"{asked}\n{said}\n{disputed}".strip()
