@@ -55,6 +55,8 @@ from quorate_record.formats.definition import parse_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
 
 BRIEF_TIMEOUT_S = 3.0
+_NEVER_COUNTS = {CastSealedBallotOutcome.ALREADY_CAST, CastSealedBallotOutcome.ON_PAPER}
+"""The other ballot, or the mark for paper, stays for good."""
 _REJECTION_BY_STAGE = {
     SealedStage.ANNOUNCED: "ELECTION_NOT_OPEN",
     SealedStage.READY: "ELECTION_NOT_OPEN",
@@ -148,6 +150,13 @@ class Booth:
         if definition.codes and not entry.number:
             refuse_outsider(self.settings, definition.title, by, "GROUP_NOT_ALLOWED")
             raise rejected("GROUP_NOT_ALLOWED")
+        mine = [
+            each
+            for each in client.list_my_elections(by=by, page_size=1000)
+            if each.election.sealed == definition.e
+        ]
+        if any(each.on_paper for each in mine):
+            raise rejected("ON_PAPER")
         check_ballot_key(entry, by)
         weights = {of.weight for of in definition.classes}
         weight = definition.ballot_weight(entry.number, entry.weight)
@@ -157,8 +166,7 @@ class Booth:
             is_entitled = bool(definition.meeting.weight_of(entry.number))
         if not is_entitled:
             raise rejected("GROUP_NOT_ALLOWED")
-        mine = client.list_my_elections(by=by, page_size=1000)
-        if any(each.excluded and each.election.sealed == definition.e for each in mine):
+        if any(each.excluded for each in mine):
             reason = "you were added after this election's roll was frozen, and cannot vote"
             raise Rejected("GROUP_NOT_ALLOWED", reason)
         return weight
@@ -235,9 +243,9 @@ def cast(settings: Settings, file: Path, *, repeated: bool) -> None:
     except KeyboardInterrupt:
         words = "interrupted: unknown (safe to repeat); to find out the outcome"
         raise InterruptedBallot(words, ballot.signature[:16], again) from None
+    if result.outcome in _NEVER_COUNTS and not repeated:
+        file.unlink(missing_ok=True)
     if result.outcome == CastSealedBallotOutcome.ALREADY_CAST:
-        if not repeated:  # that other one stays, so this one never counts
-            file.unlink(missing_ok=True)
         raise Rejected(
             "ALREADY_CAST",
             "another ballot was already cast with your key. If you did not cast it on another "

@@ -319,9 +319,12 @@ class BallotSource:
             if now.election.HasField("delete_time"):
                 raise rejected("ELECTION_DELETED")
             definition, questions = now.definition, now.definition.questions
-            if not (self.is_given or repeated or len(questions) == 1 or definition.revote):
+            is_long = len(questions) > 1 and not definition.revote
+            if not (self.is_given or repeated) and (is_long or definition.paper_s):
                 for mine in client.list_my_elections(by=by, page_size=1000):
-                    if mine.voted and mine.election.name == election:
+                    if mine.on_paper and mine.election.name == election:
+                        raise rejected("ON_PAPER")
+                    if mine.voted and mine.election.name == election and not definition.revote:
                         raise rejected("ALREADY_CAST")
             if self.answers_from is None:
                 _introduce(now, repeated=repeated)
@@ -419,7 +422,7 @@ def _introduce(now: ElectionDetails, *, repeated: bool) -> None:
 
 
 def _warn_of_rare_weight(definition: Definition) -> None:
-    if any(map(definition.is_weighted, definition.questions)):
+    if any(map(definition.is_weighted, definition.questions)) and not definition.roll_call:
         console.print_note(
             "If few others of your weight vote, the result can reveal how you voted."
         )

@@ -15,6 +15,7 @@ from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_time
 from quorate_client import ElectionDetails, SealedCast, SealedElection
 from quorate_client.files.ballot_file import SavedBallot
+from quorate_counting.shares import WeightUnit
 from quorate_proto.v1.ballot_pb2 import Receipt
 from quorate_record.formats.definition import Definition, format_fingerprint
 from quorate_record.formats.tally import is_weighted
@@ -97,13 +98,18 @@ def notice_lines(now: ElectionDetails) -> Iterator[str]:
     """Yield what the officers have put on a ballot, and whether they see who has voted."""
     for notice in now.election.corrections.notices:
         yield f"Notice from the officers: {' '.join(notice.text.split())}"
-    if now.definition.officers_see_voters:
+    if now.definition.roll_call:
+        yield "This is a roll call: your name and your answer go into the minutes."
+    elif now.definition.officers_see_voters:
         yield "The officers can see whether you have voted."
 
 
 def introduction(definition: Definition, weight: int, file: Path) -> Iterator[str]:
     """Yield what a voter with this weight should know before sealing a ballot."""
-    times = "once" if weight == 1 else f"{weight:,} times"
+    unit, times = WeightUnit(definition.weight_unit), "once" if weight == 1 else f"{weight:,} times"
+    published = f"share, {unit.format(weight)}" if unit else f"weight, {weight:,}"
+    if unit:
+        times = f"with a share of {unit.format(weight)}"
     holders = _format_holders(definition, weight)
     weighted = [is_weighted(question) for question in definition.questions]
     if all(weighted):
@@ -113,13 +119,16 @@ def introduction(definition: Definition, weight: int, file: Path) -> Iterator[st
     elif len(definition.classes) == 1:
         yield "  Every ballot counts once."
     else:
-        yield f"  Every ballot counts once. Yours is still published with its weight, {weight:,}."
+        yield f"  Every ballot counts once. Yours is still published with its {published}."
     is_weight_shown = len(definition.classes) > 1 or (
         definition.small == "accept" and any(weighted)
     )
     if is_weight_shown and not definition.withheld({weight: 1}):
         yield "  If nobody else of your weight votes, your vote can be read from the record."
     yield from _trustee_lines(definition)
+    if definition.paper_s:
+        yield "  Some may vote on paper. The tellers know those papers, so only the other online"
+        yield "  ballots hide yours from them."
     if definition.close_by_hand:
         yield "  The officers may end voting early."
     if definition.small == "withhold" and definition.min_cast > 1:

@@ -128,6 +128,14 @@ MESSAGES = {
     "REPLACED": "the voter has cast another ballot in its place",
     "COUNTING": "the election is over, and being counted; ask again in a moment",
     "NOT_PUBLISHED": "it is counted, and an officer has yet to publish it",
+    "AWAITS_PAPER": (
+        "online voting is over, and the count waits for the paper ballots; see "
+        "`quorate paper enter`"
+    ),
+    "ON_PAPER": (
+        "an officer has noted that you vote on paper, so no online ballot counts. If that is "
+        "wrong, tell the election officers at once"
+    ),
     "BEING_OPENED": "its ballots are sealed",
     "ID_TAKEN": "this id was used before, for something else",
     "LOG_FULL": "the audit log is full: officers can do no more in this cluster",
