@@ -82,7 +82,11 @@ def vote_until(step: str, visitor: Visitor, file: Path) -> Iterator[str]:
     return rest
 
 
-def shows_nothing_of(visitor: Visitor, letter: dict[str, str]) -> None:
+def shows_nothing_of(visitor: Visitor, letter: dict[str, str], *, is_offered=False) -> None:
+    """`is_offered`: the voter is still logged in, so a button has their name."""
+    switch = visitor.page.get_by_role("button", name=f"Switch to {letter['name']}", exact=True)
+    expect(switch).to_have_count(int(is_offered))
+    switch.evaluate_all("(all) => all.forEach((each) => each.remove())")
     fields = visitor.page.eval_on_selector_all("input", "all => all.map((each) => each.value)")
     seen = " ".join([visitor.page.url, visitor.page.content(), *fields])
     for private in (letter["name"], letter["code"], "Ann Archer", "Your ballot is cast"):
@@ -151,17 +155,7 @@ def test_an_answer_that_arrives_after_log_out_shows_nothing(club, browser, tmp_p
     shows_nothing_of(tab, mia)
 
 
-def test_two_voters_in_two_tabs_each_cast_their_own_ballot(club, browser, tmp_path):
-    letters = club.letter(), club.letter()
-    tabs = [Visitor(browser, club.site, **letter) for letter in letters]
-    turns = [steps(tab, tmp_path / str(at)) for at, tab in enumerate(tabs)]
-    assert list(zip(*turns, strict=True))[-1] == ("cast", "cast")
-    for at, (tab, letter) in enumerate(zip(tabs, letters, strict=True)):
-        tab.sees(f"You are {letter['name']}")
-        assert BallotFile.read((tmp_path / str(at)).read_bytes()).number == int(letter["number"])
-
-
-def test_each_tab_keeps_its_login_and_its_links_fingerprint_through_reloads(
+def test_two_tabs_take_turns_and_keep_their_links_fingerprint_through_reloads(
     club, browser, tmp_path
 ):
     letters = club.letter(), club.letter()
@@ -169,7 +163,9 @@ def test_each_tab_keeps_its_login_and_its_links_fingerprint_through_reloads(
     for tab in tabs:
         vote_until("review", tab, tmp_path / "ballot")
     for tab, letter in zip(tabs, letters, strict=True):
-        tab.page.reload()
+        tab.sees("Somebody else is using this browser now")
+        assert "Ann Archer" not in tab.page.content()
+        tab.press(f"Switch to {letter['name']}")
         tab.sees("Ann Archer")
         tab.sees(f"You are {letter['name']}")
         assert "Your number:" not in tab.page.inner_text("main")  # nothing is left to compare
@@ -205,7 +201,8 @@ def test_a_reload_does_not_bring_back_a_login_that_has_ended(club, browser, tmp_
         plain_login(club, browser, club.letter())
     tab.page.reload()
     tab.sees("Ann Archer" if end == "another login" else "who are you?")
-    assert mia["name"] not in tab.page.content()
+    assert mia["name"] not in " ".join(tab.page.locator(".who").all_inner_texts())
+    assert (mia["name"] in tab.page.content()) == (end == "another login")  # as a switch
 
 
 def plain_login(club, browser, letter):
@@ -226,15 +223,15 @@ def test_her_log_out_on_the_plain_pages_ends_her_booth_in_another_tab(club, brow
     shows_nothing_of(tab, mia)
 
 
-def test_his_link_ends_her_login_to_the_plain_pages(club, browser):
+def test_his_link_suspends_her_login_to_the_plain_pages(club, browser):
     mia, tom = club.letter(), club.letter()
     plain_login(club, browser, mia)
-    with browser.expect_event("response", lambda response: response.url.endswith("/logout")):
+    with browser.expect_event("response", lambda response: response.url.endswith("/switch")):
         tab = Visitor(browser, club.site, **tom)
     tab.sees("who are you?")
     tab.page.get_by_role("link", name="My elections").click()
     expect(tab.page.locator("[name=code]")).to_be_visible()
-    shows_nothing_of(tab, mia)
+    shows_nothing_of(tab, mia, is_offered=True)
 
 
 def test_her_file_in_the_downloads_is_neither_shown_nor_sent_for_him(club, browser, tmp_path):
@@ -293,7 +290,7 @@ def test_her_kept_ballot_is_neither_shown_nor_sent_for_him(club, browser, tmp_pa
     vote_until("cast", tab, tmp_path / "mia")
     tab.follow_personal_link(**tom)
     tab.choose("Ben Bold")
-    shows_nothing_of(tab, mia)
+    shows_nothing_of(tab, mia, is_offered=True)
     tab.press("Cast my ballot")
     tab.sees("Your ballot is cast")
     assert len(tab.stored()) == 2
@@ -335,13 +332,13 @@ def test_a_personal_link_or_the_code_alone_leads_to_the_ballot(club, browser):
     expect(page.locator("body")).to_contain_text(f"You are {leo['name']}")
 
 
-def test_voters_at_every_step_go_on_when_their_web_server_dies(club, browser, tmp_path):
+def test_voters_at_every_step_go_on_when_their_web_server_dies(club, chromium, tmp_path):
     """This runs last: the web server stays dead."""
     voting = []
     for step in ("login", "ballot", "review", "cast"):
-        tab = Visitor(browser, club.site, **club.letter())
+        tab = Visitor(chromium, club.site, **club.letter())
         voting.append((tab, vote_until(step, tab, tmp_path / step)))
-    wrong = Visitor(browser, club.site, **(club.letter() | {"name": "Nobody"}))
+    wrong = Visitor(chromium, club.site, **(club.letter() | {"name": "Nobody"}))
     wrong.sees("who are you?")
     club.council.kill(club.site)
     for tab, rest in voting:

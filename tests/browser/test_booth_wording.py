@@ -34,6 +34,12 @@ VARIANTS = [
     *(MOTION | {flag: on} for flag in ("casting_vote", "weighted") for on in (True, False)),
     *(KINDS[2] | {"majority": {}, "runoff": n, "seats": s} for n in (0, 3) for s in (1, 2)),
     *(BASE | {"method": each, "none_of_the_above": True} for each in ("irv", "meek", "score")),
+    *(
+        MOTION | {"heads_majority": share | {"of": of}, "weighted": True}
+        for share, of in zip(SHARES, BASES, strict=False)
+    ),
+    MOTION | {"majority": {"more_than": "1/2", "by": "both"}, "casting_vote": True},
+    BASE | {"method": "schulze", "default_option": "No", "option_quorum": 5, "weighted": True},
     BASE | {"method": "sainte-lague", "seats": 1000, "list_sizes": [1, 2, 3]},
     BASE | {"method": "plurality", "seats": 4},
     BASE | {"method": "plurality", "ties": "reverse-ballot-order"},
@@ -53,23 +59,28 @@ def written(*questions: Question) -> str:
     return json.dumps([question.as_json() for question in questions])
 
 
+@pytest.mark.parametrize("unit", ["", "0.01"])
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_rules_and_versions_agree(booth: Booth, language: str) -> None:
+def test_rules_and_versions_agree(booth: Booth, language: str, unit: str) -> None:
     worded = booth.run(
         READ
         + """const { loadCatalogues, setLanguage } = await import("/ui/i18n.js");
         const { describeRules } = await import("/form/rules.js");
         await loadCatalogues();
         setLanguage(given.language);
-        return questions.map((each) => [describeRules(each), t.needsVersion3(each)]);""",
+        const { unit } = given;
+        return questions.map((each) => [describeRules(each, unit), t.needsVersion3(each)]);""",
         questions=written(*ALL),
         language=language,
+        unit=unit,
     )
     gettext = translations(language).gettext
     for question, (rules, is_newer) in zip(ALL, worded, strict=True):
         names, weighted = display_names(question, gettext), bool(question.weighted)
-        assert rules == describe_rules(question, weighted=weighted, gettext=gettext, names=names)
-        assert is_newer == (question.version == 2)
+        assert rules == describe_rules(
+            question, weighted=weighted, gettext=gettext, names=names, weight_unit=unit
+        )
+        assert is_newer == (question.version > 1)
 
 
 @pytest.mark.parametrize(

@@ -117,7 +117,7 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     expect(other.page.locator(".ballot .flaw")).to_contain_text("fingerprint")
     expect(other.page.get_by_text("Cast my ballot")).to_be_hidden()
     other.context.close()
-    expect(page.get_by_label("Yes")).to_have_count(3)
+    expect(page.get_by_label("Yes")).to_have_count(4)  # one is for all
     expect(page.locator(".browser-warning")).to_be_hidden()
     assert not barriers(page, "meeting-secret", "phone")
     own = page.locator(".ballot").first

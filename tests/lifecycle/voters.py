@@ -57,7 +57,8 @@ class Voter:
         self._log_in()
         _, page = self._request(f"/meeting?name={meeting.name}")
         forms = Reader(page).forms if "/meeting/cast" in page else ()
-        return [each for each in forms if each.action == "/meeting/cast"]
+        ballots = (each for each in forms if each.action == "/meeting/cast")
+        return [each for each in ballots if len(each.fields["card"]) == 1]  # not the one for all
 
     def check_in(self, meeting, *, present):
         """Return whether it was acknowledged."""

@@ -77,8 +77,9 @@ class Visitor:
         return self.save("Save my ballot file", file)
 
     def stored(self) -> dict[str, str]:
-        """Return the browser's local storage."""
+        """Return the browser's local storage, without the list of its logins to the booth."""
         entries: dict[str, str] = self.page.evaluate("() => ({ ...localStorage })")
+        entries.pop("quorate-booth", None)
         return entries
 
     def come_back(self, file: Path, number: int | None = None) -> None:

@@ -55,6 +55,43 @@ def test_a_holder_without_scripts_checks_in_and_votes_twice_by_reloading(council
     eventually(lambda: "Adopted" in holder.get(meeting.page).text, "the outcome shows")
 
 
+def test_a_holder_without_scripts_casts_the_same_answer_for_all(council: Council) -> None:
+    meeting, holder, *away = Assembly(council), *(council.someone() for _ in range(3))
+    meeting.admit(holder)
+    for member in away:
+        meeting.give_proxy(member, holder)
+    vote = meeting.open()
+    page = meeting.enter(holder)
+    assert f"is cast for: Yourself {away[0].name} {away[1].name}" in page.text
+    assert holder.press(page, "Cast for all").status == 422
+    rest = holder.press(page, f"Cast for {away[0].name}", {"q0": "1"})
+    assert f"is cast for: Yourself {away[1].name}" in rest.text
+    for _ in range(2):
+        done = holder.press(rest, "Cast for all", {"q0": "0"})
+        assert (done.status, done.text.count("The ballot is counted.")) == (200, 3)
+    assert ROOF.text in done.text.partition("Agenda")[0]
+    assert "A ballot was cast already" in holder.press(page, "Cast for all", {"q0": "0"}).text
+    council.close(vote)
+    assert council.results(vote)[0].counts[:2] == (2, 1)
+
+
+def test_a_stream_sends_only_the_items_of_the_agenda_that_change(council: Council) -> None:
+    meeting, member = Assembly(council), council.someone()
+    meeting.admit(member)
+    meeting.prepare(KINDS[1])
+    vote = meeting.prepare()
+    assert ROOF.text in meeting.enter(member).text
+    with Stream(meeting, member) as stream:
+        stream.next("agenda", items=2)
+        assert council.office(lambda client: client.show_vote(meeting.name, vote))
+        assert "Being debated" in stream.next("view", debated=vote, ballots=[])["html"]
+        assert council.office(lambda client: client.open_vote(meeting.name, vote))
+        stream.next("view", debated="", state="open")
+        council.close(vote)
+        item = stream.next("item")
+        assert (item["at"], "Rejected" in item["html"]) == (1, True)
+
+
 def test_an_old_tab_never_casts_for_the_next_user_of_the_browser(council: Council) -> None:
     meeting, first, second = Assembly(council), council.someone(), council.someone()
     meeting.admit(first, second)
@@ -138,7 +175,7 @@ def test_bad_requests_are_refused(council: Council) -> None:
     assert "Who are you?" in member.get("/meeting?name=other").title  # as if for members only
     with Stream(meeting, member) as stream:
         good = {"vote": vote, "card": 0, "id": ID}
-        for bad in ({"card": "-1"}, {"card": "9" * 30}, {"id": "xyz"}):
+        for bad in ({"card": "-1"}, {"card": "9" * 30}, {"card": range(102)}, {"id": "xyz"}):
             assert stream.post("/meeting/cast", **good | bad)["status"] == 400
         assert stream.post("/meeting/attendance", present="maybe")["status"] == 400
         for answer in ({}, {"q0": 7}, {"q0": ["1", ""]}):

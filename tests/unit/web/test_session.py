@@ -9,6 +9,7 @@ from starlette.testclient import TestClient
 from quorate_client import CheckBallotOutcome, NotDone
 from quorate_proto.signing.codes import make_code
 from quorate_proto.v1.election_pb2 import ElectionState
+from quorate_web.server.session import MAX_COOKIE_CHARS, MAX_LOGINS, encode_value
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
 from support.fake_voter_cluster import StandIn
@@ -44,7 +45,7 @@ def her_ballot(browser: TestClient) -> Fields:
 
 
 @pytest.mark.parametrize("path", ["/ballot", "/review", "/cast"])
-@pytest.mark.parametrize("meanwhile", ["/login", "/logout"])
+@pytest.mark.parametrize("meanwhile", ["/login", "/logout", "/switch"])
 def test_a_form_is_discarded_once_the_browser_has_changed_hands(
     browser: TestClient, her_ballot: Fields, path: str, meanwhile: str
 ) -> None:
@@ -100,3 +101,49 @@ def test_cast_is_not_offered_after_the_end(
     page = browser.post("/review", data=her_ballot).text
     assert "This election is over" in page
     assert "Cast my ballot" not in page
+
+
+def offered(page: str) -> list[str]:
+    return [form.fields["voter"][0] for form in Reader(page).forms if form.action == "/switch"]
+
+
+def test_two_logins_take_turns_and_keep_their_own_forms_receipts_and_keys(
+    cluster: StandIn, browser: TestClient, her_ballot: Fields
+) -> None:
+    keys = {"Mia": "M" * 43, "Tom": "Q" * 43}
+    for voter in (MIA, TOM):
+        browser.post("/login", data=voter | {"storage_key": keys[voter["name"]]})
+    assert (browser.post("/cast", data=her_ballot).status_code, cluster.votes) == (409, [])
+    hers = browser.post("/switch", data=form_of(browser.get("/ballot?name=Board").text, "/switch"))
+    assert (hers.url.path, offered(hers.text)) == ("/ballot", ["Tom"])
+    assert browser.get("/sealed/site").json()["storage_key"] == keys["Mia"]
+    receipt = browser.post("/cast", data=her_ballot)
+    browser.post("/switch", data=form_of(receipt.text, "/switch"))
+    assert browser.get("/sealed/site").json()["storage_key"] == keys["Tom"]
+    assert browser.get("/receipt").url.path == "/check"
+    assert offered(browser.get("/").text) == ["Tom", "Mia"]
+    assert offered(browser.post("/logout").text) == []
+    assert browser.post("/switch", data={"voter": "Mia"}).url.path == "/"
+
+
+@pytest.mark.parametrize("name", ["voter ", "\N{BALLOT BOX}" * 84])
+def test_the_oldest_logins_make_room(browser: TestClient, name: str) -> None:
+    names = [f"{name}{number}" for number in range(MAX_LOGINS + 2)]
+    for each in names:
+        page = browser.post("/login", data=MIA | {"name": each}).text
+    assert offered(page) == names[::-1][1:MAX_LOGINS]
+    assert len(browser.cookies["others"]) <= MAX_COOKIE_CHARS
+
+
+@pytest.mark.parametrize("others", [7, [7], [[["Tom", "AA", 1], ""]], [[None, None]]])
+def test_malformed_and_ended_logins_are_not_offered(browser: TestClient, others: object) -> None:
+    browser.post("/login", data=MIA)
+    browser.cookies.set("others", encode_value(others))
+    assert offered(browser.get("/elections").text) == []
+
+
+def test_logins_that_a_script_has_voided_do_not_come_back(browser: TestClient) -> None:
+    for voter in (MIA, TOM):
+        browser.post("/login", data=voter)
+    browser.cookies.set("left", "1", "localhost.local")
+    assert offered(browser.post("/login", data=MIA | {"name": "Eve"}).text) == []

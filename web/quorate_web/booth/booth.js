@@ -35,7 +35,7 @@ watchFailures(() => {
 if (/^#[0-9a-f]{6}$/i.test(site.colour))
   document.documentElement.style.setProperty("--ours", site.colour);
 renderFrame();
-const letter = startSession(site.voter ?? "");
+const letter = startSession(site.voter ?? "", site.logins ?? []);
 
 try {
   await checkBrowser();

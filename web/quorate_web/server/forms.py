@@ -37,6 +37,7 @@ class BallotQuestion(NamedTuple):
     """The choices that are offered."""
     withdrawn: Collection[int]
     instructions: Sequence[Text]
+    weight_unit: str = ""
 
     @property
     def offers_blank(self) -> bool:
@@ -52,7 +53,8 @@ def lay_out(
     for question in definition.questions:
         gone = (withdrawn or {}).get(question.id, ())
         order, shown = display_order(question, seed, gone), offered(question, gone)
-        laid_out.append(BallotQuestion(shown, order, gone, list(instructions(shown, gone))))
+        how = list(instructions(shown, gone))
+        laid_out.append(BallotQuestion(shown, order, gone, how, definition.weight_unit))
     return laid_out
 
 

@@ -7,6 +7,7 @@ Rule 3. A meeting that the nodes have not confirmed for STALE_S is stale, and ph
 Rule 4. Every phone is woken each BEAT_S, so that it can tell silence from a dead connection.
 Rule 5. A member has at most MAX_PHONES streams. A further one ends the oldest.
 Rule 6. A meeting is kept with the read token that fetched it, and is given out for that token only.
+Rule 7. The result of an earlier vote is read once, unless it waits for the chair's casting vote.
 """
 
 import asyncio
@@ -14,7 +15,7 @@ import time
 from collections import defaultdict
 from collections.abc import Generator, Hashable, Iterable, Mapping
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from quorate_client import (
     ElectionDetails,
@@ -29,6 +30,7 @@ from quorate_client import (
     VoteState,
     reading_with,
 )
+from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.publication import Publication
 from quorate_office.publishing import read_publication
 from quorate_record.meetings import Proxy
@@ -42,7 +44,16 @@ BEAT_S = 3.0
 MAX_PHONES = 4
 MAX_MEETINGS = 16
 """Beyond this, the meetings that no phone follows are forgotten."""
-_WITH_ELECTION = {VoteState.OPEN, VoteState.CLOSED, VoteState.PUBLISHED}
+_OVER = {VoteState.CLOSED, VoteState.PUBLISHED}
+_WITH_ELECTION = {VoteState.OPEN, *_OVER}
+
+
+@dataclass(frozen=True, slots=True)
+class Agenda:
+    """A meeting's rendered agenda: the markup of each item, and the events that send them."""
+
+    items: list[str]
+    events: list[bytes]
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +67,11 @@ class Scene:
     """Set with the publication of a secret vote."""
     is_counting: bool = False
     """The result is due at any moment."""
+    outcomes: Mapping[str, Publication] = field(default_factory=dict)
+    """The results of the agenda's votes, by name."""
     rendered: dict[Hashable, bytes] = field(default_factory=dict, compare=False)
+    agenda: dict[str, Agenda] = field(default_factory=dict, compare=False)
+    """By language."""
 
 
 class Snapshot:
@@ -214,6 +229,8 @@ class LiveMeeting:
                 scene = before.scene
             else:
                 scene = await self._read_scene(meeting.current)
+                known = before.scene.outcomes if before else {}
+                scene = replace(scene, outcomes=await self._read_outcomes(meeting, scene, known))
         finally:
             self._reading = None
         if before and is_same and _is_alike(scene, before.scene):
@@ -221,11 +238,32 @@ class LiveMeeting:
             self._wake(meeting.present ^ before.meeting.present)
             for proxy in set(meeting.proxies) ^ set(before.meeting.proxies):
                 self._wake((proxy.member, proxy.holder))
+            if marked := meeting.on_paper ^ before.meeting.on_paper:
+                fixed = meeting.entitled.proxies if meeting.entitled else ()
+                self._wake({*marked, *(each.holder for each in fixed if each.card in marked)})
         else:
             self.snapshot = Snapshot(meeting, scene)
             self._wake(self._phones)
         self._versions, self._read_at, self._has_snapshot = versions, began, True
         self._confirmed_at = time.monotonic()
+
+    async def _read_outcomes(
+        self, meeting: Meeting, scene: Scene, known: Mapping[str, Publication]
+    ) -> dict[str, Publication]:
+        """Return the results of the votes that are over. `scene` has that of the current one."""
+
+        async def outcome(vote: MeetingVote) -> Publication | None:
+            if meeting.current and vote.name == meeting.current.name:
+                return scene.publication
+            found = known.get(vote.name)
+            if found is None or any(awaits_casting_vote(*each) for each in found.counted):
+                with suppress(QuorateError):  # the agenda must not keep anybody from a ballot
+                    return (await self._read_scene(vote)).publication
+            return found
+
+        over = [each for each in meeting.votes if each.state in _OVER]
+        results = zip(over, await asyncio.gather(*map(outcome, over)), strict=True)
+        return {vote.name: found for vote, found in results if found}
 
     async def _read_scene(self, vote: MeetingVote | None) -> Scene:
         if vote is None or vote.state not in _WITH_ELECTION:
@@ -246,15 +284,15 @@ class LiveMeeting:
 
 def _outline(meeting: Meeting) -> object:
     """Return all of a meeting that a page shows, except for attendance."""
-    votes = [(each.name, each.state) for each in meeting.votes if each.state != VoteState.PREPARED]
+    votes = [(each.name, each.state, each.draft, each.awaits_paper) for each in meeting.votes]
     current = meeting.current and (meeting.current.name, meeting.current.opened_us)
-    return meeting.terms, meeting.state, votes, current
+    return meeting.terms, meeting.state, votes, current, meeting.shown and meeting.shown.name
 
 
 def _is_alike(one: Scene, other: Scene) -> bool:
     """Return whether two scenes of one outline look the same. The election's turnout may differ."""
     shown = [
-        (each.election and _amendments(each.election), each.publication, each.is_counting)
+        (each.election and _amendments(each.election), each.outcomes, each.is_counting)
         for each in (one, other)
     ]
     return shown[0] == shown[1]

@@ -3,6 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 from quorate_client import CastBallot, CastBallotOutcome, ElectionDetails, ElectionState
+from quorate_proto.v1.election_pb2 import Election
 from quorate_web.server.i18n import Text, lazy
 
 MessageTexts = tuple[Text, ...]
@@ -19,6 +20,10 @@ VOTED = (
     lazy("You have voted"),
     lazy("You can vote only once. Nobody can change your ballot, not even you."),
     lazy("Was it not you? Then somebody has your code: tell the election officers at once."),
+)
+ON_PAPER = (
+    lazy("An officer has noted that you vote on paper"),
+    lazy("Only your paper ballot counts, so you cannot vote online."),
 )
 UNKNOWN = (
     lazy("We cannot tell yet whether your ballot counts"),
@@ -83,12 +88,34 @@ def why_not_open(now: ElectionDetails) -> MessageTexts | None:
             return _NOT_OPEN, lazy("It opens: %(when)s", when=election.open_time.ToDatetime(UTC))
         case ElectionState.ANNULLED:
             return annulled(election.annulled_because)
+        case _ if election.paper.awaited:
+            return awaits_paper(election)
         case _:
             return _CLOSED, lazy("It ended: %(when)s", when=election.end_time.ToDatetime(UTC))
 
 
-def refusal(result: CastBallot) -> MessageTexts:
+def awaits_paper(election: Election) -> MessageTexts:
+    """Return the message for an election whose count waits for its paper ballots."""
+    return lazy("Online voting is over"), lazy(
+        "The count waits for the paper ballots, at the latest until %(when)s.",
+        when=election.paper.deadline.ToDatetime(UTC),
+    )
+
+
+def on_paper(contact: str) -> MessageTexts:
+    """Return the message for a voter who is marked for paper. `contact` may be empty."""
+    if not contact:
+        return *ON_PAPER, lazy("If that is wrong, tell the election officers at once.")
+    return *ON_PAPER, lazy(
+        "If that is wrong, tell the election officers at once: %(contact)s", contact=contact
+    )
+
+
+def refusal(result: CastBallot, contact: str = "") -> MessageTexts:
     """Return the message for a ballot that the cluster refused."""
+    if result.outcome == CastBallotOutcome.ON_PAPER:
+        title, *texts = on_paper(contact)
+        return title, _NOT_CAST, *texts
     if result.outcome == CastBallotOutcome.ELECTION_ANNULLED:
         return annulled(result.annulled_because)
     return _REFUSALS.get(

@@ -187,10 +187,16 @@ def _grade_label(name: str, question: Question, gettext: Translate) -> str:
     return gettext(name) if question.grades == YES_NO_GRADES else name
 
 
-def _ballot_rules(question: Question, gettext: Translate) -> list[str]:
+def _ballot_rules(question: Question, weight_unit: str = "", *, gettext: Translate) -> list[str]:
     """Word a question's rules. Weights are mentioned only where the question sets them."""
     names = display_names(question, gettext)
-    return describe_rules(question, weighted=bool(question.weighted), gettext=gettext, names=names)
+    return describe_rules(
+        question,
+        weighted=bool(question.weighted),
+        gettext=gettext,
+        names=names,
+        weight_unit=weight_unit,
+    )
 
 
 def _mark_names(text: str) -> Markup:

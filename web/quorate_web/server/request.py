@@ -4,7 +4,7 @@ import logging
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
-from functools import lru_cache, wraps
+from functools import cached_property, lru_cache, wraps
 from typing import NamedTuple, cast
 from urllib.parse import quote, urlencode, urlsplit
 
@@ -28,12 +28,19 @@ from quorate_web.server.reader import Reader, reading_as
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.session import (
     LEFT_COOKIE,
+    MAX_LOGINS,
+    OTHERS_COOKIE,
+    STORAGE_COOKIE,
     Cookies,
     Handover,
+    KeptLogin,
     Session,
+    decode_others,
     decode_session,
     owner_tag,
+    parse_storage_key,
     written,
+    written_others,
 )
 from quorate_web.server.settings import Language, Settings
 
@@ -133,6 +140,23 @@ class RequestContext:
         """The cluster client."""
         return self.site.client
 
+    @cached_property
+    def logins(self) -> list[KeptLogin]:
+        """The browser's logins as the request came, the one that acts first."""
+        cookies, sent = self.cookies, self.request.cookies
+        others = decode_others(cookies.get_personal(sent, OTHERS_COOKIE))
+        if (active := self._logged_in) is None:
+            return others
+        key = parse_storage_key(cookies.get_personal(sent, STORAGE_COOKIE))
+        return [KeptLogin(active, key), *(e for e in others if e.session.voter != active.voter)]
+
+    def logins_beside(self, session: Session | None) -> list[KeptLogin]:
+        """Return the logins that the browser keeps while this one acts, or none does."""
+        if session is None:
+            return self.logins[:MAX_LOGINS]
+        others = [each for each in self.logins if each.session.voter != session.voter]
+        return others[: MAX_LOGINS - 1]
+
     @property
     def _path(self) -> str:
         return quote("/" + self.request.scope["path"].lstrip("/\\"))  # "//x.org/" is elsewhere
@@ -158,6 +182,7 @@ class RequestContext:
         common = {
             "asked_for": query,
             "is_form": self.request.method == "POST",
+            "others": [each.session for each in self.logins_beside(voter)] if voter else (),
             "owner": owner_tag(voter.voter) if voter else "",
             "path": self._path,
             "posted": posted,
@@ -181,14 +206,35 @@ class RequestContext:
             )
         return response
 
-    def store_session(self, response: Response, session: Session) -> None:
-        """Set the session cookie."""
+    def store_session(self, response: Response, session: Session, storage_key: str = "") -> None:
+        """Set the session cookie, and any key to the voter's code. Other voters' logins wait."""
         self.cookies.set_json(response, "quorate", written(session), until=session.ends)
+        if storage_key:
+            self.cookies.set_json(response, STORAGE_COOKIE, storage_key, until=session.ends)
         if self._logged_in is None or self._logged_in.voter != session.voter:
-            self.handover.record(response, session.voter)
-            response.delete_cookie(LEFT_COOKIE, httponly=True, samesite="strict")
-            if self.cookies.full_name(READ_COOKIE) in self.request.cookies:
-                self.cookies.delete(response, READ_COOKIE)
+            self._hand_over(response, session)
+            if not storage_key:
+                self._delete_cookie(response, STORAGE_COOKIE)
+
+    def suspend_session(self, response: Response) -> None:
+        """Let every login wait, since the browser passes to a voter who has none here."""
+        self._hand_over(response, None)
+        for name in ("quorate", STORAGE_COOKIE):
+            self._delete_cookie(response, name)
+
+    def _hand_over(self, response: Response, session: Session | None) -> None:
+        self.handover.record(response, session.voter if session else None)
+        response.delete_cookie(LEFT_COOKIE, httponly=True, samesite="strict")
+        self._delete_cookie(response, READ_COOKIE)
+        if others := self.logins_beside(session):
+            until = max(each.session.ends for each in others)
+            self.cookies.set_json(response, OTHERS_COOKIE, written_others(others), until=until)
+        else:
+            self._delete_cookie(response, OTHERS_COOKIE)
+
+    def _delete_cookie(self, response: Response, name: str) -> None:
+        if self.cookies.full_name(name) in self.request.cookies:
+            self.cookies.delete(response, name)
 
     def read_as(self, session: Session) -> None:
         """Read with a login that this request has made, and with nothing of the one before."""
@@ -263,7 +309,10 @@ class RequestContext:
         )
 
     def show_login(self, status: int = 200, *, error: Text | None = None) -> Response:
-        """Respond with the login form, which carries any filled-in ballot along."""
+        """Respond with the login form, which carries any filled-in ballot along.
+
+        Unless it answers a form, it offers the logins that the browser has.
+        """
         self.session = None
         return self.render(
             "login.html",
@@ -272,6 +321,7 @@ class RequestContext:
             error=error,
             errors=LOGIN_ERRORS,
             meeting=self.query("meeting") or form_value(self.filled, "meeting"),
+            logins=[each.session for each in self.logins] if self.request.method == "GET" else (),
             name=form_value(self.filled, "name"),
             next=self.query("next") or form_value(self.filled, "next"),
             is_form=bool(self.filled),

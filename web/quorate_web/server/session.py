@@ -12,7 +12,10 @@ Rule 2. Each form has the time at which it was `shown`. The cookie `handover` ha
 Rule 3. A login form that carried a code and was answered with a page stays in the history. The
         cookie `used` lists these forms, and they are not accepted a second time.
 Rule 4. A script that leaves a dead web server cannot ask it to log out. It sets the cookie `left`,
-        which voids the login and the receipt on that host.
+        which voids the logins and the receipt on that host.
+Rule 5. A browser keeps up to MAX_LOGINS logins, for people who share a phone. Only the one in the
+        cookie `quorate` acts. The rest wait in the cookie `others`, and a switch to one of them is
+        a change of voter like any other. Logging out ends them all.
 
 Forms without these fields are accepted: programs and older web servers send them.
 """
@@ -20,11 +23,11 @@ Forms without these fields are accepted: programs and older web servers send the
 import json
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from hashlib import sha256
-from typing import Any
+from typing import Any, NamedTuple
 
 from starlette.responses import Response
 
@@ -35,6 +38,9 @@ from quorate_web.server.settings import Settings
 LEFT_COOKIE = "left"
 """A cookie that scripts set to void all others: see rule 4."""
 MAX_COOKIE_CHARS = 3000  # browsers keep 4096 bytes
+MAX_LOGINS = 4
+OTHERS_COOKIE, STORAGE_COOKIE = "others", "storage"
+_STORAGE_KEY = re.compile(r"[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]")  # 32 bytes in base64url
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,6 +151,38 @@ def written(session: Session) -> list[object]:
     if session.electorate:
         return [*value, session.shown_as, to_base64(session.electorate)]
     return [*value, session.shown_as] if session.shown_as else value
+
+
+def parse_storage_key(value: object) -> str:
+    """Return the key under which a browser keeps a voter's code, or "" if it is malformed."""
+    return value if isinstance(value, str) and _STORAGE_KEY.fullmatch(value) else ""
+
+
+class KeptLogin(NamedTuple):
+    """A login of this browser, with the key under which the browser keeps its code."""
+
+    session: Session
+    storage_key: str
+
+
+def decode_others(value: object) -> list[KeptLogin]:
+    """Return the logins in the cookie `others` that have not ended, the latest first."""
+    kept = list[KeptLogin]()
+    for each in value[:MAX_LOGINS] if isinstance(value, list) else ():
+        match each:
+            case [encoded, key] if session := decode_session(encoded):
+                kept.append(KeptLogin(session, parse_storage_key(key)))
+            case _:
+                pass
+    return kept
+
+
+def written_others(logins: Sequence[KeptLogin]) -> list[object]:
+    """Return the first logins as the value that `decode_others` reads: as many as fit a cookie."""
+    value: list[object] = [[written(each.session), each.storage_key] for each in logins]
+    while len(encode_value(value)) > MAX_COOKIE_CHARS:
+        value.pop()
+    return value
 
 
 _TIME_MS = re.compile(r"[0-9]{1,15}")

@@ -35,6 +35,7 @@ _ROUTES = [
     Route("/login", login.log_in, methods=["POST"]),
     Route("/welcome", login.welcome),
     Route("/read", login.read_link, methods=["POST"]),
+    Route("/switch", login.switch, methods=["POST"]),
     Route("/logout", login.log_out, methods=["POST"]),
     Route("/elections", elections.my_elections),
     Route("/ballot", ballot.ballot, methods=["GET", "POST"]),

@@ -17,6 +17,7 @@ class Ballot(NamedTuple):
     name: str
     weight: int
     voted: bool
+    on_paper: bool = False
 
 
 class Standing(NamedTuple):
@@ -27,7 +28,8 @@ class Standing(NamedTuple):
         holds: the names of the members whose proxies this member holds.
         door_number: the member's roll number, while they must show it at the door; else 0.
         barred: why the member has no ballot of their own in the open vote: "excluded",
-            "represented" or "absent".
+            "represented" or "absent". It is "guest" for a guest who has no ballot at all.
+        is_guest: they hold proxies, and are no member.
         seed: shuffles the candidates, where a question asks for that.
     """
 
@@ -38,6 +40,7 @@ class Standing(NamedTuple):
     ballots: tuple[Ballot, ...] = ()
     barred: str = ""
     seed: str = ""
+    is_guest: bool = False
 
 
 class Member:
@@ -74,6 +77,10 @@ class Member:
         return (
             mine.present != (mine.number in snapshot.meeting.present)
             or held != {each.card for each in mine.holds}
+            or any(
+                each.on_paper and (each.card or mine.number) not in snapshot.meeting.on_paper
+                for each in mine.ballots
+            )
             or bool(mine.ballots and (vote is None or vote.name != mine.vote))
         )
 
@@ -86,20 +93,25 @@ class Member:
             mine.represented_by if number in snapshot.holders else "",
             tuple(self._names.get(each.member, "") for each in snapshot.holds.get(number, ())),
             0 if present or snapshot.meeting.terms.self_check_in else number,
+            is_guest=mine.is_guest,
         )
         if vote is None or vote.state != VoteState.OPEN:
             return standing
         voted = {each.card for each in mine.ballots if each.voted and mine.vote == vote.name}
-        weight_of = snapshot.weight_of
+        weight_of, marked = snapshot.weight_of, snapshot.meeting.on_paper
         own = number in snapshot.voters
-        ballots = [Ballot(0, "", weight_of(number), 0 in voted)] if own else []
+        ballots = [Ballot(0, "", weight_of(number), 0 in voted, number in marked)] if own else []
         ballots += [
-            Ballot(card, self._names.get(member, ""), weight_of(card), card in voted)
+            Ballot(
+                card, self._names.get(member, ""), weight_of(card), card in voted, card in marked
+            )
             for member, _, card in snapshot.cards.get(number, ())
         ]
         barred = ""
         if number in vote.draft.excluded:
             barred = "excluded"
+        elif mine.is_guest:
+            barred = "" if ballots else "guest"
         elif not own:
             barred = "represented" if number in snapshot.counted else "absent"
         is_shuffled = any(question.shuffle for question in vote.draft.questions)

@@ -5,7 +5,7 @@ import { CodedError } from "/booth/errors.js";
 import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
 import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "/booth/voter/codes.js";
 import { loginMessage } from "/booth/voter/login_message.js";
-import { newStorageKey, rememberCode } from "/booth/voter/remembered_code.js";
+import { newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
 import { canFetch, findServer, moveTo, post, servers } from "/looks/servers.js";
 
 const ERROR_KINDS = { 403: "refused", 429: "often" }; // by the answer's status
@@ -48,6 +48,7 @@ async function logIn(server, typed, code) {
     if (answer?.type === "opaqueredirect") {
       if (server === location.origin) {
         await rememberCode(storageKey, signed.name, code); // the booth does not ask for it again
+        otherTabs?.postMessage({ arrived: signed.name });
         return goOn();
       }
       // Only a navigation is sure to store another host's cookie.

@@ -13,7 +13,7 @@ import { openSecretVote } from "/booth/meeting/secret_vote.js";
 import { grouped, make, saveFile } from "/booth/ui/dom.js";
 import { errorMessage, loadCatalogues, localized, setLanguage, translate } from "/booth/ui/i18n.js";
 import { prose } from "/booth/ui/markdown.js";
-import { rareWeightNotice, secrecyNotice, weightNotice } from "/booth/ui/notices.js";
+import { paperNotice, rareWeightNotice, secrecyNotice, weightNotice } from "/booth/ui/notices.js";
 import { deriveLookup, readCode } from "/booth/voter/codes.js";
 
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
@@ -22,6 +22,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
   await loadCatalogues();
   setLanguage(document.documentElement.lang);
   const votes = new Map();
+  let checkedCode = ""; // lookups count as attempts to log in, so a holder's ballots share one
 
   /** Return a vote, once it has been checked against the meeting's fingerprint. */
   function open(e) {
@@ -39,19 +40,21 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       await checkBrowser();
       const vote = await open(form.dataset.e);
       const { definition } = vote;
-      const card = Number(form.elements.card.value);
+      const cards = new FormData(form).getAll("card").map(Number);
+      const isForAll = cards.length > 1;
       const orders = await ordersOf(definition, member.code);
-      const weight = ballotWeights(definition.meeting).get(card || member.number);
+      const weight = ballotWeights(definition.meeting).get(cards[0] || member.number);
       if (!weight) return texts.notEntitled;
+      if (form.isConnected) showWording(definition);
       const notices = [
         !fingerprint && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
-        weightNotice(definition, weight),
+        !isForAll && weightNotice(definition, weight),
         rareWeightNotice(definition),
+        paperNotice(definition),
         definition.officers_see_voters && make("p", { class: "hint" }, localized("about.who-voted")),
       ];
       const codeField = !member.code && document.getElementById("code-field").content.cloneNode(true);
-      const description = definition.description && prose(definition.description);
-      const parts = [...notices, description, fieldsets(definition, orders, `b${card}-`), codeField];
+      const parts = [...notices, fieldsets(definition, orders, isForAll ? "all-" : `b${cards[0]}-`, texts.yourAnswer), codeField];
       form.querySelector(".questions").replaceWith(make("div", {}, parts));
       form.querySelector(":scope > button").hidden = false;
       form.append(secrecyNotice(definition));
@@ -71,7 +74,8 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       const unclear = answers.find((answer, at) => answer.length > 0 === fields.getAll(`q${at}`).includes(""));
       if (unclear) return invalid(unclear.length ? texts.alsoBlank : texts.noAnswer);
       const code = member.code || (await readCode(fields.get("code")));
-      if (!member.code && (await isAnothers(code, member.name))) return invalid(texts.wrongCode);
+      if (!member.code && code !== checkedCode && (await isAnothers(code, member.name))) return invalid(texts.wrongCode);
+      checkedCode = code;
       const voter = { name: member.name, code, number: member.number, card: Number(fields.get("card")) };
       const { outcome } = await vote.cast(voter, answers);
       if (outcome === "KEY_REPLACED" && !member.code) {
@@ -89,6 +93,16 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
   }
 
   return { show, cast };
+}
+
+/** Replace the server's words above the ballots with the signed ones. Several questions stand in the forms. */
+function showWording({ description, questions }) {
+  const asked = questions.flatMap((question, at) => [
+    make("p", { class: "asked", dir: "auto", translate: "no" }, questions.length > 1 && `${at + 1}. `, question.text),
+    question.description && prose(question.description),
+  ]);
+  const words = make("div", { class: questions.length > 1 && "several" }, asked);
+  document.querySelector("#meeting > .wording")?.replaceChildren(description ? prose(description) : "", words);
 }
 
 /** Return a button that looks for the ballot in the record. The styles show it once there is a result. */
@@ -124,11 +138,14 @@ function problem(error) {
 }
 
 /** Return the questions. `prefix` keeps their ids apart from those of the holder's other ballots. */
-function fieldsets({ questions }, orders, prefix) {
+function fieldsets({ questions, weight_unit }, orders, prefix, yourAnswer) {
   const files = fetchAttachments(questions);
   return questions.flatMap((question, number) => {
     const offer = { order: orders[number], withdrawn: [], files, restore: () => {} };
-    const fieldset = questionFieldset(question, number, questions.length, offer);
+    const isWorded = questions.length === 1;
+    const shown = isWorded ? { ...question, text: yourAnswer, description: "" } : question;
+    const fieldset = questionFieldset(shown, number, questions.length, offer, weight_unit);
+    fieldset.querySelector("legend").classList.toggle("hidden", isWorded);
     for (const name of ["id", "for", "aria-describedby"]) {
       for (const each of [fieldset, ...fieldset.querySelectorAll(`[${name}]`)]) {
         if (each.hasAttribute(name)) each.setAttribute(name, prefix + each.getAttribute(name));

@@ -8,8 +8,10 @@ import { canFetch, hasChangedHands, request, servers } from "/looks/servers.js";
 
 const GRACE_MS = 1500; // a failover that is quicker goes unnoticed
 const TIMEOUT_MS = 8000;
+const AT_ONCE = 4; // browsers open six connections to a server, and the stream has one
 const root = document.getElementById("meeting");
 const offline = document.getElementById("offline");
+const agendaBox = document.getElementById("agenda");
 const texts = root.dataset;
 const query = new URLSearchParams({ name: texts.name, language: document.documentElement.lang });
 const markup = globalThis.trustedTypes?.createPolicy("quorate", { createHTML: (html) => html });
@@ -25,7 +27,7 @@ if (canFetch) {
   if ("hasSecrets" in texts) loadSecrets().catch(() => {}); // while this server is alive
   root.addEventListener("submit", submit);
   root.addEventListener("change", keepBlankApart);
-  follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, status: quorum, lost });
+  follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, item, agenda, status: quorum, lost });
 }
 
 /** Return the fingerprint of the member's link. It is kept, since other links to this page lack it. */
@@ -88,6 +90,20 @@ function quorum({ html }) {
   document.getElementById("quorum").replaceChildren(...parse(html));
 }
 
+/** Show one item of the agenda. A member who is reading it keeps it open. */
+function item({ at, html }) {
+  const [[made], list] = [parse(html), agendaBox.lastElementChild];
+  const old = list.children[at];
+  if (old?.querySelector("details[open]")) made.querySelector("details")?.setAttribute("open", "");
+  if (old) old.replaceWith(made);
+  else list.append(made);
+}
+
+function agenda({ items }) {
+  for (const each of [...agendaBox.lastElementChild.children].slice(items)) each.remove();
+  agendaBox.hidden = !items;
+}
+
 /** Show the meeting's new state. What has not changed stays in place, with its choices and focus. */
 function view(now) {
   if (hasChangedHands()) return leave();
@@ -100,15 +116,17 @@ function view(now) {
   const hasOutcome = ({ dataset }) => dataset.vote === now.vote && "outcome" in dataset && !["open", "waiting"].includes(now.state);
   const kept = old.filter((each) => !wanted.includes(each) && (isSending(each) || hasOutcome(each)));
   for (const each of kept) each.querySelector(".earlier").hidden = each.dataset.vote === now.vote;
-  const ofVote = wanted.map((each) => each.matches(".vote, .ballot, .result, .note"));
+  const ofVote = wanted.map((each) => each.matches(".vote, .wording, .ballot, .result, .note"));
   wanted.splice(ofVote.lastIndexOf(true) + 1, 0, ...kept);
   for (const each of old) if (!wanted.includes(each)) each.remove();
   wanted.forEach((each, at) => {
     if (root.children[at] !== each) root.insertBefore(each, root.children[at] ?? null);
     if (!old.includes(each)) prepare(each);
   });
-  const step = `${now.vote} ${now.state} ${now.present}`;
+  updateAll();
+  const step = `${now.vote} ${now.state} ${now.present} ${now.debated}`;
   if (shownStep !== null && shownStep !== step) {
+    agendaBox.open = now.state === "ended" || !(now.vote || now.debated);
     root.querySelector("h2[tabindex]")?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }
@@ -150,17 +168,81 @@ async function submit(event) {
   event.preventDefault();
   if ("sending" in form.dataset) return;
   if (hasChangedHands()) return leave();
-  const fields = new FormData(form);
+  if (form.closest(".all-ballots")) return castAll(form);
+  const ballot = form.closest(".ballot");
+  await send(form, new FormData(form));
+  ballot?.querySelector(".cast")?.focus();
+}
+
+/** Send a form's fields until they are answered, and show that. Return the answer, or null. */
+async function send(form, fields) {
   if (!fields.has("id")) fields.set("id", (form.dataset.id ??= toHex(crypto.getRandomValues(new Uint8Array(16)))));
+  const ballot = form.closest(".ballot");
   setSending(form, true);
   say(form, document.body.dataset.busy);
+  updateAll();
   const seal = async () => (await loadSecrets()).cast(form, fields);
   const answer = await untilAnswered(form, form.dataset.e ? seal : sender(form, fields));
   setSending(form, false);
-  const ballot = form.closest(".ballot");
   if (!answer) leave();
   else if (ballot && answer.outcome !== "INVALID_ANSWER") showOutcome(ballot, answer);
   else say(form, answer.outcome === "DONE" ? document.body.dataset.busy : answer.message, answer.outcome !== "DONE");
+  updateAll();
+  return answer;
+}
+
+/** Return the forms of this vote's ballots that are neither cast nor on their way. */
+const pendingForms = (all) =>
+  [...root.querySelectorAll(".ballot form:not([data-sending])")].filter((each) => each.elements.vote.value === all.elements.vote.value);
+
+/** Name only the pending ballots in the form for all, and hide it once there are none. */
+function updateAll() {
+  const all = root.querySelector(".all-ballots form:not([data-sending])");
+  if (!all) return;
+  const cards = pendingForms(all).map((each) => each.elements.card.value);
+  for (const name of all.querySelectorAll("[data-card]")) name.hidden = !cards.includes(name.dataset.card);
+  all.parentElement.hidden = !cards.length;
+}
+
+/**
+ * Send the answers of the form for all through each pending ballot that it names. The first goes
+ * alone: it finds a mistake in the answers or in a typed code, once.
+ */
+async function castAll(all) {
+  const answers = [...new FormData(all)].filter(([name]) => /^(q\d|code$)/.test(name));
+  const named = new FormData(all).getAll("card");
+  const [first, ...others] = pendingForms(all).filter((each) => named.includes(each.elements.card.value));
+  if (!first) return;
+  let cast = 0;
+  const progress = () => texts.progress.replace("{cast}", cast).replace("{count}", others.length + 1);
+  const sendOne = async (form) => {
+    const fields = new URLSearchParams([...form.querySelectorAll(":scope > [type=hidden]")].map(({ name, value }) => [name, value]));
+    for (const [name, value] of answers) fields.append(name, value);
+    const answer = await send(form, fields);
+    if (answer?.outcome === "COUNTED") cast++;
+    say(all, progress());
+    return answer;
+  };
+  for (const form of [all, ...others]) setSending(form, true);
+  say(all, progress());
+  const answer = await sendOne(first);
+  if (!answer) return;
+  if (answer.outcome === "INVALID_ANSWER") {
+    for (const form of [all, ...others]) setSending(form, false);
+    say(first, "");
+    return say(all, answer.message, true);
+  }
+  // A few at a time, so that none waits in the browser until its timeout.
+  const queue = others.values();
+  const work = async () => {
+    for (const form of queue) await sendOne(form);
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  const isWhole = cast > others.length;
+  const outcome = outcomeLine(isWhole, isWhole ? progress() : `${progress()} ${texts.seeBelow}`);
+  all.previousElementSibling.remove();
+  all.replaceWith(outcome);
+  outcome.focus();
 }
 
 /** The answers must not change while they may be on their way. */
@@ -175,7 +257,8 @@ async function untilAnswered(form, attempt) {
     try {
       return await attempt();
     } catch {
-      if (failures >= servers.length - 1) say(form, texts.unconfirmed, true);
+      const waiting = [form, ...root.querySelectorAll(".all-ballots [data-sending]")];
+      if (failures >= servers.length - 1) for (const each of waiting) say(each, texts.unconfirmed, true);
       await backOff(failures);
     }
   }
@@ -196,15 +279,13 @@ function sender(form, fields) {
 function showOutcome(section, answer) {
   const isCounted = answer.outcome === "COUNTED";
   const named = answer.outcome.toLowerCase().replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-  const outcome = Object.assign(document.createElement("p"), {
-    className: `cast ${isCounted ? "done" : "flaw"}`,
-    tabIndex: -1,
-    textContent: answer.message ?? (isCounted ? texts.cast : (texts[named] ?? texts.refused)),
-  });
+  const outcome = outcomeLine(isCounted, answer.message ?? (isCounted ? texts.cast : (texts[named] ?? texts.refused)));
   section.dataset.outcome = answer.outcome;
-  section.querySelector("form").replaceWith(outcome, answer.file ? receipt(section, answer) : (answer.extra ?? ""));
-  outcome.focus();
+  section.querySelector(".apart, form")?.replaceWith(outcome, answer.file ? receipt(section, answer) : (answer.extra ?? ""));
 }
+
+const outcomeLine = (isCounted, textContent) =>
+  Object.assign(document.createElement("p"), { className: `cast ${isCounted ? "done" : "flaw"}`, tabIndex: -1, textContent });
 
 function receipt(section, { voter, ballot, file }) {
   const made = document.getElementById("receipt").content.cloneNode(true);

@@ -1,7 +1,7 @@
 // Failover for forms and links: the page stays until one of the web servers has answered. Each server
 // gets the same form with the same id, so a ballot counts once. Without this script, or in a browser
 // that lacks what it needs, forms and links work as usual and the voter opens another address by hand.
-import { forgetCode } from "/booth/voter/remembered_code.js";
+import { forgetCode, otherTabs } from "/booth/voter/remembered_code.js";
 import { canFetch, findServer, moveTo, request, servers, voidLogin } from "/looks/servers.js";
 
 // Without `submitter` (Safari before 15.4) "Change it" could not be told from "Cast my ballot".
@@ -25,6 +25,7 @@ function takeOver(form) {
     isBusy = true;
     const path = event.submitter?.getAttribute("formaction") ?? usual;
     say(form, texts.busy);
+    if (path === "/switch") otherTabs?.postMessage({ arrived: form.elements.voter.value });
     try {
       if (path === "/cast") await cast(form);
       else if (path === "/logout") await logOut(form);
@@ -58,9 +59,7 @@ async function cast(form) {
 
 async function logOut(form) {
   forgetCode();
-  // A booth of the same voter in another tab ends too: see booth/ui/session.js.
-  const name = form.querySelector("bdi")?.textContent;
-  if (typeof BroadcastChannel === "function") new BroadcastChannel("quorate-logout").postMessage({ name });
+  otherTabs?.postMessage({ name: form.querySelector("bdi")?.textContent }); // a booth in another tab ends too
   const found = await findServer();
   if (found) return submit(form, found.server, "/logout");
   voidLogin();

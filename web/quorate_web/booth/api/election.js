@@ -14,11 +14,11 @@ import { getJson } from "./http.js";
 
 /**
  * The election's status. Times are milliseconds since 1970. `record` changes when the record grows.
- * `time` is the cluster's clock at the response.
+ * `time` is the cluster's clock at the response. `paper_until` is set while the count waits for paper ballots.
  *
  * @typedef {{annulled_because: string, complaints_until: number, ends: number, may_open: number,
  *   opens: number, record: string, stage: string, time?: number, waits_for: string,
- *   notices?: string[], withdrawn?: Record<string, number[]>}} Status
+ *   notices?: string[], paper_until?: number, withdrawn?: Record<string, number[]>}} Status
  */
 
 /** The names of the elections that were fetched, by their hash. @type {Map<string, string>} */

@@ -111,7 +111,11 @@ export const postForm = (server, path, fields, token = "") =>
 export const startPlainLogin = (fields) =>
   request(location.origin, "/login", { method: "POST", body: new URLSearchParams(fields) }, async () => {});
 
-/** End the login to the plain pages, and return the web server that did it. Throws Unavailable. */
+/** Let a voter's login to this server's plain pages act, or else none. Throws Unavailable. @param {string} voter */
+export const switchPlainLogin = (voter) =>
+  request(location.origin, "/switch", { method: "POST", body: new URLSearchParams({ voter }) }, async () => {});
+
+/** End all logins to the plain pages, and return the web server that did it. Throws Unavailable. */
 export const endPlainLogin = () =>
   withFailover((server) =>
     request(server, "/sealed/logout", { method: "POST", credentials: "include" }, async () => server),

@@ -25,7 +25,7 @@ import { postForm, startPlainLogin, withFailover } from "./http.js";
  * A sealed election in a voter's list. One with an electorate has their `entry` in it, if this code has one.
  *
  * @typedef {{e: string, excluded?: boolean, name: string, title: string, voted: boolean, read_token?: string,
- *   needs_other_code?: boolean, entry?: {key: string, number: number, weight: number} | null}} Listed
+ *   needs_other_code?: boolean, on_paper?: boolean, entry?: {key: string, number: number, weight: number} | null}} Listed
  */
 
 /**
@@ -87,9 +87,9 @@ export async function logIn({ code, ...letter }) {
  * @param {Listed} election
  * @returns {Voter}
  */
-export function voterIn(voter, { entry }) {
+export function voterIn(voter, { entry, on_paper }) {
   const { number, weight } = entry ?? voter;
-  if (entry && !equal(fromBase64(entry.key), voter.keys.ballot.publicKey)) throw new VoterError("key-other");
+  if (entry && !on_paper && !equal(fromBase64(entry.key), voter.keys.ballot.publicKey)) throw new VoterError("key-other");
   if (voter.letter.number && voter.letter.number !== number) throw new VoterError("number-other", { number });
   return { ...voter, number, weight };
 }

@@ -21,8 +21,9 @@ import { describeRules, gradeName } from "./rules.js";
  * @param {number} count of all questions
  * @param {{order: number[], withdrawn: number[], files: import("../api/attachments.js").Files,
  *   restore: () => void}} offer `restore` shows the question again with all candidates
+ * @param {string} [weightUnit] the definition's
  */
-export function questionFieldset(defined, number, count, { order, withdrawn, files, restore }) {
+export function questionFieldset(defined, number, count, { order, withdrawn, files, restore }, weightUnit = "") {
   const question = offered(defined, withdrawn);
   const rows = order
     .filter((choice) => !withdrawn.includes(choice))
@@ -37,19 +38,19 @@ export function questionFieldset(defined, number, count, { order, withdrawn, fil
       make("span", { dir: "auto" }, count > 1 ? `${number + 1}. ${question.text}` : question.text),
     ),
     question.description && prose(question.description),
-    rules(question),
+    rules(question, weightUnit),
     make("p", { class: "hint", id: `how-${number}` }, how),
     withdrawn.length > 0 && withdrawals(question, withdrawn, restore),
     CONTROLS[kindOf(question)](question, `q${number}`, rows),
   );
 }
 
-/** Return the rules. If there are many, all but the first are folded. @param {Question} question */
-function rules(question) {
+/** Return the rules. If there are many, all but the first are folded. @param {Question} question @param {string} weightUnit */
+function rules(question, weightUnit) {
   const count = describeRules(question).length;
   const some = (/** @type {number} */ from, to = count) =>
-    live(() => describeRules(question).slice(from, to).join(" "));
-  if (count <= 2) return count > 0 && make("p", { class: "rules" }, some(0));
+    live(() => describeRules(question, weightUnit).slice(from, to).join(" "));
+  if (count <= 2 || question.heads_majority) return count > 0 && make("p", { class: "rules" }, some(0));
   return make("details", { class: "rules" }, make("summary", {}, some(0, 1)), make("p", {}, some(1)));
 }
 

@@ -4,8 +4,9 @@
  * `quorate_counting.publishing.rules`; a test compares them.
  */
 
+import { formatWeight } from "../formats/definition.js";
 import { isMotion, isYesOrNo, transfersSurplus } from "../formats/questions.js";
-import { _ } from "../ui/i18n.js";
+import { _, decimalMark } from "../ui/i18n.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** @typedef {{at_least?: string | number, more_than?: string | number}} Threshold */
@@ -30,14 +31,28 @@ export function gradeName({ grades }, score) {
   return (grades.join("\0") === "No\0Abstain\0Yes" && builtIn().get(grades[score])) || grades[score];
 }
 
-/** Return a sentence for each of a question's rules; none if the most votes simply win. @param {Question} question */
-export const describeRules = (question) => [
-  ...majorityRules(question),
-  ...choiceRules(question),
-  ...quorumRules(question),
-  ...(question.weighted ? [_("Each ballot counts with its voter's weight.")] : []),
-  ...(question.weighted === false ? [_("Each voter has one vote.")] : []),
+/**
+ * Return a sentence for each of a question's rules; none if the most votes simply win.
+ *
+ * @param {Question} question
+ * @param {string} unit the definition's `weight_unit`. Weights are then worded as shares.
+ */
+export const describeRules = (question, unit = "") => [
+  ...(question.heads_majority ? doubleMajorityRules(question, unit) : majorityRules(question)),
+  ...choiceRules(question, question.weighted ? unit : ""),
+  ...quorumRules(question, unit),
+  ...weightRules(question, unit),
 ];
+
+/** @param {Question} question @param {string} unit */
+function* weightRules({ heads_majority, weighted }, unit) {
+  if (heads_majority) return;
+  if (weighted) yield unit ? _("Each ballot counts with its voter's share.") : _("Each ballot counts with its voter's weight.");
+  if (weighted === false) yield _("Each voter has one vote.");
+}
+
+/** @param {number} weight @param {string} unit */
+const amountOf = (weight, unit) => formatWeight({ weight_unit: unit }, weight, decimalMark());
 
 /** @returns {[number, number, string][]} */
 const fractions = () => [
@@ -54,13 +69,13 @@ const fractions = () => [
   [9, 10, _("nine tenths")],
 ];
 
-/** @param {Threshold} threshold */
-function share({ at_least, more_than }) {
+/** @param {Threshold} threshold @param {string} unit of a fixed amount */
+function share({ at_least, more_than }, unit = "") {
   const written = String(more_than ?? at_least);
   const [top, bottom] = written.split("/").map(Number);
   if (top === bottom) return _("{}%", 100);
   const words = fractions().find(([above, below]) => above * bottom === below * top)?.[2];
-  const amount = bottom === 100 ? _("{}%", top) : (words ?? written);
+  const amount = bottom === 100 ? _("{}%", top) : (words ?? (bottom ? written : amountOf(top, unit)));
   return more_than ? _("more than {}", amount) : _("at least {}", amount);
 }
 
@@ -94,15 +109,33 @@ function* majorityRules(question) {
     yield _("To be elected, a candidate's yes votes must be {}.", needed);
     yield _("Of the candidates who reach this, those with the most yes votes win.");
   }
-  if (base === "entitled" || base === "present") yield _("Abstaining or not voting has the same effect as a no.");
-  else if (base === "ballots") yield _("An abstention has the same effect as a no.");
-  else yield _("Abstentions do not count for or against.");
+  yield abstentionRule(base);
   if (question.casting_vote) yield _("In a tie, the chair has a casting vote.");
   else if (isMotion(question) && !majority) yield _("In a tie, the motion is rejected.");
 }
 
-/** @param {Question} question */
-function* choiceRules(question) {
+/** @param {string} base */
+function abstentionRule(base) {
+  if (base === "entitled" || base === "present") return _("Abstaining or not voting has the same effect as a no.");
+  return base === "ballots" ? _("An abstention has the same effect as a no.") : _("Abstentions do not count for or against.");
+}
+
+/** @param {Question} question @param {string} unit */
+function* doubleMajorityRules(question, unit) {
+  const [weights, heads] = [question.majority, question.heads_majority].map((majority) => {
+    const base = majority?.of ?? "yes+no";
+    return { needed: ofBase(question, base, share(majority ?? { more_than: "1/2" })), abstentions: abstentionRule(base) };
+  });
+  yield _("To be adopted, the motion needs two majorities.");
+  yield `${unit ? _("By shares: {}", weights.needed) : _("By weight: {}", weights.needed)}.`;
+  if (weights.abstentions !== heads.abstentions) yield weights.abstentions;
+  yield `${_("By heads: {}", heads.needed)}.`;
+  yield heads.abstentions;
+  if (question.casting_vote) yield _("In a tie, the chair has a casting vote.");
+}
+
+/** @param {Question} question @param {string} unit */
+function* choiceRules(question, unit) {
   const { choices, default_option, none_of_the_above, option_quorum, ratios, threshold } = question;
   if (none_of_the_above) {
     const none = choiceName(question, choices.indexOf(none_of_the_above));
@@ -116,7 +149,7 @@ function* choiceRules(question) {
       if (pro) yield _("“{option}” must beat it by at least {pro} to {con}.", { option, pro, con });
     }
     if (option_quorum) {
-      const values = { votes: option_quorum, default: default_option };
+      const values = { votes: amountOf(option_quorum, unit), default: default_option };
       yield _("At least {votes} votes must rank an option above “{default}”.", values);
     }
   }
@@ -139,19 +172,28 @@ const attendanceRules = (amount) => ({
   ],
 });
 
-/** @param {Question} question */
-function* quorumRules({ quorum }) {
+/** The same by a fraction of all shares, and by a fixed amount of them. @param {string} amount */
+const attendanceInShares = (amount) => ({
+  present: [_("{} of all shares must be present", amount), _("{} shares must be present", amount)],
+  represented: [_("{} of all shares must be present or represented", amount), _("{} shares must be present or represented", amount)],
+});
+
+/** @param {Question} question @param {string} unit */
+function* quorumRules({ quorum }, unit) {
   if (!quorum) return;
-  const amount = share(quorum);
+  const amount = share(quorum, quorum.by === "weight" ? unit : "");
   const isNumber = typeof (quorum.at_least ?? quorum.more_than) === "number";
   if (quorum.counts) {
-    const [heads, part, weight] = attendanceRules(amount)[quorum.counts];
+    const [heads, ...byWeight] = attendanceRules(amount)[quorum.counts];
+    const [part, weight] = unit ? attendanceInShares(amount)[quorum.counts] : byWeight;
     if (quorum.by !== "weight") yield _("Quorum: {}.", heads);
     if (quorum.by) yield _("Quorum: {}.", isNumber ? weight : part);
     return;
   }
   if (quorum.by !== "weight") yield _("Quorum: {}.", _("{} of the voters must vote", amount));
-  if (quorum.by) {
+  if (quorum.by && unit) {
+    yield _("Quorum: {}.", isNumber ? _("{} shares must vote", amount) : _("{} of all shares must vote", amount));
+  } else if (quorum.by) {
     const rule = isNumber ? _("ballots with a total weight of {} must be cast", amount) : _("{} of the total weight must be cast", amount);
     yield _("Quorum: {}.", rule);
   }

@@ -93,7 +93,7 @@ class SecretVote {
     const { result } = quorum;
     if (!result || !quorum.isOver) throw failure instanceof Unavailable ? failure : new Unavailable(0);
     if (result.isCast) return equal(toJson(quorum.ballot.vote), toJson(vote)) ? "COUNTED" : "ALREADY_CAST";
-    if (result.outcome === OUTCOMES.ALREADY_CAST) {
+    if (quorum.canNeverCount) {
       this.#ballots.delete(number);
       store.remove();
     }

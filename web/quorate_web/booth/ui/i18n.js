@@ -37,6 +37,8 @@ export function setLanguage(wanted) {
 
 export const currentLanguage = () => language;
 
+export const decimalMark = () => new Intl.NumberFormat(language).format(0.5).charAt(1);
+
 /**
  * Return a text. `count` among the values chooses between `KEY` and `KEY.one`.
  *

@@ -1,13 +1,23 @@
 // @ts-check
 /** The notices around a ballot: its weight, who could read the vote, what to compare, and help. */
 
+import { formatWeight } from "../formats/definition.js";
 import { needsWeights } from "../formats/questions.js";
 import { fold, paragraph } from "./components.js";
 import { grouped, make, verbatim } from "./dom.js";
-import { _, currentLanguage, live, localized, onLanguageChange } from "./i18n.js";
+import { _, currentLanguage, decimalMark, live, localized, onLanguageChange, translate } from "./i18n.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 /** @typedef {import("../api/login.js").Voter} Voter */
+
+const MAX_HEADING_CHARS = 120;
+
+/** Return what an election is called. A meeting's vote has only a short name, so its question stands in. @param {Definition} definition */
+export function headingOf({ meeting, questions, title }) {
+  const letters = [...questions[0].text.replace(/\s+/g, " ")];
+  if (!meeting) return title;
+  return letters.length > MAX_HEADING_CHARS ? `${letters.slice(0, MAX_HEADING_CHARS - 1).join("")}…` : letters.join("");
+}
 
 /** Return the election's fingerprint, grouped as on the letter. @param {Definition} definition */
 export const fingerprintOf = ({ printed }) =>
@@ -37,6 +47,12 @@ export function newLink() {
     : [live(() => _("Ask the election officers to send it again.")), " ", verbatim("span", help.contact)];
   return make("p", { class: "new-link" }, live(() => _("No link or code that works?")), " ", way);
 }
+
+/** Return whom to tell about a mark for paper that is wrong. */
+export const paperHelp = () => (help.contact ? paragraph("paper.wrong-contact", { contact: help.contact }) : paragraph("paper.wrong"));
+
+/** Say that paper ballots hide nobody from the tellers; null if there are none. @param {Definition} definition */
+export const paperNotice = ({ paper }) => (paper ? make("p", { class: "hint" }, localized("about.paper")) : null);
 
 /**
  * Return who could read a vote. The first line names them, and the rest is folded.
@@ -78,11 +94,17 @@ export function rareWeightNotice({ classes, min_cast, questions, small }) {
  * @param {Definition} definition
  * @param {number} weight
  */
-export function weightNotice({ classes, questions }, weight) {
+export function weightNotice(definition, weight) {
+  const { classes, questions, weight_unit } = definition;
   const holders = classes.find((each) => each.weight === weight)?.holders ?? 1;
   if (weight === 1 && classes.length === 1 && holders > 1) return null;
   const weighted = questions.filter((question) => question.weighted !== false).length;
   const attributes = { class: holders > 1 ? "hint" : "flaw" };
+  if (weight_unit) {
+    const key = weighted ? (weighted < questions.length ? "about.share-some" : "about.share") : "about.share-unweighted";
+    const words = live(() => translate(key, { share: formatWeight(definition, weight, decimalMark()) }));
+    return make("p", attributes, words, " ", holders > 1 ? localized("about.share-holders", { holders }) : localized("about.share-alone"));
+  }
   if (weight > 1 && !weighted) {
     return make("p", attributes, localized("about.unweighted", { weight }), " ", holders === 1 && localized("about.unweighted-alone"));
   }

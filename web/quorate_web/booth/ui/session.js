@@ -7,44 +7,62 @@
  * Rule 2. Logging out, opening another link and leaving the page each blank it at once. The next
  * voter gets a newly loaded page, which no earlier request or timer can reach.
  * Rule 3. A login to the booth survives a reload, and no other way back to the page.
+ * Rule 4. Voters who share a browser can switch between their logins, and one of them acts at a time:
+ * the other tabs are blanked. Anybody can switch, so only a voter's own link or code shows their vote.
  */
 
-import { endPlainLogin } from "../api/http.js";
-import { forgetCode, forgetInTab, treatDeviceAsShared } from "../voter/remembered_code.js";
+import { endPlainLogin, switchPlainLogin } from "../api/http.js";
+import { boothLogins, forgetInTab, otherTabs, rememberInTab, treatDeviceAsShared } from "../voter/remembered_code.js";
 import { make } from "./dom.js";
 import { localized } from "./i18n.js";
 import { closeSteps, startSteps } from "./navigation.js";
 
 const WEEK_S = 7 * 86_400; // longer than any login
 
-/** Notifies the other tabs who has logged out. Safari has it since 15.4. */
-const logouts = "BroadcastChannel" in globalThis ? new BroadcastChannel("quorate-logout") : null;
+/**
+ * A login of this browser. Without a `letter`, it is only to the plain pages.
+ *
+ * @typedef {{name: string, display_name: string, letter?: Record<string, string>}} Login
+ */
 
 /** The voter whose link, login or file this page holds. @type {{name?: string, number?: number}} */
 let owner = {};
-/** The voter who is logged in to the plain pages in this browser, or "". */
+/** The voter whose login to the plain pages acts, or "". */
 let plainVoter = "";
+/** All logins to the plain pages. @type {Login[]} */
+let plainLogins = [];
+let [isPaused, hidesVote] = [false, false];
+
+/** Return whether somebody else may have opened this voter's page: see rule 4. */
+export const isVoteHidden = () => hidesVote;
 
 /**
  * Begin a visit. Returns what the letter's link has behind the #, and removes that from the address.
  *
  * @param {string} loggedIn the voter who is logged in to the plain pages, or ""
+ * @param {Login[]} logins all logins to the plain pages
  */
-export function startSession(loggedIn) {
+export function startSession(loggedIn, logins) {
   const letter = letterInAddress();
   if (location.hash && !isReadLink()) history.replaceState(null, "", location.pathname + location.search);
   if (Object.keys(letter).length || !isReload()) forgetInTab();
-  plainVoter = loggedIn;
+  [plainVoter, plainLogins] = [loggedIn, logins];
   owner = { name: letter.name ?? (letter.code ? "" : loggedIn) };
-  if (letter.name) logOutOthers(letter.name);
+  if (letter.name && plainVoter) leadPlainPagesTo(letter.name);
 
   addEventListener("hashchange", () => {
     if (Object.keys(letterInAddress()).length || isReadLink()) restart();
   });
   addEventListener("pagehide", closeSteps);
   addEventListener("pageshow", (event) => event.persisted && restart());
-  logouts?.addEventListener("message", ({ data: { name, number } }) => {
-    if ((name && name === owner.name) || (number && number === owner.number)) leave();
+  otherTabs?.addEventListener("message", ({ data: { arrived } }) => {
+    if (arrived !== undefined) pauseUnless(arrived);
+    else if (owner.name || owner.number) leave();
+  });
+  // A tab that slept may have missed the message.
+  document.addEventListener("visibilitychange", async () => {
+    const [latest] = document.hidden ? [] : await boothLogins();
+    if (latest) pauseUnless(latest.letter.name);
   });
   return { ...letter, name: owner.name };
 }
@@ -54,22 +72,59 @@ export function startSession(loggedIn) {
  *
  * @param {{name?: string, displayName?: string, number: number}} voter without a name if the voter has only opened their
  *   file
+ * @param {Login[]} others the logins to offer
+ * @param {boolean} isRemembered the voter has not just given their code
  */
-export function identify({ name, displayName = name, number }) {
+export function identify({ name, displayName = name, number }, others = [], isRemembered = false) {
   owner = { name, number };
-  if (name) logOutOthers(name);
-  startSteps(
-    make(
-      "div",
-      { class: "who" },
-      displayName ? localized("who.name", { name: displayName }) : localized("who.number", { number: String(number) }),
-      make("button", { type: "button", class: "plain", onclick: logOut }, localized("who.log-out")),
-    ),
+  hidesVote = isRemembered && others.length > 0;
+  if (name) {
+    leadPlainPagesTo(name);
+    otherTabs?.postMessage({ arrived: name });
+  }
+  const who = make(
+    "div",
+    { class: "who" },
+    displayName ? localized("who.name", { name: displayName }) : localized("who.number", { number: String(number) }),
+    make("button", { type: "button", class: "plain", onclick: logOut }, localized(others.length ? "who.log-out-all" : "who.log-out")),
   );
+  startSteps(make("div", {}, who, others.length > 0 && switches(others)));
+}
+
+/** Return the logins of this browser, one for each voter. @returns {Promise<Login[]>} */
+export async function allLogins() {
+  const inBooth = (await boothLogins()).map(({ letter, displayName }) => ({ name: letter.name, display_name: displayName, letter }));
+  return [...inBooth, ...plainLogins.filter(({ name }) => !inBooth.some((each) => each.name === name))];
+}
+
+/** @param {Login[]} logins */
+function switches(logins) {
+  const buttons = logins.map((login) =>
+    make("button", { type: "button", class: "plain", onclick: () => switchTo(login) }, localized("who.switch", { name: login.display_name })),
+  );
+  return make("div", { class: "logins" }, buttons);
+}
+
+/** @param {Login} login */
+async function switchTo({ name, letter }) {
+  closeSteps();
+  forgetInTab();
+  await switchPlainLogin(name).catch(() => {}); // another tab may have logged in since this page was loaded
+  if (letter) await rememberInTab(letter);
+  location.reload();
+}
+
+/** Blank the page if it has another voter than the one who acts now. @param {string} name */
+async function pauseUnless(name) {
+  if (isPaused || !owner.number || owner.name === name) return;
+  isPaused = true;
+  closeSteps();
+  forgetInTab();
+  document.getElementById("main")?.append(make("h1", {}, localized("who.paused")), switches(await allLogins()));
 }
 
 function logOut() {
-  logouts?.postMessage(owner);
+  otherTabs?.postMessage(owner);
   leave();
 }
 
@@ -84,11 +139,11 @@ async function leave() {
 }
 
 /** The links to the plain pages must not lead this voter into another one's login. @param {string} name */
-function logOutOthers(name) {
-  if (!plainVoter || plainVoter === name) return;
-  forgetCode();
-  endPlainLogin().then(
-    () => (plainVoter = ""),
+function leadPlainPagesTo(name) {
+  const wanted = plainLogins.some((each) => each.name === name) ? name : "";
+  if (plainVoter === wanted) return;
+  switchPlainLogin(name).then(
+    () => (plainVoter = wanted),
     () => {}, // tried again when the voter logs in
   );
 }

@@ -11,7 +11,7 @@ import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { prose } from "../ui/markdown.js";
 import { showStep, warnOnLeave } from "../ui/navigation.js";
-import { comparison, rareWeightNotice, secrecyNotice, weightNotice } from "../ui/notices.js";
+import { comparison, headingOf, paperNotice, rareWeightNotice, secrecyNotice, weightNotice } from "../ui/notices.js";
 import { backupOptions } from "./restore.js";
 import { showReview } from "./review.js";
 
@@ -36,7 +36,7 @@ export function showBallot(visit, orders) {
       whole.focus();
     };
     const offer = { order: orders[number], withdrawn: withdrawn[number], files, restore };
-    const shown = questionFieldset(questions[number], number, questions.length, offer);
+    const shown = questionFieldset(questions[number], number, questions.length, offer, definition.weight_unit);
     return shown;
   };
   const form = make(
@@ -59,12 +59,13 @@ export function showBallot(visit, orders) {
   );
   showStep(
     stepIndicator(0),
-    verbatim("h1", definition.title),
+    verbatim("h1", headingOf(definition)),
     deadline.notice(form),
     definition.close_by_hand && hint("about.early"),
     deadline.officersNotices(),
     weightNotice(definition, ballotWeight(definition, voter)),
     rareWeightNotice(definition),
+    paperNotice(definition),
     secrecyNotice(definition),
     definition.officers_see_voters && hint("about.who-voted"),
     definition.description && prose(definition.description),

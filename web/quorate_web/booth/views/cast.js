@@ -6,7 +6,7 @@ import { Unavailable } from "../api/http.js";
 import { button, buttonRow, paragraph, title } from "../ui/components.js";
 import { saveBallot } from "../ui/downloads.js";
 import { showFinalStep, warnOnLeave } from "../ui/navigation.js";
-import { newLink } from "../ui/notices.js";
+import { headingOf, newLink, paperHelp } from "../ui/notices.js";
 import { OUTCOMES, Quorum } from "../voter/quorum.js";
 import { showDeleted } from "./deleted.js";
 import { showStatus } from "./status.js";
@@ -35,7 +35,7 @@ export async function castBallot(ballot, wantedStore) {
   warnOnLeave(!store);
   const quorum = new Quorum(ballot);
   const failure = await sendBallot(quorum);
-  if (quorum.result?.outcome === OUTCOMES.ALREADY_CAST) store?.remove();
+  if (quorum.canNeverCount) store?.remove();
   else await store?.save(quorum.ballot);
   if (quorum.isOver) warnOnLeave(false);
   showOutcome(quorum, failure, store);
@@ -53,7 +53,11 @@ function showOutcome({ ballot, result, doubt }, failure, store) {
     return;
   }
   if (result?.outcome === OUTCOMES.ELECTION_DELETED) {
-    showDeleted(ballot.definition.title);
+    showDeleted(ballot.definition.title, headingOf(ballot.definition));
+    return;
+  }
+  if (result?.outcome === OUTCOMES.ON_PAPER) {
+    showFinalStep(title("paper.title"), paragraph("paper.not-cast"), paperHelp());
     return;
   }
   const buttons = buttonRow(

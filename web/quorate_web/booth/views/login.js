@@ -9,10 +9,10 @@ import { Deadline } from "../ui/deadline.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
-import { comparison, newLink } from "../ui/notices.js";
-import { identify } from "../ui/session.js";
+import { comparison, headingOf, newLink } from "../ui/notices.js";
+import { allLogins, identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
-import { rememberInTab } from "../voter/remembered_code.js";
+import { rememberBoothLogin } from "../voter/remembered_code.js";
 import { showBallot } from "./ballot.js";
 import { castBallot } from "./cast.js";
 import { showDeleted } from "./deleted.js";
@@ -57,7 +57,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
       if (code && input instanceof HTMLInputElement && input.value === input.defaultValue) input.value = "";
     }
   };
-  const attempt = () => runBusy(submit, () => begin(typed(), chosen));
+  const attempt = () => runBusy(submit, () => begin(typed(), chosen, isRemembered && typed().code === code));
   const form = make(
     "form",
     {
@@ -108,14 +108,17 @@ export async function openMyElections(event) {
 /**
  * @param {Parameters<typeof readLetter>[0]} typed
  * @param {string} chosen
+ * @param {boolean} isRemembered
  */
-async function begin(typed, chosen) {
+async function begin(typed, chosen, isRemembered) {
   const voter = await logIn(await readLetter(typed));
   const elections = electionsOf(voter, chosen);
   const show = elections.length === 1 ? await prepare(elections[0], voter) : () => showElections(elections, voter);
   loggedIn = voter;
-  identify({ name: voter.letter.name, displayName: voter.displayName, number: elections[0].entry?.number ?? voter.number });
-  await rememberInTab({ ...typed, name: voter.letter.name });
+  const { displayName, letter: { name } } = voter;
+  await rememberBoothLogin({ ...typed, name }, displayName);
+  const others = (await allLogins()).filter((each) => each.name !== name);
+  identify({ name, displayName, number: elections[0].entry?.number ?? voter.number }, others, isRemembered);
   await show();
 }
 
@@ -143,7 +146,7 @@ async function prepare(election, member) {
   const voter = voterIn(member, election);
   const definition = await fetchElection(e, voter);
   const status = await fetchStatus(definition);
-  if (status.stage === "DELETED") return () => showDeleted(definition.title);
+  if (status.stage === "DELETED") return () => showDeleted(definition.title, headingOf(definition));
   if (status.stage === "ANNOUNCED" || status.stage === "READY") return () => showNotOpen(definition, voter, status);
 
   const deadline = new Deadline(definition, status);
@@ -151,6 +154,11 @@ async function prepare(election, member) {
   const visit = { definition, voter, deadline, store };
   const { number } = voter;
   const ballot = await store.load();
+  // A mark is the server's unsigned claim, so it must not hide a ballot that the nodes have signed for.
+  if (election.on_paper && !ballot?.signers.length) {
+    const subject = { definition, ballot: null, number, key: voter.keys.ballot.publicKey, isOnPaper: true };
+    return () => showStatus(subject);
+  }
   const isSpent = deadline.isOver && Boolean(voter.electorate);
   const others = isSpent && make("div", { class: "aside" }, paragraph("code-spent"), newLink());
   if (ballot && (deadline.isOver || ballot.signers.length >= definition.majority)) {
@@ -183,7 +191,7 @@ async function prepare(election, member) {
 function showNotOpen(definition, voter, { opens }) {
   showStep(
     title("wait.title"),
-    verbatim("p", definition.title, { class: "lead" }),
+    verbatim("p", headingOf(definition), { class: "lead" }),
     opens ? paragraph("wait.opens", { when: new Date(opens) }) : paragraph("wait.signatures"),
     paragraph("wait.known"),
     comparison(definition, voter),

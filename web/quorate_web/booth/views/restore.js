@@ -10,7 +10,8 @@ import { Deadline } from "../ui/deadline.js";
 import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { showStep, warnOnLeave } from "../ui/navigation.js";
-import { identify } from "../ui/session.js";
+import { headingOf } from "../ui/notices.js";
+import { identify, isVoteHidden } from "../ui/session.js";
 import { ballotFromBackupCode, readBallotFile } from "../voter/ballot_file.js";
 import { useReadToken } from "../voter/read_token.js";
 import { VoterError } from "../voter/voter_error.js";
@@ -89,9 +90,9 @@ export function continueWith(ballot, deadline, store, reason) {
   const send = button("cast.again", () => castBallot(ballot, store));
   showStep(
     title("again.title"),
-    verbatim("p", definition.title, { class: "lead" }),
+    verbatim("p", headingOf(definition), { class: "lead" }),
     notice,
-    voteSummary(definition.questions, vote),
+    isVoteHidden() ? paragraph("who.hidden") : voteSummary(definition.questions, vote),
     paragraph("again.why"),
     deadline.notice(send),
     buttonRow(send),

@@ -6,6 +6,7 @@ import { button, buttonRow, hint, stepIndicator, title } from "../ui/components.
 import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
+import { headingOf } from "../ui/notices.js";
 import { makeBallot } from "../voter/ballot_file.js";
 import { treatDeviceAsShared } from "../voter/remembered_code.js";
 import { castBallot } from "./cast.js";
@@ -30,7 +31,7 @@ export function showReview(visit, vote) {
   showStep(
     stepIndicator(1),
     title("review.title"),
-    verbatim("p", definition.title, { class: "lead" }),
+    verbatim("p", headingOf(definition), { class: "lead" }),
     deadline.notice(cast),
     deadline.officersNotices(),
     voteSummary(definition.questions, vote, deadline.withdrawn),

@@ -17,6 +17,8 @@ import { make, verbatim } from "../ui/dom.js";
 import { saveBallot } from "../ui/downloads.js";
 import { keyFor, localized, translate } from "../ui/i18n.js";
 import { showFinalStep } from "../ui/navigation.js";
+import { headingOf, paperHelp } from "../ui/notices.js";
+import { isVoteHidden } from "../ui/session.js";
 import { writeBallotFile } from "../voter/ballot_file.js";
 import { showDeleted } from "./deleted.js";
 import { renderVerdict } from "./verdict.js";
@@ -29,10 +31,11 @@ const HAS_RESULT = new Set(["PROVISIONAL", "FINAL"]);
 /** @typedef {import("../voter/ballot_store.js").BallotStore} BallotStore */
 /**
  * The ballot to look for. `store`: where this device keeps it. Without a ballot, `key` is the
- * voter's public ballot key and `hasVoted` is the server's claim.
+ * voter's public ballot key and `hasVoted` and `isOnPaper` are the server's claims.
  *
  * @typedef {{definition: import("../formats/definition.js").Definition, number: number,
- *   ballot: Ballot | null, store?: BallotStore, key?: Uint8Array, hasVoted?: boolean}} Subject
+ *   ballot: Ballot | null, store?: BallotStore, key?: Uint8Array, hasVoted?: boolean,
+ *   isOnPaper?: boolean, isVoteHidden?: boolean}} Subject
  */
 
 /**
@@ -43,23 +46,25 @@ const HAS_RESULT = new Set(["PROVISIONAL", "FINAL"]);
  *   `isFresh`: the ballot was cast just now
  */
 export function showStatus(subject, { isFresh = false, notice, extras = [] } = {}) {
-  const { ballot, definition, hasVoted, store } = subject;
+  const { ballot, definition, hasVoted, isOnPaper, store } = subject;
   const isCast = ballot && ballot.signers.length >= definition.majority;
   /** @type {HTMLElement} */
   let heading = title(ballot ? "watch.title" : "cast.closed");
   if (isFresh) heading = successBox(title("done.title"), paragraph("done.all"));
   else if (isCast || hasVoted) heading = title("voted.title");
-  const monitor = new Monitor(subject, () => heading.replaceWith(title("watch.title")));
+  else if (isOnPaper) heading = title("paper.title");
+  const monitor = new Monitor({ ...subject, isVoteHidden: isVoteHidden() }, () => heading.replaceWith(title("watch.title")));
   showFinalStep(
     isFresh && stepIndicator(2),
     heading,
-    verbatim("p", definition.title, { class: "lead" }),
+    verbatim("p", headingOf(definition), { class: "lead" }),
     notice,
+    isOnPaper && [paragraph("paper.only"), paperHelp()],
     isCast && hint("done.signed", { count: ballot.signers.length }),
     hasVoted && hint("voted.once"),
     ballot && isFresh && !store && [paragraph("done.not-kept"), buttonRow(button("done.save", () => saveBallot(ballot)))],
     monitor.element,
-    ballot && store && storageOptions(ballot, store),
+    ballot && store && (isVoteHidden() ? hint("who.hidden") : storageOptions(ballot, store)),
     ...extras,
   );
   monitor.run();
@@ -97,7 +102,7 @@ class Monitor {
     this.element = make(
       "section",
       { "aria-labelledby": "status" },
-      make("h2", { id: "status" }, localized(subject.ballot || subject.hasVoted ? "watch.fate" : "watch.nobody")),
+      make("h2", { id: "status" }, localized(subject.ballot || subject.hasVoted || subject.isOnPaper ? "watch.fate" : "watch.nobody")),
       this.#stage,
       this.#progress,
       this.#verdict,
@@ -124,7 +129,12 @@ class Monitor {
     const status = await fetchStatus(this.#subject.definition);
     if (status.stage === "DELETED") {
       this.#isFinished = true;
-      if (this.element.isConnected) showDeleted(this.#subject.definition.title);
+      if (this.element.isConnected) showDeleted(this.#subject.definition.title, headingOf(this.#subject.definition));
+      return;
+    }
+    if (status.paper_until) {
+      this.#isFinished = true; // that can take weeks; the button still asks
+      this.#showStage("stage.paper", { until: new Date(status.paper_until) });
       return;
     }
     this.#showStage(keyFor(this.#subject.definition, `stage.${status.stage}`), {

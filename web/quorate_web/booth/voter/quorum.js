@@ -30,6 +30,7 @@ export const OUTCOMES = Object.freeze({
   ELECTION_NOT_OPEN: 10,
   ALREADY_CAST: 11,
   ELECTION_DELETED: 12,
+  ON_PAPER: 13,
 });
 
 /**
@@ -80,6 +81,12 @@ export class Quorum {
     const isCast = !refusal && signed >= majority;
     const annulledBecause = refusal?.annulled_because ?? "";
     return { outcome, isCast, signed, nodes: nodes.length, annulledBecause };
+  }
+
+  /** Whether another ballot, online or on paper, has taken this one's place for good. */
+  get canNeverCount() {
+    const outcome = this.result?.outcome;
+    return outcome === OUTCOMES.ALREADY_CAST || outcome === OUTCOMES.ON_PAPER;
   }
 
   /** Whether no further answer is needed. */

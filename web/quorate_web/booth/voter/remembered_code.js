@@ -1,27 +1,44 @@
 // @ts-check
 /**
- * The code of the voter who is logged in, so that the booth need not ask again.
+ * The codes of the voters who are logged in, so that the booth need not ask again.
  *
  * The browser keeps the code encrypted under a random key, and that key in a cookie that ends with
  * the login. The server never gets the ciphertext.
  *
  * A login to the plain pages serves every tab. Its cookie is HttpOnly, and the web server returns the
- * key only during that login. A login to the booth serves one tab, and ends when that tab is closed.
+ * key only during that login. A login to the booth serves one tab. For an hour, a voter who logs in
+ * to the booth in the same browser can also switch to it.
  */
 
 import { fromBase64, fromUtf8, toBase64, utf8 } from "../formats/bytes.js";
-import { readEntry, removeEntry, writeEntry } from "./storage.js";
+import { readEntry, removeEntry, shiftEntries, writeEntry } from "./storage.js";
 
 const NAME = "quorate-login";
 const TAB_LOGIN_S = 3600; // as long as a login to the plain pages
+const BOOTH_LOGINS = "quorate-booth";
+const MAX_LOGINS = 4; // as in session.py
+/** The entries of the plain pages' logins, the latest first. Some are of logins that were replaced. */
+const ENTRIES = Array.from({ length: 2 * MAX_LOGINS }, (_, at) => (at ? `${NAME}-${at}` : NAME));
 let isShared = false;
+
+/**
+ * A login to the booth. `letter` has the form's fields, and `until` is in milliseconds since 1970.
+ *
+ * @typedef {{letter: Record<string, string>, displayName: string, until: number}} BoothLogin
+ */
+
+/** Tells the other tabs who has `arrived`, or else that all have logged out. Safari has it since 15.4. */
+export const otherTabs = "BroadcastChannel" in globalThis ? new BroadcastChannel("quorate-logout") : null;
 
 /** Return a key to send with a login, as its field `storage_key`. */
 export const newStorageKey = () => toBase64(crypto.getRandomValues(new Uint8Array(32)));
 
 /** @param {string} storageKey @param {string} name the login id @param {string} code */
-export const rememberCode = (storageKey, name, code) =>
-  !isShared && writeEntry(NAME, fromBase64(storageKey), utf8(JSON.stringify([name, code])));
+export async function rememberCode(storageKey, name, code) {
+  if (isShared) return;
+  shiftEntries(ENTRIES);
+  await writeEntry(NAME, fromBase64(storageKey), utf8(JSON.stringify([name, code])));
+}
 
 /**
  * Return a voter's code, or "" if it is not kept for this login.
@@ -31,14 +48,38 @@ export const rememberCode = (storageKey, name, code) =>
  * @returns {Promise<string>}
  */
 export async function recallCode(storageKey, name) {
-  const entry = storageKey && (await readEntry(NAME, fromBase64(storageKey)));
-  const [owner, code] = entry ? JSON.parse(fromUtf8(entry)) : [];
-  return owner === name ? code : "";
+  for (const each of storageKey ? ENTRIES : []) {
+    const entry = await readEntry(each, fromBase64(storageKey));
+    const [owner, code] = entry ? JSON.parse(fromUtf8(entry)) : [];
+    if (owner === name) return code;
+  }
+  return "";
 }
 
-/** Keep a login to the booth for a reload of this tab. @param {Record<string, string>} letter the form's fields */
-export async function rememberInTab(letter) {
+/**
+ * Keep a login to the booth, for a reload of this tab and for a switch from another voter.
+ *
+ * @param {BoothLogin["letter"]} letter
+ * @param {string} displayName
+ */
+export async function rememberBoothLogin(letter, displayName) {
+  const others = (await boothLogins()).filter((each) => each.letter.name !== letter.name);
   if (isShared) return;
+  const logins = [{ letter, displayName, until: Date.now() + TAB_LOGIN_S * 1000 }, ...others].slice(0, MAX_LOGINS);
+  await rememberInTab(letter);
+  const key = tabKey();
+  if (key) await writeEntry(BOOTH_LOGINS, fromBase64(key), utf8(JSON.stringify(logins)));
+}
+
+/** Return the logins to the booth that have not ended, the latest first. @returns {Promise<BoothLogin[]>} */
+export async function boothLogins() {
+  const key = tabKey();
+  const entry = key && (await readEntry(BOOTH_LOGINS, fromBase64(key)));
+  return entry ? JSON.parse(fromUtf8(entry)).filter((/** @type {BoothLogin} */ each) => each.until > Date.now()) : [];
+}
+
+/** Let this tab log in with a letter when it is reloaded. @param {BoothLogin["letter"]} letter */
+export async function rememberInTab(letter) {
   const key = tabKey() ?? newStorageKey();
   setTabKey(key, TAB_LOGIN_S);
   await writeEntry(NAME, fromBase64(key), utf8(JSON.stringify(letter)), "sessionStorage");
@@ -55,7 +96,7 @@ export const forgetInTab = () => removeEntry(NAME, "sessionStorage");
 
 /** Forget every code in this browser. Other tabs, open or closed, lose the key to theirs. */
 export function forgetCode() {
-  removeEntry(NAME);
+  for (const each of [...ENTRIES, BOOTH_LOGINS]) removeEntry(each);
   forgetInTab();
   setTabKey("", 0);
 }

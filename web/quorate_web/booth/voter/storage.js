@@ -56,5 +56,17 @@ export function removeEntry(name, area = "localStorage") {
   }
 }
 
+/** Move each entry of the local storage to the next name, which frees the first. @param {string[]} names */
+export function shiftEntries(names) {
+  try {
+    for (let at = names.length - 1; at > 0; at--) {
+      const entry = localStorage.getItem(names[at - 1]);
+      if (entry) localStorage.setItem(names[at], entry);
+    }
+  } catch {
+    // The storage is blocked or full.
+  }
+}
+
 /** @param {Uint8Array} key */
 const importKey = (key) => crypto.subtle.importKey("raw", key, "AES-GCM", false, ["encrypt", "decrypt"]);

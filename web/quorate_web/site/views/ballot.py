@@ -260,10 +260,13 @@ async def ballot(ctx: RequestContext) -> Response:
 async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
     if mine.excluded:
         return ctx.show_message(*messages.EXCLUDED, status=403)
+    if mine.on_paper and ElectionState(mine.election.state) in _NOT_OVER:
+        return ctx.show_message(*messages.on_paper(ctx.site.settings.contact), status=409)
     now = await ctx.site.elections.get(ctx.client, mine.election.name, mine.election)
     if refusal := messages.why_not_open(now):
         title, *texts = refusal
         is_over = ElectionState(now.election.state) not in _NOT_OVER
+        is_over = is_over and not now.election.paper.awaited
         return ctx.render(
             "message.html",
             409,
@@ -274,7 +277,7 @@ async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
         )
     if mine.voted and not now.definition.revote:
         return ctx.show_message(*messages.VOTED, status=409)
-    return await _show_ballot(ctx, now, voted=mine.voted)
+    return await _show_ballot(ctx, now, voted=mine.voted, weight=mine.weight)
 
 
 @page
@@ -387,7 +390,7 @@ async def cast(ctx: RequestContext) -> Response:
     if result.outcome != CastBallotOutcome.COUNTED:
         if result.outcome in _NOT_THEIRS and await _has_other_code(ctx, session, name):
             return ctx.ask_for_own_code()
-        return ctx.show_message(*messages.refusal(result), status=409)
+        return ctx.show_message(*messages.refusal(result, ctx.site.settings.contact), status=409)
     saved = SavedBallot(name, session.voter, ballot_id)
     ctx.site.elections.keep_receipt(ctx.client, saved, result.receipt)
     return show_receipt(ctx, session, name, ballot_id)
@@ -412,6 +415,7 @@ async def _show_ballot(  # noqa: PLR0913 - all but two are optional
     *,
     errors: list[AnswerError] | None = None,
     voted: bool = False,
+    weight: int = 0,
     session: Session | None = None,
 ) -> Response:
     voter = session or ctx.session
@@ -429,6 +433,7 @@ async def _show_ballot(  # noqa: PLR0913 - all but two are optional
         asked=lay_out(now.definition, seed, now.withdrawn),
         statements=await ctx.site.attachments.statements(ctx.client, now.definition.questions),
         voted=voted,
+        weight=weight,
     )
 
 

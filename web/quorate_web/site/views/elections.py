@@ -23,7 +23,7 @@ from quorate_office.publishing import describe_sealed, read_publication
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import MyElection
 from quorate_web.server.i18n import Text, lazy
-from quorate_web.server.messages import MessageTexts, annulled
+from quorate_web.server.messages import MessageTexts, annulled, awaits_paper
 from quorate_web.server.request import RequestContext, page, redirect
 from quorate_web.server.session import Session
 from quorate_web.server.settings import Settings
@@ -42,6 +42,9 @@ class ElectionRow(NamedTuple):
     is_deleted: bool
     opens: datetime
     ends: datetime
+    on_paper: bool = False
+    paper_until: datetime | None = None
+    """Set while the count waits for paper ballots."""
 
 
 @page
@@ -113,6 +116,8 @@ def election_row(mine: MyElection) -> ElectionRow:
         election.HasField("delete_time"),
         election.open_time.ToDatetime(UTC),
         election.end_time.ToDatetime(UTC),
+        mine.on_paper,
+        election.paper.deadline.ToDatetime(UTC) if election.paper.awaited else None,
     )
 
 
@@ -219,6 +224,8 @@ async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Res
                 lazy("This election is still open"),
                 lazy("Nobody knows a result before the end: %(when)s", when=until),
             )
+        case GetResultsOutcome.AWAITS_PAPER:
+            texts = awaits_paper(await ctx.client.get_election(name))
         case GetResultsOutcome.COUNTING:
             texts = (lazy("The ballots are being counted"), lazy("Check again in a minute."))
         case GetResultsOutcome.NOT_PUBLISHED:

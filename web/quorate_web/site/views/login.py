@@ -4,7 +4,6 @@ With JavaScript the code stays in the browser, which signs a challenge. Without 
 here, turned into a key, and discarded once the key has signed.
 """
 
-import re
 from contextlib import suppress
 from urllib.parse import parse_qs, urlencode
 
@@ -30,14 +29,18 @@ from quorate_web.server.request import (
     rate_limited,
     redirect,
 )
-from quorate_web.server.session import LEFT_COOKIE, Session
+from quorate_web.server.session import (
+    LEFT_COOKIE,
+    OTHERS_COOKIE,
+    STORAGE_COOKIE,
+    Session,
+    parse_storage_key,
+)
 from quorate_web.site.views.ballot import review
 
 _TARGETS = ("next", "meeting", "result")
 """The fields that name the election, the meeting or the result that a voter came for."""
 _READ_PAGES = ("/result", "/certificate", "/small-print")
-_STORAGE_COOKIE = "storage"
-_STORAGE_KEY = re.compile(r"[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]")  # 32 bytes in base64url
 _NO_COOKIES = lazy(
     "Your code is right, but your browser blocks cookies. This site needs a cookie to "
     "keep you logged in. Allow cookies for this site, or use another browser, and log in again."
@@ -96,24 +99,32 @@ async def log_in(ctx: RequestContext) -> Response:
     if form_value(filled, "election"):
         ctx.read_as(session)
         return await review(ctx, session)
-    response = redirect("/welcome", **{name: form_value(filled, name) for name in _TARGETS})
-    ctx.store_session(response, session)
-    if _STORAGE_KEY.fullmatch(key := form_value(filled, "storage_key")):
-        ctx.cookies.set_json(response, _STORAGE_COOKIE, key, until=session.ends)
+    response = redirect("/welcome", **_targets(filled))
+    ctx.store_session(response, session, parse_storage_key(form_value(filled, "storage_key")))
+    return response
+
+
+def _targets(filled: FormFields) -> dict[str, str]:
+    return {name: form_value(filled, name) for name in _TARGETS}
+
+
+@page
+async def switch(ctx: RequestContext) -> Response:
+    """Go on under another login of this browser. If the voter has none, no login acts any more."""
+    voter, targets = form_value(ctx.filled, "voter"), _targets(ctx.filled)
+    for session, key in ctx.logins:
+        if session.voter == voter:
+            response = redirect("/welcome", **targets)
+            ctx.store_session(response, session, key)
+            return response
+    response = redirect("/", **targets)
+    ctx.suspend_session(response)
     return response
 
 
 def storage_key(ctx: RequestContext) -> str:
     """Return the key under which the browser keeps the voter's code while this login lasts."""
-    key = ctx.cookies.get_personal(ctx.request.cookies, _STORAGE_COOKIE)
-    return key if ctx.session and isinstance(key, str) and _STORAGE_KEY.fullmatch(key) else ""
-
-
-def extend_login(ctx: RequestContext, response: Response, session: Session) -> None:
-    """Replace the voter's session with one that lasts longer."""
-    ctx.store_session(response, session)
-    if key := storage_key(ctx):
-        ctx.cookies.set_json(response, _STORAGE_COOKIE, key, until=session.ends)
+    return ctx.logins[0].storage_key if ctx.session and ctx.logins else ""
 
 
 @page
@@ -196,13 +207,13 @@ async def read_link(ctx: RequestContext) -> Response:
 
 @page
 async def log_out(ctx: RequestContext) -> Response:
-    """Delete the session cookie."""
+    """End every login of this browser."""
     response = redirect("/")
     _end_login(ctx, response)
     return response
 
 
 def _end_login(ctx: RequestContext, response: Response) -> None:
-    for name in ("quorate", _STORAGE_COOKIE, READ_COOKIE):
+    for name in ("quorate", OTHERS_COOKIE, STORAGE_COOKIE, READ_COOKIE):
         ctx.cookies.delete(response, name)
     ctx.handover.record(response)

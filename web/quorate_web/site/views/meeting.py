@@ -10,14 +10,20 @@ Rule 4. There is no review page, so a form without an answer is refused. A blank
 Rule 5. An annulled vote can open again with other words. A form counts only for its own opening.
 Rule 6. The nodes say who the member is before anything is read, and it is read with their token.
         A stream of a meeting for members only asks again, since a code can be replaced.
+Rule 7. One form can cast the same answers for several cards. Each is a ballot of its own, with its
+        own request id, so repeating the form casts only those that are missing.
+Rule 8. Each item of the agenda is an event of its own, so a vote sends only what it changes.
 """
 
+import asyncio
 import json
 import re
 import time
 from base64 import b64encode
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from contextlib import suppress
 from dataclasses import replace
+from datetime import UTC
 from functools import wraps
 from hashlib import sha256
 
@@ -43,19 +49,20 @@ from quorate_counting.paper import complete
 from quorate_counting.publishing.sections import sections
 from quorate_office.meetings.members import door_code
 from quorate_office.meetings.overview import CountedVote, describe_remarks
+from quorate_office.meetings.votes import title_for
 from quorate_office.meetings.weighting import describe_weighting
 from quorate_office.qr_code import qr_svg
 from quorate_proto.signing.encoding import to_base64
-from quorate_record.meetings import card_name
+from quorate_record.meetings import MAX_PROXIES_HELD, VoteDraft, card_name
 from quorate_web.server import messages
 from quorate_web.server.forms import AnswerError, form_value, lay_out
 from quorate_web.server.i18n import Text, lazy
-from quorate_web.server.live_meetings import LiveMeeting, Snapshot
+from quorate_web.server.live_meetings import Agenda, LiveMeeting, Snapshot
 from quorate_web.server.request import Endpoint, RequestContext, cross_origin, page, redirect
 from quorate_web.server.session import Session, decode_session, decode_value, encode_value, written
 from quorate_web.site.meeting_member import Member, Standing
 from quorate_web.site.views.ballot import ID_BYTES, form_id, read_answers
-from quorate_web.site.views.login import extend_login, storage_key
+from quorate_web.site.views.login import storage_key
 
 _ROLL_NUMBER = re.compile(r"[0-9]{1,16}")
 _EVENTS_PATH = "/meeting/events"
@@ -74,7 +81,14 @@ _CAST_TEXTS = {
     "ELECTION_ANNULLED": lazy("This vote was annulled."),
     "ELECTION_DELETED": messages.DELETED[0],
     "NOT_ENTITLED": lazy("This ballot is not yours to cast in this vote. It does not count."),
+    "ON_PAPER": lazy(
+        "An officer has noted that this ballot is cast on paper, so it does not count online. If "
+        "that is wrong, tell the chair at once."
+    ),
 }
+_SOME_UNCONFIRMED = lazy(
+    "Not every ballot is confirmed. Send the remaining ones again: none can count twice."
+)
 _REOPENED = lazy("The vote was opened anew, so this ballot does not count. Read it and vote again.")
 _REFUSED = lazy("The ballot was refused, and does not count. Tell the chair.")
 _CHECK_IN_TEXTS = {
@@ -156,21 +170,47 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
     questions = election.definition.questions if election else ()
     papers = lay_out(election.definition, standing.seed, election.withdrawn) if election else []
     gettext = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
+    paper = scene.election.election.paper if scene.election else None
     counted = scene.publication and CountedVote(scene.publication, scene.sealed)
     return {
         "meeting": snapshot.meeting,
         "election": election and election.election,
         "vote": vote,
+        "subject_of": _subject,
         "e": to_base64(vote.sealed) if vote else "",
         "standing": standing,
         "is_weighted": any(map(election.definition.is_weighted, questions)) if election else False,
         "counted_by": describe_weighting(snapshot.meeting, vote, gettext) if vote else "",
         "papers": papers,
+        "paper_until": paper.deadline.ToDatetime(UTC) if paper and paper.awaited else None,
         "opening": election.election.definition_hash.hex() if election else "",
         "irregularities": describe_remarks(counted, gettext) if counted else [],
         "statements": scene.statements,
         "results": sections(scene.publication, gettext) if scene.publication else (),
     }
+
+
+def _subject(draft: VoteDraft) -> str:
+    """Return what a vote's title says beyond the wording of its only question."""
+    first, *others = draft.questions
+    if others:
+        return draft.title
+    return draft.title.removesuffix(first.text).removesuffix(title_for(first.text)).rstrip(": ")
+
+
+def _agenda(ctx: RequestContext, snapshot: Snapshot) -> Agenda:
+    """Return the agenda, which is rendered once for all members of a language."""
+    scene, renderer = snapshot.scene, ctx.site.renderer
+    if ctx.language not in scene.agenda:
+        gettext = renderer.localizers[ctx.language].catalogue.gettext
+        items = list[str]()
+        for vote in snapshot.meeting.votes:
+            found = scene.outcomes.get(vote.name)
+            variables = {"vote": vote, "outcomes": sections(found, gettext) if found else ()}
+            items.append(renderer.render("meeting_item.html", ctx.language, variables))
+        news = [_event("item", at=at, html=html) for at, html in enumerate(items)]
+        scene.agenda[ctx.language] = Agenda(items, [*news, _event("agenda", items=len(items))])
+    return scene.agenda[ctx.language]
 
 
 # --------------------------------------------------------------------------- the page
@@ -200,10 +240,11 @@ async def _show(
         "meeting.html",
         status,
         session=None,
+        agenda=_agenda(ctx, live.snapshot).items,
         asked_for={"name": _name(ctx)},
         errors=errors,
         filled=ctx.filled,
-        form_id=new_request_id().hex(),
+        form_id=(form_id(ctx) or new_request_id()).hex(),
         is_form=False,
         notice=notice,
         path="/meeting",
@@ -211,7 +252,7 @@ async def _show(
         **_variables(ctx, live.snapshot, member.standing(live.snapshot)),
     )
     if ctx.session == session:
-        extend_login(ctx, response, _extended(session, member))
+        ctx.store_session(response, _extended(session, member), storage_key(ctx))
     return response
 
 
@@ -264,6 +305,7 @@ async def _stream(
         voter=member.mine.name,
     )
     sent, checked_at, version = set[bytes](), time.monotonic(), ctx.client.feed_version
+    agenda: list[bytes] = []
     with live.subscribe(member.mine.number) as phone:
         while not phone.is_ended and not ctx.site.meetings.is_closed:
             phone.woken.clear()
@@ -278,6 +320,9 @@ async def _stream(
             else:
                 now = _view_event(ctx, snapshot, member), _status_event(ctx, snapshot)
                 news, sent = [each for each in now if each not in sent], set(now)
+                if (items := _agenda(ctx, snapshot).events) is not agenda:
+                    known, agenda = set(agenda), items
+                    news += [each for each in items if each not in known]
             yield hello + (b"".join(news) or _BEAT)
             hello = b""
             is_due = time.monotonic() - checked_at > RECHECK_S and not news
@@ -310,6 +355,7 @@ def _view_event(ctx: RequestContext, snapshot: Snapshot, member: Member) -> byte
         rendered[key] = _event(
             "view",
             ballots=[{"card": each.card, "voted": each.voted} for each in standing.ballots],
+            debated=shown.name if (shown := snapshot.meeting.shown) else "",
             e=variables["e"],
             html=ctx.site.renderer.render("meeting_now.html", ctx.language, variables),
             present=standing.present,
@@ -369,37 +415,61 @@ def _localize(ctx: RequestContext, text: Text) -> str:
 
 @_member_view
 async def cast(ctx: RequestContext, session: Session) -> Response:
-    """Cast the member's own ballot, or one for a member whom they represent."""
-    name, card = form_value(ctx.filled, "vote"), _roll_number(form_value(ctx.filled, "card"))
-    if (paper := form_id(ctx)) is None:
+    """Cast the same answers for each `card`: 0 is the member's own ballot, any other a proxy."""
+    name, paper = form_value(ctx.filled, "vote"), form_id(ctx)
+    cards = [*dict.fromkeys(map(_roll_number, ctx.filled.get("card", ())))]
+    if paper is None or not 0 < len(cards) <= 1 + MAX_PROXIES_HELD:
         raise HTTPException(400)
     try:
         if not await _is_same_opening(ctx, name):
             return await _refuse(ctx, session, "QUESTION_CHANGED", _REOPENED)
         vote, errors = await _read_vote(ctx, name)
-        if errors and _wants_json(ctx):
-            return await _refuse(ctx, session, "INVALID_ANSWER", errors[0].message)
-        if errors:
-            return await _show(ctx, session, 422, errors=errors)
-        ballot_id = sha256(paper + json.dumps([name, card, vote]).encode()).digest()[:ID_BYTES]
-        result = await ctx.client.cast_vote(
-            name, vote, by=session.token, card=card, request_id=ballot_id
-        )
     except NotFound:  # annulled before its first ballot
         return await _refuse(ctx, session, "ELECTION_NOT_FOUND", _CAST_TEXTS["ELECTION_ANNULLED"])
     except (NotDone, Unknown):
-        again = {field: values for field, values in ctx.filled.items() if field != "session"}
-        return ctx.show_message(*messages.UNKNOWN, status=503, again=again, action="/meeting/cast")
-    if result.outcome == CastBallotOutcome.INVALID_TOKEN:
+        return _show_unknown(ctx)
+    if errors and _wants_json(ctx):
+        return await _refuse(ctx, session, "INVALID_ANSWER", errors[0].message)
+    if errors:
+        return await _show(ctx, session, 422, errors=errors)
+
+    async def cast_card(card: int) -> SavedBallot | CastBallotOutcome | None:
+        ballot_id = sha256(paper + json.dumps([name, card, vote]).encode()).digest()[:ID_BYTES]
+        try:
+            result = await ctx.client.cast_vote(
+                name, vote, by=session.token, card=card, request_id=ballot_id
+            )
+        except (NotDone, Unknown):
+            return None
+        if result.outcome != CastBallotOutcome.COUNTED:
+            return result.outcome
+        saved = SavedBallot(name, card_name(card) if card else session.voter, ballot_id)
+        return replace(saved, cluster_time=result.receipt.cluster_time.ToJsonString())
+
+    return await _report(ctx, session, await asyncio.gather(*map(cast_card, cards)))
+
+
+async def _report(
+    ctx: RequestContext, session: Session, results: Sequence[SavedBallot | CastBallotOutcome | None]
+) -> Response:
+    """Answer for a form's ballots: each is counted, refused, or None if that is unknown."""
+    if CastBallotOutcome.INVALID_TOKEN in results:
         raise Unauthenticated("the login has ended")
-    if result.outcome != CastBallotOutcome.COUNTED:
-        outcome = result.outcome.name
-        return await _refuse(ctx, session, outcome, _CAST_TEXTS.get(outcome, _REFUSED))
-    voter = card_name(card) if card else session.voter
-    saved = SavedBallot(name, voter, ballot_id)
-    return _confirm(
-        ctx, session, replace(saved, cluster_time=result.receipt.cluster_time.ToJsonString())
-    )
+    counted = [each for each in results if isinstance(each, SavedBallot)]
+    if None in results:
+        if counted and not _wants_json(ctx):
+            with suppress(NotDone, Unknown):
+                return await _show(ctx, session, 503, notice=_SOME_UNCONFIRMED)
+        return _show_unknown(ctx)
+    for each in results:
+        if isinstance(each, CastBallotOutcome):
+            return await _refuse(ctx, session, each.name, _CAST_TEXTS.get(each.name, _REFUSED))
+    return _confirm(ctx, session, counted[0])
+
+
+def _show_unknown(ctx: RequestContext) -> Response:
+    again = {field: values for field, values in ctx.filled.items() if field != "session"}
+    return ctx.show_message(*messages.UNKNOWN, status=503, again=again, action="/meeting/cast")
 
 
 async def _is_same_opening(ctx: RequestContext, name: str) -> bool:

@@ -43,7 +43,7 @@ from quorate_client import (
 from quorate_client.api.voting import Challenge
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
-from quorate_proto.v1.election_pb2 import MyElection
+from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_web.server import messages
 from quorate_web.server.cluster import ClusterClient
@@ -93,7 +93,7 @@ class CachedElection:
             client, partial(self._read, partial(client.get_sealed_election, "", e=e))
         )
         self.digest = CachedValue(client, partial(self._read, partial(client.get_record_digest, e)))
-        self.notices = CachedValue(client, partial(self._read, partial(self._notices, client)))
+        self.listed = CachedValue(client, partial(self._read, partial(self._listed, client)))
         self._clock_offset = CachedValue(client, partial(_clock_offset, client))
         self._fetch = partial(client.fetch_record, e)
         self._folder = folder
@@ -104,12 +104,10 @@ class CachedElection:
         with reading_with(self.read_token):
             return await ask()
 
-    async def _notices(self, client: ClusterClient) -> list[str]:
+    async def _listed(self, client: ClusterClient) -> Election:
+        """Return the election for its notices and its paper ballots. Both need an electorate."""
         definition = (await self.election.get()).definition
-        if not definition.codes:
-            return []
-        election = await client.get_election(definition.title)
-        return [each.text for each in election.corrections.notices]
+        return await client.get_election(definition.title) if definition.codes else Election()
 
     async def cluster_time(self) -> float:
         """Return the cluster's time, in seconds since 1970."""
@@ -282,6 +280,10 @@ async def site(ctx: RequestContext) -> Response:
             "language": ctx.language,
             "logo": settings.logo is not None,
             "organisation": settings.organisation,
+            "logins": [
+                {"name": session.voter, "display_name": session.display_name}
+                for session, _ in ctx.logins
+            ],
             "portal": settings.portal_url,
             "storage_key": views_login.storage_key(ctx),
             "time_zone": settings.time_zone,
@@ -320,6 +322,7 @@ def _election_json(mine: MyElection) -> dict[str, object]:
         "excluded": mine.excluded,
         "name": election.name,
         "title": election.title or election.name,
+        "on_paper": mine.on_paper,
         "voted": mine.voted,
     }
     if election.electorate:
@@ -374,14 +377,18 @@ async def now(ctx: RequestContext) -> Response:
     cached = await find_election(ctx, ctx.query("e"))
     election = await cached.election.get()
     response, is_deleted = election.response, await cached.is_deleted()
+    is_open = election.stage.name == "OPEN"
+    may_await_paper = election.stage.name == "CLOSED" and election.definition.paper_s > 0
+    listed = await cached.listed.get() if is_open or may_await_paper else Election()
     return JSONResponse(
         {
             "annulled_because": response.annulled_because,
             "complaints_until": response.complaints_until_us // 1000,
             "ends": response.ends_us // 1000,
             "may_open": response.may_open_us // 1000,
-            "notices": await cached.notices.get() if election.stage.name == "OPEN" else [],
+            "notices": [each.text for each in listed.corrections.notices] if is_open else [],
             "opens": election.definition.opens_us // 1000,
+            "paper_until": listed.paper.deadline.ToMilliseconds() if listed.paper.awaited else 0,
             "record": "" if is_deleted else (await cached.digest.get()).hex(),
             "stage": "DELETED" if is_deleted else election.stage.name,
             "time": int(await cached.cluster_time() * 1000),
