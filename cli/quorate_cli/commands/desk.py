@@ -30,7 +30,7 @@ from quorate_office.accounts.address import host_of, invitation_link, parse_publ
 from quorate_operations.processes.process_table import desk_command, hosted_desk_command
 
 if TYPE_CHECKING:
-    from quorate_office.accounts.model import Invitation, Officer
+    from quorate_office.accounts.model import Invitation, Officer, Rights
     from quorate_office.sharing import Status
 
 DEFAULT_LISTEN = "127.0.0.1:7850"
@@ -56,6 +56,14 @@ _STATES = {
 
 FolderOption = Annotated[
     Path | None, file_option("--folder", "The desk's folder. Default: the current one.", "DIR")
+]
+
+RoleName = Literal["administrator", "officer", "door"]
+ShowCodesOption = Annotated[
+    bool, typer.Option("--show-codes", help="The door role may also show a member's code.")
+]
+AddMembersOption = Annotated[
+    bool, typer.Option("--add-members", help="The door role may also add a missing member.")
 ]
 
 app = typer.Typer(invoke_without_command=True, subcommand_metavar="[COMMAND]")
@@ -177,7 +185,7 @@ def desk(  # noqa: PLR0913  one argument per option
 
 @app.command()
 @with_settings
-def invite(
+def invite(  # noqa: PLR0913 - one argument per option
     settings: Settings,
     name: Annotated[
         str | None,
@@ -188,13 +196,23 @@ def invite(
     first: Annotated[
         bool,
         typer.Option(
-            "--first", help="Only while no officer has a passkey. Otherwise print the address."
+            "--first", help="Only while no administrator has a passkey. Else print the address."
         ),
     ] = False,
     public_url: Annotated[
         str | None,
         typer.Option("--public-url", metavar="URL", help="The desk's address, before it has run."),
     ] = None,
+    role: Annotated[
+        RoleName | None,
+        typer.Option(
+            "--role",
+            metavar="ROLE",
+            help="administrator, officer or door. Default: administrator, or the role they have.",
+        ),
+    ] = None,
+    show_codes: ShowCodesOption = False,
+    add_members: AddMembersOption = False,
 ) -> None:
     """Print a one-time link to a hosted desk, with which an officer makes a passkey.
 
@@ -206,17 +224,19 @@ def invite(
     from quorate_office import sharing
     from quorate_office.accounts.store import AccountStore
 
-    folder = folder or Path.cwd()
+    folder, rights = folder or Path.cwd(), _rights(role, codes=show_codes, members=add_members)
     store, given = AccountStore(folder), public_url is not None and parse_public_url(public_url)
 
     def issue() -> "tuple[list[Officer], Officer | None, tuple[Invitation, str] | None]":
         with store.changing() as accounts:
-            enrolled = accounts.who_can_sign_in(host_of(url))
+            enrolled = accounts.administrators(host_of(url))
             known = None if name is None else accounts.named(name)
             if first and enrolled:
                 return enrolled, known, None
-            issued = accounts.reset(known, None) if known else accounts.invite(name, None)
-            issued[0].is_first = name is None and not enrolled
+            if known and role:
+                accounts.set_rights(known, rights, None, host_of(url))
+            issued = accounts.reset(known, None) if known else accounts.invite(name, None, rights)
+            issued[0].is_first = name is None and not enrolled and rights.is_administrator
             return enrolled, known, issued
 
     with _as_owner_of(folder):  # even reading a shared folder writes to it
@@ -239,10 +259,71 @@ def invite(
     elif enrolled:
         names = ", ".join(each.name for each in enrolled)
         console.print_note(f"This is a new officer. After a lost passkey, give one of: {names}")
+    console.print_note(f"Their role: {_describe(invitation.rights)}.")
     console.print_note(f"This link works once, until {format_time(invitation.expires)}:")
     link, expires = invitation_link(url, token), format_iso(invitation.expires)
     made = {"link": link, "name": invitation.name or None, "expires": expires, "url": url}
     console.print_result(made, link, as_json=settings.json)
+
+
+@app.command("role")
+@with_settings
+def change_role(  # noqa: PLR0913 - one argument per option
+    settings: Settings,
+    name: Annotated[str, typer.Argument(metavar="NAME", help="The officer's name.")],
+    role: Annotated[
+        RoleName, typer.Argument(metavar="ROLE", help="administrator, officer or door.")
+    ],
+    *,
+    show_codes: ShowCodesOption = False,
+    add_members: AddMembersOption = False,
+    folder: FolderOption = None,
+) -> None:
+    """Change an officer's role at a hosted desk.
+
+    Run it on the desk's machine. It holds at once, at every desk that shares the folder. The last
+    administrator keeps that role.
+
+    Example: quorate desk role "Ben Okri" door --show-codes --folder /var/lib/quorate-desk/files
+    """
+    from dataclasses import asdict
+
+    from quorate_office import sharing
+    from quorate_office.accounts.store import AccountStore
+
+    folder, rights = folder or Path.cwd(), _rights(role, codes=show_codes, members=add_members)
+    store = AccountStore(folder)
+
+    def change() -> str:
+        with store.changing() as accounts:
+            if (officer := accounts.named(name)) is None:
+                known = ", ".join(each.name for each in accounts.officers)
+                raise LocalError(f"no officer is named {name!r}; give one of: {known}")
+            accounts.set_rights(officer, rights, None, host_of(accounts.public_url))
+            return officer.name
+
+    _check_exists(folder)
+    with _as_owner_of(folder):
+        if not store.current().officers:
+            raise LocalError(
+                f"{folder}: has no officers; give a hosted desk's folder with --folder"
+            )
+        found = sharing.retrying(change)
+    line = f"{found}: {_describe(rights)}"
+    console.print_result({"name": found, **asdict(rights)}, line, as_json=settings.json)
+
+
+def _rights(role: RoleName | None, *, codes: bool, members: bool) -> "Rights":
+    from quorate_office.accounts.model import Rights, Role
+
+    if (codes or members) and role != "door":
+        raise typer.BadParameter("--show-codes and --add-members are only for the role door")
+    return Rights(Role(role or Role.ADMINISTRATOR), codes, members)
+
+
+def _describe(rights: "Rights") -> str:
+    more = ["shows codes"] * rights.shows_codes + ["adds members"] * rights.adds_members
+    return ", ".join([rights.role, *more])
 
 
 @app.command()

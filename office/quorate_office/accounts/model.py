@@ -4,9 +4,11 @@ Rule 1. An invitation works once, and for INVITATION_LIFETIME. Only its token's 
 Rule 2. A new invitation replaces the earlier one for the same name. So does one without a name.
 Rule 3. A new link for an officer, or their removal, revokes their passkeys at once, and with them
         the invitations that they have made: a thief may have made one.
-Rule 4. Officers cannot lock themselves out. The last passkey and the last officer stay.
+Rule 4. Officers cannot lock themselves out. The last passkey and the last administrator stay.
 Rule 5. Every change is recorded as an event. So are sign-ins and downloads of codes and keys.
 Rule 6. A session belongs to its passkey, and goes with it. Only its token's hash is kept.
+Rule 7. Only administrators change other accounts. Losing that role ends one's invitations.
+Rule 8. A meeting has one projector's link. It ends with its maker's passkeys, as in rule 3.
 
 Changes raise LocalError. `by` is the acting officer, or None for the server's command line.
 """
@@ -28,6 +30,8 @@ MAX_PASSKEYS = 10
 """For each officer."""
 MAX_EVENTS = 500
 """Of changes, of sign-ins and of downloads each, so that one sort cannot push another out."""
+MAX_PROJECTOR_LINKS = 50
+"""A further one ends the oldest."""
 
 
 def _now() -> datetime:
@@ -37,6 +41,33 @@ def _now() -> datetime:
 def hash_token(token: str) -> str:
     """Return what is kept of a random token."""
     return sha256(token.encode(errors="replace")).hexdigest()
+
+
+class Role(StrEnum):
+    """What an account is for."""
+
+    ADMINISTRATOR = "administrator"
+    """Also manages the officers, and the settings that could take the desk over."""
+    OFFICER = "officer"
+    DOOR = "door"
+    """Only checks members in and out, and enters proxies."""
+
+
+@dataclass(frozen=True, slots=True)
+class Rights:
+    """A role, and what the door role may do besides. The default is that of earlier releases."""
+
+    role: Role = Role.ADMINISTRATOR
+    shows_codes: bool = False
+    adds_members: bool = False
+
+    @property
+    def is_administrator(self) -> bool:
+        """Whether the role is that."""
+        return self.role is Role.ADMINISTRATOR
+
+
+ALL_RIGHTS = Rights()
 
 
 @dataclass(slots=True)
@@ -79,6 +110,7 @@ class Officer:
     id: str
     name: str
     passkeys: list[Passkey] = field(default_factory=list[Passkey])
+    rights: Rights = ALL_RIGHTS
 
     def passkeys_at(self, host: str) -> list[Passkey]:
         """Return the passkeys that work at a host. The desk may have had another address."""
@@ -96,6 +128,16 @@ class Invitation:
     expires: datetime
     is_first: bool = False
     """It was made while nobody could sign in, and ends as soon as somebody can."""
+    rights: Rights = ALL_RIGHTS
+
+
+@dataclass(slots=True)
+class ProjectorLink:
+    """A link that shows the meeting with this id, in hex. `by` is an officer's id."""
+
+    digest: str
+    meeting: str
+    by: str
 
 
 class EventKind(StrEnum):
@@ -112,6 +154,7 @@ class EventKind(StrEnum):
     CODES_DOWNLOADED = "codes-downloaded"
     KEY_DOWNLOADED = "key-downloaded"
     HANDOVER_DOWNLOADED = "handover-downloaded"
+    ROLE_CHANGED = "role-changed"
 
     @property
     def is_change(self) -> bool:
@@ -131,6 +174,7 @@ class Event:
     kind: EventKind
     by: str
     subject: str
+    rights: Rights | None = None
 
 
 @dataclass(slots=True)
@@ -146,6 +190,7 @@ class Accounts:
     events: list[Event] = field(default_factory=list[Event])
     site_url: str = ""
     answered: dict[str, float] = field(default_factory=dict[str, float])
+    projector_links: list[ProjectorLink] = field(default_factory=list[ProjectorLink])
 
     def named(self, name: str) -> Officer | None:
         """Return the officer of this name."""
@@ -176,6 +221,10 @@ class Accounts:
         """Return the officers who have a passkey for this host."""
         return [each for each in self.officers if each.passkeys_at(host)]
 
+    def administrators(self, host: str) -> list[Officer]:
+        """Return the administrators who have a passkey for this host."""
+        return [each for each in self.who_can_sign_in(host) if each.rights.is_administrator]
+
     def open_invitations(self) -> list[Invitation]:
         """Return the invitations that have not expired."""
         return [each for each in self.invitations if each.expires > _now()]
@@ -185,8 +234,11 @@ class Accounts:
         digest = hash_token(token)
         return next((each for each in self.open_invitations() if each.digest == digest), None)
 
-    def invite(self, name: str | None, by: Officer | None) -> tuple[Invitation, str]:
+    def invite(
+        self, name: str | None, by: Officer | None, rights: Rights = ALL_RIGHTS
+    ) -> tuple[Invitation, str]:
         """Invite a new officer. Return the invitation and its token."""
+        _require_administrator(by)
         kept = [each for each in self.open_invitations() if not is_same_name(name or "", each.name)]
         taken = self._taken_names(kept)
         name = "" if name is None else parse_name(name, taken)
@@ -197,19 +249,37 @@ class Accounts:
                 most=MAX_OFFICERS,
             )
         self.invitations = kept
-        self._record(EventKind.INVITED, by, name)
-        return self._issue(secrets.token_hex(16), name, by)
+        self._record(EventKind.INVITED, by, name, rights)
+        return self._issue(secrets.token_hex(16), name, by, rights)
 
     def reset(self, officer: Officer, by: Officer | None) -> tuple[Invitation, str]:
         """Revoke an officer's passkeys. Return an invitation to make a new one, and its token."""
+        _require_administrator(by)
         if officer is by:
             raise _locks_out()
         self._revoke(officer)
         self._record(EventKind.RESET, by, officer.name)
-        return self._issue(officer.id, officer.name, by)
+        return self._issue(officer.id, officer.name, by, officer.rights)
+
+    def set_rights(self, officer: Officer, rights: Rights, by: Officer | None, host: str) -> None:
+        """Change an officer's role, unless no other administrator could sign in at `host`."""
+        _require_administrator(by)
+        if rights == officer.rights:
+            return
+        if not rights.is_administrator:
+            self._require_other_administrator(officer, host)
+            self.invitations = [each for each in self.invitations if each.by != officer.id]
+        if rights.role is Role.DOOR:
+            self._end_projector_links(officer)
+        officer.rights = rights
+        for invitation in self.invitations:
+            if invitation.officer_id == officer.id:
+                invitation.rights = rights
+        self._record(EventKind.ROLE_CHANGED, by, officer.name, rights)
 
     def cancel(self, digest: str, by: Officer) -> None:
         """End an invitation, unless it has ended."""
+        _require_administrator(by)
         for invitation in self.open_invitations():
             if invitation.digest == digest:
                 self.invitations.remove(invitation)
@@ -222,7 +292,7 @@ class Accounts:
             return known
         others = [each for each in self.open_invitations() if each is not invitation]
         name = parse_name(invitation.name or typed_name, self._taken_names(others))
-        return Officer(invitation.officer_id, name)
+        return Officer(invitation.officer_id, name, rights=invitation.rights)
 
     def enrol(self, invitation: Invitation, officer: Officer, passkey: Passkey) -> None:
         """Use an invitation up, and give its `invitee` their only passkey."""
@@ -238,9 +308,9 @@ class Accounts:
         self._record(EventKind.ENROLLED, officer, officer.name)
 
     def remove(self, officer: Officer, by: Officer, host: str) -> None:
-        """Remove an officer, unless nobody else could sign in at `host`."""
-        if all(each is officer for each in self.who_can_sign_in(host)):
-            raise _locks_out()
+        """Remove an officer, unless no other administrator could sign in at `host`."""
+        _require_administrator(by)
+        self._require_other_administrator(officer, host)
         self._revoke(officer)
         self.officers.remove(officer)
         self._record(EventKind.REMOVED, by, officer.name)
@@ -291,17 +361,51 @@ class Accounts:
         """Record that an officer has downloaded the file with the office key."""
         self._record(EventKind.HANDOVER_DOWNLOADED, officer, officer.name)
 
+    def link_projector(self, meeting_id: bytes, by: Officer) -> str:
+        """Make a meeting's link for the projector, in place of any other. Return its token."""
+        self.unlink_projector(meeting_id)
+        token = secrets.token_hex(24)
+        link = ProjectorLink(hash_token(token), meeting_id.hex(), by.id)
+        self.projector_links = [*self.projector_links, link][-MAX_PROJECTOR_LINKS:]
+        return token
+
+    def unlink_projector(self, meeting_id: bytes) -> None:
+        """End a meeting's link for the projector, if it has one."""
+        meeting = meeting_id.hex()
+        self.projector_links = [each for each in self.projector_links if each.meeting != meeting]
+
+    def projected(self, token: str) -> str:
+        """Return the id of the meeting whose link has this token, in hex, or ""."""
+        digest = hash_token(token)
+        return next((each.meeting for each in self.projector_links if each.digest == digest), "")
+
+    def _end_projector_links(self, officer: Officer) -> None:
+        self.projector_links = [each for each in self.projector_links if each.by != officer.id]
+
+    def _require_other_administrator(self, officer: Officer, host: str) -> None:
+        others = [each for each in self.administrators(host) if each is not officer]
+        if officer.rights.is_administrator and not others:
+            raise local_error(
+                "that would lock you out; make another officer an administrator first",
+                code="officer-last-administrator",
+            )
+
     def _taken_names(self, invitations: list[Invitation]) -> set[str]:
         return {each.name for each in self.officers} | {each.name for each in invitations} - {""}
 
-    def _issue(self, officer_id: str, name: str, by: Officer | None) -> tuple[Invitation, str]:
+    def _issue(
+        self, officer_id: str, name: str, by: Officer | None, rights: Rights
+    ) -> tuple[Invitation, str]:
         token, expires = secrets.token_hex(24), _now() + INVITATION_LIFETIME
-        invitation = Invitation(hash_token(token), officer_id, name, by.id if by else "", expires)
+        invitation = Invitation(
+            hash_token(token), officer_id, name, by.id if by else "", expires, rights=rights
+        )
         self.invitations.append(invitation)
         return invitation, token
 
     def _revoke(self, officer: Officer) -> None:
         officer.passkeys = []
+        self._end_projector_links(officer)
         self.invitations = [
             each for each in self.open_invitations() if officer.id not in (each.officer_id, each.by)
         ]
@@ -310,8 +414,10 @@ class Accounts:
         if self.owner_of(passkey.id) is not None:
             raise local_error("this passkey is registered already", code="passkey-known")
 
-    def _record(self, kind: EventKind, by: Officer | None, subject: str) -> None:
-        self._append(Event(_now(), kind, by.name if by else "", subject))
+    def _record(
+        self, kind: EventKind, by: Officer | None, subject: str, rights: Rights | None = None
+    ) -> None:
+        self._append(Event(_now(), kind, by.name if by else "", subject, rights))
 
     def _append(self, event: Event) -> None:
         self.events.append(event)
@@ -320,6 +426,11 @@ class Accounts:
         alike = [each for each in self.events if each.kind in kinds]
         if len(alike) > MAX_EVENTS:
             self.events.remove(alike[0])
+
+
+def _require_administrator(by: Officer | None) -> None:
+    if by is not None and not by.rights.is_administrator:
+        raise local_error("only an administrator can do that", code="officer-no-administrator")
 
 
 def _locks_out() -> LocalError:

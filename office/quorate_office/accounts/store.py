@@ -1,7 +1,10 @@
-"""The accounts of a hosted desk, as one document in its store. It holds no secret.
+"""The accounts of a hosted desk, as two documents in its store. They hold no secret.
 
-The desk and `quorate desk invite` both change it. Each change reads the document, applies itself
-and replaces it in one transaction, so an invitation cannot be used twice.
+The desk and `quorate desk invite` both change them. Each change reads them, applies itself and
+replaces them in one transaction, so an invitation cannot be used twice.
+
+Earlier releases know no roles: they give every account in FILE_NAME all rights, and drop the fields
+that they do not know. So that has only administrators, and ROLES_FILE has whatever is newer.
 
 Signing in and out must work while a shared store cannot be changed. Such a change is *noted*: it
 holds in this process at once, and is saved with the next transaction that succeeds.
@@ -9,13 +12,14 @@ holds in this process at once, and is saved with the next transaction that succe
 
 from collections.abc import Callable, Generator
 from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from pathlib import Path
 from threading import Lock
 
 from pydantic import TypeAdapter, ValidationError
 
 from quorate_client.errors import LocalError
-from quorate_office.accounts.model import Accounts
+from quorate_office.accounts.model import Accounts, EventKind
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.replication.errors import (
@@ -25,7 +29,7 @@ from quorate_office.store.replication.errors import (
 )
 from quorate_office.store.schema.documents import ACCOUNTS
 
-FILE_NAME = "officers.json"
+FILE_NAME, ROLES_FILE = "officers.json", "officer-roles.json"
 _CODEC = TypeAdapter(Accounts)
 
 
@@ -56,7 +60,7 @@ class AccountStore:
         """Return the accounts as they are now, for reading only."""
         noted = self._noted  # first: it is emptied after a commit
         with _unavailable(), Store(self._folder, create=False) as store:
-            content, cached = Documents(store, ACCOUNTS).get(FILE_NAME), self._cached
+            content, cached = _read(Documents(store, ACCOUNTS)), self._cached
             if (content, noted) != cached[0]:
                 accounts = self._parse(store, content)
                 for change in noted:
@@ -71,28 +75,62 @@ class AccountStore:
             with _unavailable():
                 documents = Documents(stack.enter_context(Store(self._folder)), ACCOUNTS)
                 stack.enter_context(documents.store.transaction())
-                before = documents.get(FILE_NAME)
+                before = _read(documents)
                 accounts = self._parse(documents.store, before)
             for change in (noted := self._noted):
                 change(accounts)
             yield accounts
             with _unavailable(), stack.pop_all():
-                if (after := _CODEC.dump_json(accounts, indent=1) + b"\n") != before:
-                    documents.put(FILE_NAME, after)
+                for name, part in _split(accounts).items():
+                    after = _CODEC.dump_json(part, indent=1) + b"\n"
+                    if after != before[name] and (before[name] or part != Accounts()):
+                        documents.put(name, after)
         with self._noting:
             self._noted = tuple(each for each in self._noted if each not in noted)
 
-    def _parse(self, store: Store, content: bytes | None) -> Accounts:
+    def _parse(self, store: Store, contents: dict[str, bytes | None]) -> Accounts:
+        accounts, newer = (self._parse_one(store, *each) for each in contents.items())
+        accounts.officers += newer.officers
+        accounts.invitations += newer.invitations
+        accounts.events = sorted(accounts.events + newer.events, key=lambda each: each.at)
+        accounts.projector_links = newer.projector_links
+        return accounts
+
+    def _parse_one(self, store: Store, name: str, content: bytes | None) -> Accounts:
         try:
             return Accounts() if content is None else _CODEC.validate_json(content)
         except ValidationError:
-            path = self._folder / FILE_NAME
+            path = self._folder / name
             if path.exists():  # so that the damage goes with the file
-                store.query(f"DELETE FROM {ACCOUNTS.name}")  # noqa: S608
+                store.query(f"DELETE FROM {ACCOUNTS.name} WHERE name = ?", (name,))  # noqa: S608
             raise LocalError(
                 f"{path}: is damaged; take it from a backup, or delete it and invite the officers"
                 " again"
             ) from None
+
+
+def _read(documents: Documents) -> dict[str, bytes | None]:
+    """Return both documents. Reading again shows that no change came between them."""
+    found = {name: documents.get(name) for name in (FILE_NAME, ROLES_FILE)}
+    return found if documents.get(FILE_NAME) == found[FILE_NAME] else _read(documents)
+
+
+def _split(accounts: Accounts) -> dict[str, Accounts]:
+    """Return what each document has."""
+    newer = Accounts(
+        officers=[each for each in accounts.officers if not each.rights.is_administrator],
+        invitations=[each for each in accounts.invitations if not each.rights.is_administrator],
+        events=[each for each in accounts.events if each.kind is EventKind.ROLE_CHANGED],
+        projector_links=accounts.projector_links,
+    )
+    released = replace(
+        accounts,
+        officers=[each for each in accounts.officers if each.rights.is_administrator],
+        invitations=[each for each in accounts.invitations if each.rights.is_administrator],
+        events=[each for each in accounts.events if each.kind is not EventKind.ROLE_CHANGED],
+        projector_links=[],
+    )
+    return {FILE_NAME: released, ROLES_FILE: newer}
 
 
 @contextmanager

@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from functools import wraps
 from hashlib import sha256
-from typing import cast
+from typing import TypeVar, cast
 
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
@@ -28,6 +28,7 @@ from quorate_client import (
 from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
 from quorate_office import practice, sharing
+from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_web.desk.refusals import NO_MAJORITY, RETRYABLE, UNKNOWN, action_error, describe_error
 from quorate_web.desk.state import DeskSite, OfficerState, StoredResponse, keep_recent
@@ -44,6 +45,7 @@ from quorate_web.server.request import (
 )
 from quorate_web.server.settings import Language
 
+T = TypeVar("T")
 MAX_UPLOADS = 2000
 """File fields of one form. The election form has one for each candidate's photo."""
 
@@ -54,7 +56,9 @@ RESPONSE_PATH = "/answer"
 LOGIN_PATH = "/open"
 """Responses here are never stored, since the client is not authenticated."""
 
+_MEMBER_LIST = "/roll"
 _SECTIONS = {
+    "door": "meetings",
     "meeting": "meetings",
     "meetings": "meetings",
     "roll": "members",
@@ -94,7 +98,18 @@ class DeskContext(RequestContext):
     @property
     def own(self) -> OfficerState:
         """The state that only this officer's requests share."""
-        return self.desk.state.officers[self.officer]
+        is_limited = not self.may(_MEMBER_LIST)  # not what they saw in their former role
+        return self.desk.state.officers[self.officer + "\0" * is_limited]
+
+    def may(self, path: str, method: str = "GET") -> bool:
+        """Return whether the officer's role allows a route. The local desk has no roles."""
+        state = self.request.scope.get("state", {})
+        return bool(state["may"](path, method)) if "may" in state else True
+
+    async def members(self, work: Callable[[Directory], T]) -> T:
+        """Like `DeskSite.members`, with addresses only for those who may see the member list."""
+        desk, shown = self.desk, self.may(_MEMBER_LIST)
+        return await desk.run(lambda it: work(Directory(it, desk.codes(), shows_addresses=shown)))
 
     @property
     def zone(self) -> str:
@@ -125,15 +140,17 @@ class DeskContext(RequestContext):
         """Respond with a desk template, whose forms get a new id.
 
         The response to a POST is stored and redirected to, so reloading it or changing its language
-        submits nothing.
+        submits nothing. With `is_secret`, no copy of it is kept.
         """
         template, form = f"desk/{template}", secrets.token_hex(ID_BYTES)
         served = self.desk.served_site
         needs_zone = bool(self.officer) and not self.desk.organisation.time_zone
+        needs_zone &= self.may("/settings/zone", "POST")
         variables |= {
             "assumed_zone": self.zone if needs_zone and self.request.method == "GET" else "",
             "practising": practice.is_running(self.desk.folder),
             "hosted": self.desk.hosted,
+            "may": self.may,
             "officer": self.officer,
             "sharing": sharing.status(self.desk.folder),
             "served_site": served,
@@ -142,7 +159,8 @@ class DeskContext(RequestContext):
         }
         section = _SECTIONS.get(self.request.url.path.split("/")[1], "elections")
         variables = {"section": section} | variables
-        if self.request.method != "POST" or self.request.url.path == LOGIN_PATH:
+        is_stranger = self.request.url.path == LOGIN_PATH or not self.may(RESPONSE_PATH)
+        if self.request.method != "POST" or is_stranger or variables.get("is_secret"):
             return self.render(template, status, session=None, id=form, **variables)
         kept = secrets.token_urlsafe()
         variables |= {"asked_for": {"id": kept}, "is_form": False, "path": RESPONSE_PATH}

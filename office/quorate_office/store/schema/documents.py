@@ -18,7 +18,7 @@ SETTINGS = _documents(
     "settings", Holds.PLAIN, SETTINGS_FILE, "organisation-logo.*", is_carried=True
 )
 MAIL_PASSWORD = _documents("mail_password", Holds.SECRET, "mail-password")
-ACCOUNTS = _documents("accounts", Holds.PERSONAL, "officers.json")
+ACCOUNTS = _documents("accounts", Holds.PERSONAL, "officers.json", "officer-roles.json")
 PRACTICE = _documents("practice", Holds.PLAIN, "practice.txt")
 ATTACHMENTS = _documents("attachments", Holds.PERSONAL, "attachments/*")
 TURNOUT = _documents("turnout", Holds.PLAIN, "turnout/*.json")

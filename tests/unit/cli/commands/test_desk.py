@@ -7,7 +7,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
-from quorate_office.accounts.model import Accounts, Passkey
+from quorate_office.accounts.model import Accounts, Passkey, Rights, Role
 from quorate_office.accounts.store import AccountStore
 from quorate_web.desk.hosted import __main__ as hosted
 from support.terminal import Terminal
@@ -102,3 +102,15 @@ def test_an_unsafe_desk_does_not_start(capsys, words, problem):
     usual = f"--cluster none --folder none --public-url {DESK} --listen 127.0.0.1:7850"
     assert hosted.main(f"{usual} {words}".split()) == 2
     assert problem in capsys.readouterr().err
+
+
+def test_a_role_is_chosen_when_inviting_and_changed_later(terminal, store):
+    accept(store, invite(terminal, "Ada"))
+    accept(store, invite(terminal, "Ben", "--role", "door", "--show-codes"))
+    roles = [each.rights for each in accept(store, invite(terminal, "Ben")).officers]
+    assert roles == [Rights(Role.ADMINISTRATOR), Rights(Role.DOOR, shows_codes=True)]
+    assert "lock you out" in terminal.run("desk", "role", "Ada", "officer", exit_code=6)[1]
+    assert "one of: Ada, Ben" in terminal.run("desk", "role", "Bem", "officer", exit_code=6)[1]
+    terminal.run("desk", "role", "Ben", "officer", "--add-members", exit_code=2)
+    assert terminal.run("desk", "role", "ben", "administrator")[0] == "Ben: administrator\n"
+    assert json.loads(terminal.run("--json", "desk", "role", "Ada", "door")[0])["role"] == "door"

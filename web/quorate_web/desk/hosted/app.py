@@ -12,9 +12,9 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from quorate_office.accounts.store import AccountStore
 from quorate_web.desk.app import ROUTES
-from quorate_web.desk.hosted import officers, sign_in
+from quorate_web.desk.hosted import officers, projector
 from quorate_web.desk.hosted.access import Access
-from quorate_web.desk.hosted.gate import SessionMiddleware
+from quorate_web.desk.hosted.gate import PUBLIC_ROUTES, SessionMiddleware
 from quorate_web.desk.hosted.passkeys import RelyingParty
 from quorate_web.desk.hosted.sessions import Sessions
 from quorate_web.desk.refresh import RefreshMiddleware
@@ -54,7 +54,7 @@ def make_hosted_desk(
     sessions = Sessions(store, secure=secure, clock=clock)
     access = Access(desk.folder, store, RelyingParty(origin, desk.folder, clock), sessions)
     app = Starlette(
-        routes=[*sign_in.PUBLIC_ROUTES, *officers.ROUTES, *ROUTES],
+        routes=[*PUBLIC_ROUTES, *officers.ROUTES, *projector.ROUTES, *ROUTES],
         middleware=[
             Middleware(AccessLogMiddleware),
             Middleware(SecurityHeadersMiddleware, (), secure=secure),

@@ -1,25 +1,34 @@
-"""Authentication middleware: every request needs a session, unless its route is public."""
+"""Authentication middleware: every request needs a session, unless its route is public.
+
+The role is read with the session, so a changed one holds from the next request on.
+"""
 
 from collections import Counter
+from contextlib import suppress
+from functools import partial
 
 from starlette.datastructures import Headers
 from starlette.requests import Request
-from starlette.responses import PlainTextResponse
+from starlette.responses import PlainTextResponse, Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from quorate_client import LocalError
 from quorate_common.address import client_network
 from quorate_common.logs import once_a_minute
 from quorate_web.desk.app import MAX_BODY_BYTES
+from quorate_web.desk.hosted import projector, roles, sign_in
 from quorate_web.desk.hosted.access import Access
-from quorate_web.desk.hosted.sign_in import PUBLIC_ROUTES, sign_in_page
+from quorate_web.desk.request import DeskContext
+from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.security import BodyLimitMiddleware
+from quorate_web.server.request import redirect
 from quorate_web.server.static_files import static_files
 
 MAX_PUBLIC_BODY_BYTES = 32 << 10
 MAX_PUBLIC_POSTS = 32
 """At a time, from one address. Behind a proxy, slow bodies could otherwise take all connections."""
 UPLOAD_TIMEOUT_S = 600.0
+PUBLIC_ROUTES = [*sign_in.PUBLIC_ROUTES, *projector.PUBLIC_ROUTES]
 _PUBLIC = {(method, route.path) for route in PUBLIC_ROUTES for method in route.methods or ()}
 _BRANDING = {"/looks/colours.css", "/looks/logo", "/looks/organisation.toml"}
 
@@ -48,7 +57,7 @@ class SessionMiddleware:
         if scope["type"] == "lifespan":
             await self._public(scope, receive, send)
         elif scope["type"] == "http":
-            scope["state"] = {}  # a server may share one between requests
+            scope["state"] = {"may": _nothing}  # a server may share one between requests
             await (await self._choose(scope))(scope, receive, send)
 
     async def _public_post(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -76,9 +85,28 @@ class SessionMiddleware:
         if signed_in is None:
             if not is_navigation:
                 return PlainTextResponse("Sign in first.\n", 403)
-            state = {"is_unsent": is_post and scope["path"] != "/sign-out"}
-            return await sign_in_page(Request(dict(scope, method="GET", state=state)))
+            state = {"may": _nothing, "is_unsent": is_post and scope["path"] != "/sign-out"}
+            return await sign_in.sign_in_page(Request(dict(scope, method="GET", state=state)))
         if is_navigation or is_post:  # a page that only refreshes itself may be unattended
             self._access.sessions.touch(signed_in.session)
-        scope["state"] = {"officer": signed_in.officer.name, "signed_in": signed_in}
-        return self._private
+        may = partial(roles.allows, signed_in.officer.rights)
+        scope["state"] = {"may": may, "officer": signed_in.officer.name, "signed_in": signed_in}
+        return self._private if may(scope["path"], scope["method"]) else _refusal(scope)
+
+
+def _nothing(_path: str, _method: str) -> bool:
+    return False
+
+
+def _refusal(scope: Scope) -> Response:
+    """Answer an officer whose role does not allow a request."""
+    ctx = DeskContext(Request(dict(scope, method="GET")), {}, {})
+    if scope["path"] == "/":
+        return redirect(roles.DOOR_HOME, language=ctx.chosen)
+    with suppress(LocalError):
+        ctx.site = ctx.desk.with_current_organisation()
+    return ctx.show_message(
+        lazy("Your role does not allow this"),
+        lazy("Ask an administrator of this desk to do it, or to change your role."),
+        status=403,
+    )

@@ -7,12 +7,21 @@ for that officer and that route, and is verified in the same transaction as the 
 from collections.abc import Callable, Mapping
 from typing import TypeVar
 
+from starlette.exceptions import HTTPException
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
 from quorate_client import LocalError
 from quorate_office.accounts.address import invitation_link
-from quorate_office.accounts.model import Accounts, Event, EventKind, Invitation, Officer
+from quorate_office.accounts.model import (
+    Accounts,
+    Event,
+    EventKind,
+    Invitation,
+    Officer,
+    Rights,
+    Role,
+)
 from quorate_office.accounts.names import MAX_NAME_CHARS
 from quorate_proto.signing.confusables import tidy
 from quorate_web.desk.fields import FieldError
@@ -40,6 +49,7 @@ _EVENTS: Mapping[EventKind, Text] = {
     EventKind.CODES_DOWNLOADED: lazy("Opened or saved letters with voters' codes"),
     EventKind.KEY_DOWNLOADED: lazy("Saved a backup of the key of %(name)s"),
     EventKind.HANDOVER_DOWNLOADED: lazy("Saved the handover file, with the office key"),
+    EventKind.ROLE_CHANGED: lazy("Changed the role of %(name)s"),
 }
 
 
@@ -50,13 +60,17 @@ def _describe(event: Event) -> Text:
 async def _render(ctx: DeskContext, status: int = 200, **variables: object) -> Response:
     access = access_of(ctx)
     accounts = await access.accounts()
-    events = [(each, _describe(each)) for each in reversed(accounts.events)]
+    me = signed_in(ctx).officer
+    is_door = me.rights.role is Role.DOOR  # which sees only its own passkeys
+    events = [(each, _describe(each)) for each in reversed(accounts.events) if not is_door]
     return ctx.render_desk(
         "hosted/officers.html",
         status,
         has_removed=bool(ctx.query("removed")),
-        me=signed_in(ctx).officer,
-        officers=accounts.officers,
+        me=me,
+        officers=[me] if is_door else accounts.officers,
+        administrators=accounts.administrators(access.party.host),
+        is_role_changed=bool(ctx.query("changed")),
         host=access.party.host,
         invitations=accounts.open_invitations(),
         changes=[each for each in events if each[0].kind.is_change],
@@ -114,15 +128,37 @@ def _show_link(ctx: DeskContext, invitation: Invitation, token: str) -> Response
     return ctx.render_desk("hosted/link.html", invitation=invitation, link=link)
 
 
+def _read_rights(ctx: DeskContext) -> Rights:
+    """Return the form's role. The form of earlier releases has none, and means an administrator."""
+    try:
+        role = Role(form_value(ctx.filled, "role") or Role.ADMINISTRATOR)
+    except ValueError:
+        raise HTTPException(400) from None
+    if role is not Role.DOOR:
+        return Rights(role)
+    return Rights(role, "shows_codes" in ctx.filled, "adds_members" in ctx.filled)
+
+
+@desk_page
+async def change_role(ctx: DeskContext) -> Response:
+    """Change an officer's role."""
+    other, host = form_value(ctx.filled, "officer"), access_of(ctx).party.host
+    if not form_value(ctx.filled, "role"):
+        raise HTTPException(400)
+    rights = _read_rights(ctx)
+    await _confirmed(ctx, lambda it, me: it.set_rights(it.officer(other), rights, me, host))
+    return redirect(PATH, changed="yes")
+
+
 @desk_page
 async def invite(ctx: DeskContext) -> Response:
     """Invite a new officer, and show the link."""
-    name = form_value(ctx.filled, "invitee")
+    name, rights = form_value(ctx.filled, "invitee"), _read_rights(ctx)
     try:
-        issued = await _confirmed(ctx, lambda accounts, me: accounts.invite(name, me))
+        issued = await _confirmed(ctx, lambda accounts, me: accounts.invite(name, me, rights))
     except LocalError as error:
         errors = [FieldError("invitee", describe_error(error))]
-        return await _render(ctx, 422, errors=errors, filled={"invitee": [name]})
+        return await _render(ctx, 422, errors=errors, filled={"invitee": [name]}, chosen=rights)
     return _show_link(ctx, *issued)
 
 
@@ -210,6 +246,7 @@ ROUTES = [
     Route(PATH, officers),
     Route(f"{PATH}/options", confirmation_options, methods=_POST),
     Route(f"{PATH}/invite", invite, methods=_POST),
+    Route(f"{PATH}/role", change_role, methods=_POST),
     Route(f"{PATH}/reset", reset, methods=_POST),
     Route(f"{PATH}/remove", remove, methods=_POST),
     Route(f"{PATH}/cancel", cancel, methods=_POST),

@@ -1,0 +1,83 @@
+"""The projector's link: it shows one meeting's screen without a sign-in, and nothing else.
+
+Its token is in the fragment, which browsers never send, so no log has it. A script exchanges it for
+a cookie. The accounts keep its hash, so it works at every desk that shares them.
+"""
+
+from urllib.parse import urlencode
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from quorate_client import NotFound
+from quorate_web.desk.hosted.access import access_of, signed_in
+from quorate_web.desk.meetings.chair import projector_page
+from quorate_web.desk.meetings.meeting_request import back_to, read_meeting
+from quorate_web.desk.request import DeskContext, desk_page, offline_page
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+
+PATH = "/projector"
+_OPEN, _COOKIE = f"{PATH}/open", "projector"
+
+
+@desk_page
+async def make_link(ctx: DeskContext) -> Response:
+    """Show a new link. The meeting's earlier one stops working."""
+    meeting, access, me = await read_meeting(ctx), access_of(ctx), signed_in(ctx).officer
+    token = await access.change(lambda it: it.link_projector(meeting.terms.meeting_id, me))
+    link = f"{access.party.origin}{_OPEN}?{urlencode({'name': meeting.name})}#{token}"
+    return ctx.render_desk("hosted/projector_link.html", link=link, meeting=meeting)
+
+
+@desk_page
+async def revoke_link(ctx: DeskContext) -> Response:
+    """End the meeting's link."""
+    meeting = await read_meeting(ctx)
+    await access_of(ctx).change(lambda it: it.unlink_projector(meeting.terms.meeting_id))
+    return back_to(ctx, "/meeting", "info", [lazy("The projector's link no longer works")])
+
+
+@offline_page
+async def open_link(ctx: DeskContext) -> Response:
+    """Serve the script that sends the link's token. The page is the same for all."""
+    return ctx.render_desk("hosted/projector_open.html", is_refused=False)
+
+
+@offline_page
+async def keep_token(ctx: DeskContext) -> Response:
+    """Put a token that works into the cookie."""
+    access, token = access_of(ctx), form_value(ctx.filled, "token")
+    if not (await access.accounts()).projected(token):
+        return Response(status_code=403)
+    response, secure = Response(status_code=204), access.party.origin.startswith("https:")
+    response.set_cookie(_COOKIE, token, path=PATH, secure=secure, httponly=True, samesite="strict")
+    return response
+
+
+@offline_page
+async def screen(ctx: DeskContext) -> Response:
+    """Show the projector page of the meeting that the cookie's token is for."""
+    token, name = ctx.request.cookies.get(_COOKIE, ""), ctx.query("name")
+    meeting_id = (await access_of(ctx).accounts()).projected(token)
+    if meeting_id and ctx.is_unreachable:
+        return ctx.render_desk("unreachable.html", 503)
+    try:
+        if meeting_id and (await read_meeting(ctx)).terms.meeting_id.hex() == meeting_id:
+            return await projector_page(ctx, name, read_only=True)
+    except NotFound:
+        pass  # the same answer as for another meeting, whose name may be for members only
+    status = 200 if ctx.is_refresh else 403  # or the screen would keep its last picture
+    return ctx.render_desk("hosted/projector_open.html", status, is_refused=True)
+
+
+_POST = ["POST"]
+PUBLIC_ROUTES = [
+    Route(PATH, screen),
+    Route(_OPEN, open_link),
+    Route(_OPEN, keep_token, methods=_POST),
+]
+ROUTES = [
+    Route("/meeting/projector/link", make_link, methods=_POST),
+    Route("/meeting/projector/revoke", revoke_link, methods=_POST),
+]
