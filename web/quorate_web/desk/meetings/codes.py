@@ -7,7 +7,7 @@ from starlette.responses import Response
 
 from quorate_client import LocalError, Meeting, MeetingState, VoteState
 from quorate_office.meetings import codes as steps
-from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.members import MeetingMembers, is_guest
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import opened_vote
 from quorate_office.roll.directory import Directory, Member
@@ -61,7 +61,8 @@ def _show(ctx: DeskContext, meeting: Meeting, errors: Sequence[FieldError] = ())
 
 def _find(ctx: DeskContext, directory: Directory, meeting: Meeting, field: str) -> Member:
     try:
-        return MeetingMembers(directory, meeting.terms).find(form_value(ctx.filled, field).strip())
+        members = MeetingMembers(directory, meeting.terms, guests=True)
+        return members.find(form_value(ctx.filled, field).strip())
     except LocalError as error:
         raise FormError(FieldError(field, describe_error(error))) from None
 
@@ -78,7 +79,7 @@ async def act(ctx: DeskContext) -> Response:
     def prepare(directory: Directory) -> Member:
         member = _find(ctx, directory, meeting, field)
         if is_replacing:
-            email = form_value(ctx.filled, "email").strip()
+            email = "" if is_guest(member) else form_value(ctx.filled, "email").strip()
             known, key = ctx.desk.state.of(_Replaced), f"{ctx.action_id.hex()} {member.number}"
             old, others = steps.replace_code(
                 directory, meeting, member, email=email, replaces=known.get(key, 0)
@@ -96,11 +97,14 @@ async def act(ctx: DeskContext) -> Response:
     except LocalError as error:
         at = "email" if isinstance(error, MemberError) else field
         return _show(ctx, meeting, [FieldError(at, describe_error(error))])
-    invite = sender_of(ctx.desk).invite
-    is_sent, *_ = [await asyncio.to_thread(invite, each, [member.login_id]) for each in invitations]
     name, texts = member.display_name, list[Text]()
     if is_replacing:
         texts += [lazy("%(name)s has a new code", name=name), lazy("The old code no longer works.")]
+    if is_guest(member):
+        texts.append(lazy("A guest gets no invitation. They get their code at the door."))
+        return with_notice(ctx, PATH, Notice("good" if is_replacing else "warn", texts))
+    invite = sender_of(ctx.desk).invite
+    is_sent, *_ = [await asyncio.to_thread(invite, each, [member.login_id]) for each in invitations]
     if invitations[1:]:
         texts.append(lazy("Their codes for other elections and meetings were replaced too."))
     if is_sent:

@@ -1,84 +1,94 @@
 """Desk views of who takes part in a meeting: the door, and the proxies.
 
 A scanned link holds a member's code. So the door's search is posted, and never shows such a text.
+The door role reaches these views, so they read members through `DeskContext.members`.
 """
 
-import asyncio
-from collections.abc import Sequence
+import re
+from collections.abc import Callable, Sequence
 from functools import partial
+from typing import TypeVar
 
-import zxingcpp
-from starlette.exceptions import HTTPException
 from starlette.responses import JSONResponse, Response
+from starlette.routing import Route
 
-from quorate_client import LocalError, MeetingState
+from quorate_client import LocalError, Meeting, MeetingState, NotDone, Unknown
+from quorate_counting.definition import ELECTION_CODES
+from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import door as steps
 from quorate_office.meetings.codes import who_has_voted
-from quorate_office.meetings.members import MeetingMembers, is_scanned
+from quorate_office.meetings.members import MeetingMembers, is_guest, is_scanned
 from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.meetings.walk_ins import look_alikes
+from quorate_office.qr_code import qr_svg
+from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.units import weight_unit
+from quorate_proto.signing.codes import format_code
 from quorate_web.desk.fields import FieldError, FormError, read_number
+from quorate_web.desk.mail.mail_state import mailer_for
+from quorate_web.desk.meetings import scanner, walk_ins
 from quorate_web.desk.meetings.meeting_request import (
     back_to,
     meeting_action,
     meeting_name,
     read_meeting,
-    read_names,
     refusal_text,
     show,
-    with_members,
 )
-from quorate_web.desk.paging import TablePage, fetch_page
+from quorate_web.desk.paging import fetch_page
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
-from quorate_web.server.middleware.security import PERMISSIONS
 from quorate_web.server.request import redirect
 
+T = TypeVar("T")
 DOOR, PROXIES = "/meeting/door", "/meeting/proxies"
 MAX_SEARCH_CHARS = 1000
-MAX_FRAME_PIXELS = 1 << 21
-_MAX_FRAME_SIDE_PX = 65_535  # the decoder's limit
+_NUMBER = re.compile("[0-9]{1,18}")
+_UNKNOWN = lazy("This person is not on the member list.")
+
+
+async def _with_people(
+    ctx: DeskContext, meeting: Meeting, work: Callable[[MeetingMembers], T]
+) -> T:
+    return await ctx.members(lambda it: work(MeetingMembers(it, meeting.terms, guests=True)))
+
+
+@desk_page
+async def choose_meeting(ctx: DeskContext) -> Response:
+    """List the meetings that are not over. This is the door role's first page."""
+    return ctx.render_desk("meetings/doors.html", meetings=await ctx.desk.run(unended_meetings))
 
 
 @desk_page
 async def door(ctx: DeskContext) -> Response:
-    """List the members who match the search, each with a button to check in or out."""
+    """List the members and guests who match the search, each with a button to check in or out."""
     meeting = await read_meeting(ctx, numbers=True)
     among = meeting.present if ctx.query("only") == "present" else None
     without = meeting.present if ctx.query("only") == "absent" else ()
+    if added := _NUMBER.fullmatch(ctx.query("added")):
+        among = frozenset({int(added[0])})
 
-    def read(members: MeetingMembers) -> tuple[TablePage[Member], dict[int, str]]:
+    def read(directory: Directory) -> dict[str, object]:
+        members = MeetingMembers(directory, meeting.terms, guests=True)
         search = partial(members.search, ctx.query("q"), among=among, without=without)
         page = fetch_page(ctx, lambda offset, limit: search(offset=offset, limit=limit))
         shown = {each.number for each in page.rows}
         pairs = ((each.member, each.holder) for each in meeting.proxies)
-        return page, members.names({n for pair in pairs if shown.intersection(pair) for n in pair})
+        return {
+            "guests": members.guests,
+            "is_weighted": directory.counts(meeting.terms.groups).is_weighted,
+            "names": members.names({n for pair in pairs if shown.intersection(pair) for n in pair}),
+            "page": page,
+            "unit": weight_unit(directory.letters).text,
+            "voted": who_has_voted(directory.client, meeting, page.rows),
+        }
 
-    page, names = await with_members(ctx, meeting, read)
-    voted = set[int]()
-    if meeting.terms.officers_see_voters:
-        voted = await ctx.desk.run(lambda client: who_has_voted(client, meeting, page.rows))
-    response = show(ctx, "door.html", meeting, names=names, page=page, voted=voted)
-    response.headers["Permissions-Policy"] = PERMISSIONS.replace("camera=()", "camera=(self)")
-    return response
-
-
-@desk_page
-async def read_frame(ctx: DeskContext) -> Response:
-    """Return the text of the QR code in a camera's picture, which has one byte for each pixel."""
-    frame, width = ctx.files.get("frame"), _number(ctx, "width")
-    size = len(frame.content) if frame else 0
-    if frame is None or not 0 < width <= size <= MAX_FRAME_PIXELS or size % width:
-        raise HTTPException(400)
-    if max(width, size // width) > _MAX_FRAME_SIDE_PX:
-        raise HTTPException(400)
-    picture = memoryview(frame.content).cast("B", shape=[size // width, width])
-    formats = zxingcpp.BarcodeFormats(zxingcpp.BarcodeFormat.QRCode)  # a global would leak at exit
-    codes = await asyncio.to_thread(zxingcpp.read_barcodes, picture, formats)
-    return JSONResponse({"text": codes[0].text if codes else ""})
+    found = await ctx.members(read)
+    return scanner.allow_camera(show(ctx, "door.html", meeting, 200, added=bool(added), **found))
 
 
 @desk_page
@@ -93,7 +103,7 @@ async def find(ctx: DeskContext) -> Response:
     text = form_value(ctx.filled, "q").strip()[:MAX_SEARCH_CHARS]
     if not is_scanned(text):
         return redirect(DOOR, name=meeting_name(ctx), q=text)
-    moved = await ctx.desk.members(lambda it: steps.check_in_scanned(it, meeting_name(ctx), text))
+    moved = await ctx.members(lambda it: steps.check_in_scanned(it, meeting_name(ctx), text))
     return _report(ctx, moved, present=True)
 
 
@@ -102,17 +112,42 @@ async def check(ctx: DeskContext) -> Response:
     """Check a member in or out."""
     name, present = meeting_name(ctx), "arrives" in ctx.filled
     number = _number(ctx, "arrives" if present else "leaves")
-    moved = await ctx.desk.members(
-        lambda it: steps.set_attendance(it, name, number, present=present)
-    )
+    moved = await ctx.members(lambda it: steps.set_attendance(it, name, number, present=present))
     return _report(ctx, moved, present=present)
+
+
+@meeting_action(DOOR)
+async def show_code(ctx: DeskContext) -> Response:
+    """Show one person's code. No copy of the page is kept, so the audit log has each showing."""
+    meeting, number = await read_meeting(ctx), _number(ctx, "member")
+
+    def read(directory: Directory) -> tuple[Member, str, str]:
+        member = MeetingMembers(directory, meeting.terms, guests=True).get(number)
+        if member is None:
+            raise DeskError(_UNKNOWN)
+        organisation = mailer_for(ctx.desk, meeting.terms.groups).organisation
+        mailing = organisation.mailing(LetterElection.of_meeting(meeting.name, meeting.terms))
+        letter = steps.show_code(directory, meeting, member)
+        return member, letter.code, mailing.link(letter)
+
+    member, code, link = await ctx.members(read)
+    return ctx.render_desk(
+        "meetings/shown_code.html",
+        code=format_code(code),
+        is_lasting=meeting.terms.codes != ELECTION_CODES and not is_guest(member),
+        is_secret=True,
+        link=link,
+        meeting=meeting,
+        member=member,
+        picture=qr_svg(link),
+    )
 
 
 def _number(ctx: DeskContext, field: str) -> int:
     try:
         return read_number(field, form_value(ctx.filled, field))
     except FormError:
-        raise DeskError(lazy("This person is not on the member list.")) from None
+        raise DeskError(_UNKNOWN) from None
 
 
 def _report(ctx: DeskContext, moved: steps.Movement, *, present: bool) -> Response:
@@ -134,7 +169,7 @@ async def proxies(ctx: DeskContext) -> Response:
 async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
     meeting = await read_meeting(ctx, numbers=True)
     numbers = {number for each in meeting.proxies for number in (each.member, each.holder)}
-    names = await read_names(ctx, meeting, numbers)
+    names, guests = await _with_people(ctx, meeting, lambda it: (it.names(numbers), it.guests))
     if numbers - names.keys() and meeting.state != MeetingState.ENDED:
         await ctx.desk.run(lambda client: steps.end_stale_proxies(client, meeting.name))
         meeting = await read_meeting(ctx, numbers=True)
@@ -145,6 +180,7 @@ async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> 
         422 if errors else 200,
         errors=errors,
         filled=ctx.filled,
+        guests=guests,
         names=names,
         proxies=sorted(meeting.proxies, key=lambda each: names.get(each.member, "").casefold()),
     )
@@ -154,37 +190,59 @@ async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> 
 async def suggest(ctx: DeskContext) -> Response:
     """Return the names of a few members who match what has been typed."""
     meeting, text = await read_meeting(ctx), ctx.query("q")[:MAX_SEARCH_CHARS]
-    return JSONResponse({"names": await with_members(ctx, meeting, lambda it: it.suggest(text))})
+    return JSONResponse({"names": await _with_people(ctx, meeting, lambda it: it.suggest(text))})
 
 
 @desk_page
 async def give_proxy(ctx: DeskContext) -> Response:
-    """Record a proxy."""
+    """Record a proxy. Its holder becomes a guest only if the box says so."""
     meeting = await read_meeting(ctx)
-
-    def give(directory: Directory) -> list[Text]:
-        members = MeetingMembers(directory, meeting.terms)
-        member, holder = _read_proxy(ctx, members)
-        unique = members.names([member.number, holder.number])
-        warning = steps.give_proxy(directory, meeting.name, member, holder).warning
-        names = {"holder": unique[holder.number], "member": unique[member.number]}
-        title = lazy("%(holder)s holds the proxy of %(member)s", **names)
-        return [title, error_text(warning)] if warning else [title]
-
     try:
-        texts = await ctx.desk.members(give)
+        tone, texts = await ctx.members(partial(_give_proxy, ctx, meeting))
     except FormError as invalid:
         return await _show_proxies(ctx, invalid.errors)
     except MeetingRefused as error:
-        field = "member" if error.outcome.name == "PROXY_EXISTS" else "holder"
+        is_of_member = error.outcome.name == "PROXY_EXISTS"
+        is_of_member |= getattr(error.because, "code", "") == "guest-gives"
+        field = "member" if is_of_member else "holder"
         return await _show_proxies(ctx, [FieldError(field, refusal_text(error))])
-    return back_to(ctx, PROXIES, "warn" if texts[1:] else "good", texts)
+    return back_to(ctx, PROXIES, tone, texts)
 
 
-def _read_proxy(ctx: DeskContext, members: MeetingMembers) -> list[Member]:
-    """Return the member and the holder. Raises FormError."""
+def _give_proxy(ctx: DeskContext, meeting: Meeting, directory: Directory) -> tuple[str, list[Text]]:
+    members, warnings = MeetingMembers(directory, meeting.terms, guests=True), list[Text]()
+    if form_value(ctx.filled, "guest"):
+        [member], name = _find_each(ctx, members, "member"), form_value(ctx.filled, "holder")
+        try:
+            holder, given = steps.give_proxy_to_guest(directory, meeting.name, member, name)
+        except (NotDone, Unknown):
+            raise
+        except LocalError as error:
+            raise FormError(FieldError("holder", describe_error(error))) from None
+        warnings += [
+            lazy(
+                "%(name)s is on the member list. If you meant them, revoke this proxy and enter it "
+                "again.",
+                name=each.display_name,
+            )
+            for each in look_alikes(directory, holder.display_name)
+        ]
+    else:
+        member, holder = _find_each(ctx, members, "member", "holder")
+        given = steps.give_proxy(directory, meeting.name, member, holder)
+    warnings += [error_text(given.warning)] if given.warning else []
+    unique = MeetingMembers(directory, meeting.terms).names([member.number, holder.number])
+    names = {"holder": unique[holder.number], "member": unique[member.number]}
+    texts = [lazy("%(holder)s holds the proxy of %(member)s", **names), *warnings]
+    if is_guest(holder):
+        texts.append(lazy("A guest gets no invitation. They get their code at the door."))
+    return "warn" if warnings else "good", texts
+
+
+def _find_each(ctx: DeskContext, members: MeetingMembers, *fields: str) -> list[Member]:
+    """Return the person whom each field names. Raises FormError."""
     found, errors = list[Member](), list[FieldError]()
-    for field in ("member", "holder"):
+    for field in fields:
         try:
             found.append(members.find(form_value(ctx.filled, field).strip()))
         except LocalError as error:
@@ -200,3 +258,21 @@ async def revoke_proxy(ctx: DeskContext) -> Response:
     member = _number(ctx, "member")
     await ctx.desk.run(lambda client: steps.revoke_proxy(client, meeting_name(ctx), member))
     return back_to(ctx, PROXIES, "info", [lazy("The proxy is revoked")])
+
+
+_POST = ["POST"]
+ROUTES = [
+    Route("/door", choose_meeting),
+    Route(DOOR, door),
+    Route("/meeting/attendance", quorum),
+    Route("/meeting/find", find, methods=_POST),
+    Route("/meeting/frame", scanner.read_frame, methods=_POST),
+    Route("/meeting/check", check, methods=_POST),
+    Route("/meeting/code", show_code, methods=_POST),
+    Route(walk_ins.PATH, walk_ins.form),
+    Route(walk_ins.PATH, walk_ins.add, methods=_POST),
+    Route(PROXIES, proxies),
+    Route("/meeting/members", suggest),
+    Route("/meeting/proxy", give_proxy, methods=_POST),
+    Route("/meeting/proxy/revoke", revoke_proxy, methods=_POST),
+]

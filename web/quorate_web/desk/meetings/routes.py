@@ -10,7 +10,6 @@ from quorate_web.desk.meetings import (
     meeting_key,
     meeting_votes,
     meetings,
-    scanner,
 )
 
 _POST = ["POST"]
@@ -42,15 +41,7 @@ ROUTES = [
     Route("/meeting/casting-vote", chair.casting_vote, methods=_POST),
     Route("/meeting/runoff", chair.runoff, methods=_POST),
     Route("/meeting/repeat", chair.repeat, methods=_POST),
-    Route("/meeting/door", door.door),
-    Route("/meeting/attendance", door.quorum),
-    Route("/meeting/find", door.find, methods=_POST),
-    Route("/meeting/frame", scanner.read_frame, methods=_POST),
-    Route("/meeting/check", door.check, methods=_POST),
-    Route("/meeting/proxies", door.proxies),
-    Route("/meeting/members", door.suggest),
-    Route("/meeting/proxy", door.give_proxy, methods=_POST),
-    Route("/meeting/proxy/revoke", door.revoke_proxy, methods=_POST),
+    *door.ROUTES,
     Route("/meeting/secret", meeting_key.secret_votes),
     Route("/meeting/secret", meeting_key.set_up, methods=_POST),
     Route("/meeting/secret/tellers", meeting_key.invite_tellers, methods=_POST),
