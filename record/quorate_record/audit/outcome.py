@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
 from quorate_counting import Headcount, Question, Result
-from quorate_counting.decision import awaits_casting_vote, with_casting_vote
+from quorate_counting.decision import awaits_casting_vote, missed_majorities, with_casting_vote
 from quorate_counting.publishing import sentences
 from quorate_counting.publishing.verdict import brief_verdict, outcome_json
 from quorate_counting.questions import YES
@@ -128,7 +128,7 @@ def _margins(record: Record) -> Iterator[tuple[int, bool]]:
         lost = [votes for at, votes in enumerate(result.counts) if at not in result.elected]
         is_weight = tally.is_weighted(question)
         if question.counting_method.is_motion:
-            for each in (result, result.heads):
+            for each in missed_majorities(result) or (result, result.heads):
                 if each and each.needed:
                     surplus = each.counts[YES] - each.needed
                     yield max(surplus + 1, -surplus), is_weight and each is result

@@ -92,8 +92,8 @@ class PaperReport:
         if not self.exposed:
             return ""
         return (
-            f"Few voted online beside the papers of their weight: {self.exposed:,}. Tellers know "
-            "the papers, so they may work out these votes from the opened ballots."
+            "Few voted online beside the papers. Tellers know the papers, so they may work out "
+            f"the other votes from the opened ballots. Online ballots at risk: {self.exposed:,}."
         )
 
     def as_json(self) -> dict[str, object]:

@@ -75,10 +75,13 @@ class Hall:
         assert secret.open_secret_vote(self.client, self.folder, self.name, vote)
         return self.client.get_election(vote).sealed
 
+    def voter(self, name: str, card: int = 0) -> VoterKey:
+        code = derive_card_code(CODES[name], card) if card else CODES[name]
+        return VoterKey.from_code(card_name(card) if card else name, code, self.cluster)
+
     def cast(self, vote: str, name: str, choice: int, card: int = 0):
         """Cast a member's own ballot, or that of a card that they hold."""
-        code = derive_card_code(CODES[name], card) if card else CODES[name]
-        by = VoterKey.from_code(card_name(card) if card else name, code, self.cluster)
+        by = self.voter(name, card)
         election = self.client.get_sealed_election(vote, e=self.client.get_election(vote).sealed)
         file = self.folder / f"{secrets.token_hex(8)}.ballot"
         self.client.seal_vote(election, [[choice]], file, by=by)

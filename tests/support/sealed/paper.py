@@ -307,3 +307,11 @@ WRONG = {
 def honest_record(name: str) -> bytes:
     after, options = HONEST[name]
     return forge(after, **options)
+
+
+def at_the_board() -> tuple[WithPaper, bytes]:
+    """Return the postal election before the first trustee opens, and its record."""
+    held: list[WithPaper] = []
+    after = {"announcement": BY_POST, "board": held.append}
+    record = forge(after, "board", WithPaper, wait_board_s=0, wait_last_s=0)
+    return held[0], record

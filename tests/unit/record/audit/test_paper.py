@@ -40,7 +40,7 @@ def test_the_report_and_the_trustees_get_the_numbers_of_paper():
     assert as_json(report)["paper"]["late_marks"] == 2
     text = text_of(report)
     assert "voters marked 3 (after online voting had ended: 2), paper ballots 2, papers" in text
-    assert "Few voted online beside the papers of their weight: 4." in text
+    assert "Online ballots at risk: 4." in text
     assert "9 were entitled to vote, and 8 voted" in text
 
 

@@ -14,7 +14,7 @@ import { button, buttonRow, hint, paragraph, successBox, title } from "../ui/com
 import { grouped, make, saveFile, verbatim } from "../ui/dom.js";
 import { _, currentLanguage, keyFor, live, localized, translate } from "../ui/i18n.js";
 import { showFinalStep, showStep } from "../ui/navigation.js";
-import { fingerprintOf } from "../ui/notices.js";
+import { fingerprintOf, headingOf } from "../ui/notices.js";
 import { readTokenOf } from "../voter/read_token.js";
 import { VoterError } from "../voter/voter_error.js";
 import { showDeleted } from "./deleted.js";
@@ -63,8 +63,8 @@ async function showReport(report) {
   const passed = (/** @type {string} */ key, values = {}) =>
     make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(keyFor(definition, key), values));
   showFinalStep(
-    headingOf(report),
-    verbatim("p", definition.title, { class: "lead" }),
+    verdictHeading(report),
+    verbatim("p", headingOf(definition), { class: "lead" }),
     meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
     hint(meeting ? "verify.compare-meeting" : "verify.compare"),
     isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
@@ -135,7 +135,7 @@ function recordButton(e) {
 }
 
 /** @param {Report} report */
-function headingOf({ definition, findings, reached, results }) {
+function verdictHeading({ definition, findings, reached, results }) {
   if (findings.length) return title("verify.failed");
   if (reached === "annulled") return title("cast.annulled");
   if (!results) return title("verify.no-result");

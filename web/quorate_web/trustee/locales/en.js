@@ -105,7 +105,7 @@ export const EN = {
   "open.checked": "The page has checked the election's record and found nothing wrong. Ballots to open: {count}.",
   "open.corrections": "Since the announcement: voters added {added}, codes replaced {rekeyed}, ballots disputed {disputed}. If that surprises you, ask the officer before you open.",
   "open.paper": "Voters marked for paper: {marks}. Marked after online voting had ended: {lateMarks}. Paper ballots: {ballots}. Papers missing: {missing}.",
-  "open.few-online": "Few voted online beside the papers of their weight: {count}. Whoever typed in the papers may work out these votes once the ballots are opened. Ask the officer before you open.",
+  "open.few-online": "Few voted online beside the papers. Whoever typed in the papers may work out the other votes once the ballots are opened. Online ballots at risk: {count}. Ask the officer before you open.",
   "open.text": "Write this code on your paper first. It identifies the only ballots that your key will ever open.",
   "open.substitute": "You stand in for another trustee, so you may open more than once. Each of these steps has its own code.",
   "open.warning": "This browser does not know what you did in another one. If your paper already has a different code for this step, open nothing, and tell everybody.",
