@@ -5,9 +5,7 @@ Rule 2: an annulled vote stays in the minutes, and its copy takes the totals.
 Rule 3: each step first looks at what is done, so a repeat finishes an interrupted entry.
 """
 
-import re
 from dataclasses import dataclass, replace
-from fractions import Fraction
 from pathlib import Path
 from typing import NamedTuple
 
@@ -15,7 +13,6 @@ from quorate_client import (
     ActionOutcome,
     Client,
     GetResultsOutcome,
-    LocalError,
     Meeting,
     MeetingState,
     MeetingVote,
@@ -40,6 +37,8 @@ from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.shares import parse_share
+from quorate_proto.signing.encoding import MAX_JSON_INT
 from quorate_record.meetings import MAX_MEETING_VOTES
 from quorate_record.offline_votes import Hands, measures_of
 
@@ -185,11 +184,7 @@ def _check_time(meeting: Meeting, held_us: int, now_us: int) -> int:
 def read_total(text: str, measure: str, unit: WeightUnit, decimal_mark: str = "") -> int:
     """Return a typed total of one of a plan's `measures`. Raises LocalError."""
     unit = unit if measure == "weights" else WeightUnit()
-    number = text.replace(decimal_mark or ",", ".").replace(",", ".")
-    is_number = re.fullmatch(r"[0-9]{1,12}(\.[0-9]{1,9})?", number)
-    if not is_number or (weight := Fraction(number) / unit.value).denominator != 1:
-        raise LocalError("that is not a number that fits")
-    return int(weight)
+    return parse_share(text, unit, decimal_mark=decimal_mark, least=0, most=MAX_JSON_INT)
 
 
 def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:

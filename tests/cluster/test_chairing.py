@@ -1,0 +1,228 @@
+"""Hands, the debate, roll calls and paper, at the chair's desk and terminal, on a real node."""
+
+import json
+import shlex
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+
+from quorate_cli.main import main
+from quorate_client import Client, Hands, Papers, PaperStack, VoteState
+from quorate_counting.rules import Majority
+from quorate_office.electorate import Electorate
+from quorate_office.meetings import hands, votes
+from quorate_office.publishing import find_publication
+from quorate_office.roll.credentials import open_codes
+from support.cluster import LocalCluster, eventually
+from support.pages.scriptless_officer import Officer, officer_at_desk
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+SHARES = {"Ada": "125.50", "Bob": "74.50", "Cyd": "100", "Dan": "200", "Eve": "300", "Flo": "200"}
+YES, NO = 0, 1
+FILE = """\
+name = "{name}"
+title = "Owners' meeting"
+groups = ["members"]
+max_proxies = 1
+codes = "election"
+weighted = true
+"""
+
+
+class Owners:
+    """A meeting at which Ada, Bob, Cyd and Dan are present, and Ada represents Eve: 800 shares."""
+
+    def __init__(self, name, client, desk, capsys):
+        self.name, self.client, self.desk, self._capsys = name, client, desk, capsys
+        self.screen = Officer(desk.browser)
+
+    def run(self, line, exit_code=0):
+        command, *words = shlex.split(line)
+        code = main(["meeting", command, self.name, *words])
+        out, err = self._capsys.readouterr()
+        assert code == exit_code, out + err
+        return " ".join((out + err).split()) if "--json" not in words else json.loads(out)
+
+    @property
+    def meeting(self):
+        return self.client.get_meeting(self.name, numbers=True)
+
+    def letter(self, member):
+        return Electorate.of(self.client, open_codes(Path("letters.csv")), self.name).letters(
+            [member]
+        )[0]
+
+    def cast(self, member, choice, card=0):
+        key = self.client.voter_by_code(code=self.letter(member).code)
+        assert self.client.cast_vote(self.meeting.current.name, [[choice]], by=key, card=card)
+
+    def chair(self, expected=""):
+        eventually(lambda: expected in self.desk.open(f"/meeting?name={self.name}"), expected)
+        return self.desk.text
+
+    def projector(self):
+        return self.screen.open(f"/meeting/projector?name={self.name}")
+
+    def follow(self, start):
+        return self.desk.follow(next(it for it in self.desk.page.links if it.startswith(start)))
+
+
+@pytest.fixture(scope="module")
+def office(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("owners")
+    rows = [f"{name},members,{share}" for name, share in SHARES.items()]
+    (folder / "members.csv").write_text("\n".join(("name,group,weight", *rows)))
+    with LocalCluster(folder / "cluster", nodes=1), pytest.MonkeyPatch.context() as patch:
+        patch.chdir(folder)
+        patch.setenv("QUORATE_CLUSTER", str(folder / "cluster"))
+        words = ["members.csv", "--codes", "letters.csv", "--weight-unit", "0.01"]
+        assert main(["roll", "import", *words]) == 0
+        with Client(folder / "cluster") as client, officer_at_desk(folder) as desk:
+            yield folder, client, desk
+
+
+@pytest.fixture
+def owners(office, capsys):
+    folder, client, desk = office
+    owners = Owners(f"agm{len(client.list_meetings())}", client, desk, capsys)
+    (folder / "agm.toml").write_text(FILE.format(name=owners.name))
+    assert main(["meeting", "create", "agm.toml"]) == 0
+    for line in ("begin", "check-in Ada Bob Cyd Dan", "proxy Eve --to Ada"):
+        owners.run(line)
+    return owners
+
+
+def test_hands_replace_an_open_vote_only_after_every_check(owners):
+    desk = owners.desk
+    owners.run("add 'Mend the roof?' --casting-vote")
+    owners.run("open")
+    owners.cast("Bob", YES)
+    owners.chair()
+    form = owners.follow("Show of hands instead")
+    assert "Members entitled to vote: 5. Their shares add up to 800.00." in form
+    assert "annuls its ballots (1 so far)" in form
+    assert "is not a number" in desk.press("Show the outcome", {"weights0": "many"})
+    assert "had only 800.00" in desk.press("Show the outcome", {"weights0": "800,01"})
+    typed = {"weights0": "125,50", "weights1": "300"}
+    assert "Rejected" in desk.press("Show the outcome", typed)
+    assert "Tied" in desk.press("Annul the ballots", {"weights0": "300"})  # edited after the look
+    assert [(it.state, it.ballots) for it in owners.meeting.votes] == [(VoteState.OPEN, 1)]
+
+    desk.press("Annul the ballots", times=2)
+    assert "These figures are shares" in owners.chair("Tied")
+    desk.press("Record the casting vote", {"answer": "yes"})
+    assert "Show of hands" in owners.projector()
+    assert "Adopted by the chair's casting vote" in owners.screen.text
+    assert [it.state for it in owners.meeting.votes] == [VoteState.ANNULLED, VoteState.PUBLISHED]
+
+
+def test_a_repeat_finishes_an_interrupted_entry_and_changes_no_other(owners, office):
+    owners.run("add 'Mend the roof?'")
+    owners.run("open")
+    owners.cast("Bob", YES)
+    first = owners.meeting.current.name
+    votes.annul_vote(owners.client, office[0], first, "Then the desk died.")
+    line = "hands 1 --for 425,50 --against 174.50 --abstain 200 --yes --json"
+    done, again = owners.run(line), owners.run(line)
+    assert (done["outcome"], again["outcome"]) == ("DONE", "UNCHANGED")
+    assert (done["annulled"], done["vote"]) == (first, hands.hands_name(first))
+    assert done["result"]["questions"][0]["counts"] == [42550, 17450, 20000]
+    assert "annul it first" in owners.run("hands 1 --for 800 --yes", 3)
+    assert len(owners.meeting.votes) == 2
+
+
+def test_the_preview_is_the_result_of_a_double_majority_and_a_runoff_follows_hands(owners):
+    client = owners.client
+    question = votes.motion("Build a lift?")
+    both = replace(question, heads_majority=Majority())
+    assert client.put_vote(owners.name, votes.draft_of(both, weighted=True))
+    assert "need the heads too" in owners.run("hands 1 --for 500 --against 300 --yes", 2)
+    typed = "hands 1 --for 500 --against 300 --yes --heads for=2 --heads no="
+    assert "only 5 members" in owners.run(f"{typed}4", 1)
+    totals = Hands((2, 3, 0, 0), (50000, 30000, 0, 0))
+    preview = hands.preview_hands(hands.plan_hands(client, owners.name, "1"), totals)
+    assert "Rejected" in owners.run(f"{typed}3")
+    assert preview.results == find_publication(client, f"{owners.name}-1").results
+
+    people = "--candidate Ann --candidate Ben --candidate Cy --one-vote-each"
+    owners.run(f"add Chair? {people} --majority 'more than 1/2'")
+    assert "the choices are" in owners.run("hands 2 --total Anne=2 --yes", 2)
+    owners.run("hands 2 --total ann=2 --total Ben=2 --total Cy=1 --yes")
+    owners.run("runoff 2")
+    assert "Ben" in owners.run("hands 3 --total Ann=1 --total Ben=3 --abstain 1 --yes")
+    assert [it.ballots for it in owners.meeting.votes] == [5, 5, 5]
+
+
+def test_hands_are_entered_after_the_end_with_the_attendance_of_their_time(owners):
+    owners.run("add Paint? --one-vote-each")
+    owners.run("add Secret? --secret --one-vote-each")
+    owners.run("add Named? --roll-call")
+    assert "secret vote cannot" in owners.run("hands 2 --for 1 --yes", 3)
+    assert "roll call cannot" in owners.run("hands 3 --for 1 --yes", 3)
+    assert "both secret and a roll call" in owners.run("reword 2 --roll-call", 2)
+    held = datetime.now(UTC)
+    owners.run("check-out Ada")
+    assert "only 3 members" in owners.run("hands 1 --for 5 --yes", 1)
+    owners.run("end --yes")
+    assert "--held" in owners.run("hands 1 --for 5 --yes", 1)
+    late = (held + timedelta(hours=1)).isoformat()
+    assert "not during the meeting" in owners.run(f"hands 1 --for 5 --yes --held {late}", 1)
+    assert "Adopted" in owners.run(f"hands 1 --for 5 --yes --held {held.isoformat()}")
+
+
+def test_the_chair_shows_a_motion_and_sees_who_is_missing_and_who_voted_how(owners):
+    desk = owners.desk
+    owners.run("add 'Mend the roof?'")
+    owners.chair()
+    desk.follow("Add a motion")
+    typed = {"q0.text": "Sell the <yard>?", "roll_call": "yes", "position": "0"}
+    assert "both secret and a roll call" in desk.press("Save", typed | {"secret": "yes"})
+    desk.press("Save", {"secret": []})
+    assert "Agenda Mend the roof? Sell the <yard>?" in owners.projector()
+    desk.press("Put on the screen: Sell", times=2)
+    assert "Roll call Sell the <yard>?" in owners.projector()
+    assert "Mend the roof?" not in owners.screen.text
+
+    assert "Not voted yet Ada Bob Cyd Dan Eve (proxy: Ada)" in desk.press("Open the vote")
+    owners.cast("Bob", NO)
+    owners.cast("Ada", YES, owners.meeting.proxies[0].card)
+    assert "Not voted yet Ada Cyd Dan All votes" in owners.chair()
+    assert "Cyd" not in owners.projector()
+    desk.press("Close the vote")
+    assert "Yes (1) Eve (proxy: Ada) No (1) Bob Did not vote (3)" in owners.chair("Adopted")
+    desk.press("Put on the screen: Mend")
+    desk.press("Take off the screen")
+    assert "Agenda" in owners.projector()
+
+
+def test_a_vote_with_only_marks_closes_and_waits_for_its_papers(owners):
+    desk, client = owners.desk, owners.client
+    owners.run("add 'Mend the roof?'")
+    owners.run("add Paint?")
+    owners.chair()
+    desk.press("Allow paper", times=2)
+    desk.press("Open the vote")
+    vote = owners.meeting.current.name
+    assert client.mark_paper(vote, owners.letter("Cyd").number)
+    assert "0 of 5 ballots are in · 1 on paper" in owners.chair()
+    assert "Eve (proxy: Ada) Voting on paper Cyd" in desk.text
+    assert "Enter the paper ballots" in desk.press("Close the vote")
+    assert "Open the vote" not in desk.text
+    assert "The paper ballots are being counted." in owners.projector()
+    assert owners.run("close --json")["outcome"] == "AWAITS_PAPER"
+    assert "waits for paper" in owners.run("show")
+    for line in ("open", "repeat 1", "hands 2 --for 1 --yes", "end --yes"):
+        assert "waits for its paper ballots" in owners.run(line, 3)
+    assert len(owners.meeting.votes) == 2
+
+    stack = PaperStack((Papers(b"[[1]]", weight=10000),), bytes(16))
+    assert client.count_papers(vote, stack, before=0)
+    assert client.finish_paper(vote, marks=1, papers=1)
+    owners.chair("Rejected")
+    desk.press("Open the vote")
+    owners.cast("Bob", YES)
+    desk.press("Close the vote")  # without marks, that is all
+    owners.chair("Adopted")
