@@ -104,7 +104,7 @@ def test_hands_replace_an_open_vote_only_after_every_check(owners):
     form = owners.follow("Show of hands instead")
     assert "Members entitled to vote: 5. Their shares add up to 800.00." in form
     assert "annuls its ballots (1 so far)" in form
-    assert "is not a number" in desk.press("Show the outcome", {"weights0": "many"})
+    assert "many is not a valid share" in desk.press("Show the outcome", {"weights0": "many"})
     assert "had only 800.00" in desk.press("Show the outcome", {"weights0": "800,01"})
     typed = {"weights0": "125,50", "weights1": "300"}
     assert "Rejected" in desk.press("Show the outcome", typed)
@@ -141,7 +141,7 @@ def test_the_preview_is_the_result_of_a_double_majority_and_a_runoff_follows_han
     assert client.put_vote(owners.name, votes.draft_of(both, weighted=True))
     assert "need the heads too" in owners.run("hands 1 --for 500 --against 300 --yes", 2)
     typed = "hands 1 --for 500 --against 300 --yes --heads for=2 --heads no="
-    assert "only 5 members" in owners.run(f"{typed}4", 1)
+    assert "only 5 members" in owners.run(f"{typed}4", 3)
     totals = Hands((2, 3, 0, 0), (50000, 30000, 0, 0))
     preview = hands.preview_hands(hands.plan_hands(client, owners.name, "1"), totals)
     assert "Rejected" in owners.run(f"{typed}3")
@@ -165,11 +165,11 @@ def test_hands_are_entered_after_the_end_with_the_attendance_of_their_time(owner
     assert "both secret and a roll call" in owners.run("reword 2 --roll-call", 2)
     held = datetime.now(UTC)
     owners.run("check-out Ada")
-    assert "only 3 members" in owners.run("hands 1 --for 5 --yes", 1)
+    assert "only 3 members" in owners.run("hands 1 --for 5 --yes", 3)
     owners.run("end --yes")
-    assert "--held" in owners.run("hands 1 --for 5 --yes", 1)
+    assert "--held" in owners.run("hands 1 --for 5 --yes", 6)
     late = (held + timedelta(hours=1)).isoformat()
-    assert "not during the meeting" in owners.run(f"hands 1 --for 5 --yes --held {late}", 1)
+    assert "not during the meeting" in owners.run(f"hands 1 --for 5 --yes --held {late}", 6)
     assert "Adopted" in owners.run(f"hands 1 --for 5 --yes --held {held.isoformat()}")
 
 

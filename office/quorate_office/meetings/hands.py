@@ -188,9 +188,9 @@ def read_total(text: str, measure: str, unit: WeightUnit, decimal_mark: str = ""
 
 
 def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:
-    """Return the result that these totals would give. Raises LocalError if they cannot be right.
+    """Return the result that these totals would give. A tie for the lot stands here.
 
-    A tie that the lot will decide stands here.
+    Raises MeetingRefused and LocalError if they cannot be right.
     """
     _check_totals(plan, hands)
     question, presence = plan.question, plan.presence
@@ -222,23 +222,25 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
     if not any(map(any, hands)):
         raise local_error("all totals are 0; nobody would have voted", code="hands-none")
     if (total := sum(hands.heads)) > voting.voters:
-        raise local_error(
+        because = Message(
             f"that is {total} votes, and only {voting.voters} members were entitled; check the "
             "numbers and the attendance",
             code="hands-too-many",
             total=total,
             most=voting.voters,
         )
+        raise MeetingRefused(ActionOutcome.TOO_MANY_HANDS, because)
     if sum(hands.weights) > voting.weight:
         unit = WeightUnit(plan.meeting.terms.weight_unit)
         weight, most = unit.format(sum(hands.weights)), unit.format(voting.weight)
-        raise local_error(
+        because = Message(
             f"that adds up to {weight}, and those entitled had only {most}; check the numbers and "
             "the attendance",
             code="hands-too-heavy",
             total=weight,
             most=most,
         )
+        raise MeetingRefused(ActionOutcome.TOO_MANY_HANDS, because)
 
 
 def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and the officer's files
