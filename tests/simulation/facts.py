@@ -22,6 +22,7 @@ _LOGGED = tuple(
         *(b"withdraw-candidate", b"casting-vote"),
         *b"delete erase retention".split(),
         *b"meeting meeting-begin meeting-vote meeting-proxy meeting-revoke".split(),
+        *b"meeting-show paper paper-ballots paper-done".split(),
     )
 )
 
@@ -201,5 +202,5 @@ def _look_at(state: Elections, scope: str) -> Seen:
     election = state.elections.get(scope)
     if election is None or election.annulled_because:
         return of_election(state, scope), None
-    counts = counts_of(election) if state.is_closed(election) else None
+    counts = counts_of(election) if state.is_over(election) else None
     return of_election(state, scope), counts
