@@ -22,7 +22,7 @@ from quorate_client.sync import download_record
 from quorate_record import evidence
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
-from quorate_record.audit.report import Report
+from quorate_record.audit.report import Report, wrapped
 from quorate_record.formats import archive
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_record.voters.verify import (
@@ -167,9 +167,9 @@ def check_number(
     }
     if check.state == CheckState.NOT_YET:
         if mark:
-            console.print_note(mark)
+            console.print_note(*wrapped(mark))
         raise Rejected("ELECTION_OPEN", f"not known before the end: {report.reached}")
-    lines = [mark or check.what]
+    lines = wrapped(mark) or [check.what]
     if check.state == CheckState.MISSING and not mark:
         lines = [
             f"there is a ballot of number {number}",

@@ -175,7 +175,7 @@ def describe_mark(record: Record, number: int) -> str:
         return ""
     paper = ""
     if has_voted(record, number):
-        paper = " A paper was entered under it. Papers are shuffled, so it need not be yours."
+        paper = " A paper was entered under it. Papers are shuffled, so yours cannot be traced."
     elif record.board is not None:
         paper = " No paper was entered under it."
     marked = f"Number {number} is marked for a paper ballot, so only paper counts for it."
