@@ -45,7 +45,9 @@ def state_weighting(written: WrittenElection, weights: Mapping[int, int]) -> Wri
 
 def with_list_unit(written: WrittenElection, open_list: Callable[[], CodeList]) -> WrittenElection:
     """Return the election with the member list's unit, if it uses weights. Raises LocalError."""
-    letters = open_list() if written.definition.uses_weights else None
+    letters = None
+    with suppress(LocalError):  # as in `count_voters`
+        letters = open_list() if written.definition.uses_weights else None
     return replace(written, definition=with_unit(written.definition, letters))
 
 

@@ -10,10 +10,9 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands import roll_erase, roll_member
-from quorate_cli.commands.roll_member import RequiredCodesOption, existing_codes
+from quorate_cli.commands.roll_member import RequiredCodesOption, codes_here, existing_codes
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint
-from quorate_cli.options.codes import load_codes
 from quorate_cli.options.common import Settings, check_name, file_name, with_settings
 from quorate_cli.output import console
 from quorate_cli.output import roll as output
@@ -309,7 +308,7 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
 
 def _require_codes_for_shares(codes: Path | None) -> None:
     """Keep shares from being taken for whole weights, for want of the list that has their unit."""
-    if codes is None and settled_unit(here := load_codes(None)):
+    if codes is None and (here := codes_here()) is not None and settled_unit(here):
         raise typer.BadParameter(f"the members have shares; give --codes {here.path}")
 
 
@@ -372,7 +371,7 @@ def export(
     if settings.json:
         console.print_json([dict(zip(COLUMNS, voter_row(voter), strict=True)) for voter in roll])
         return
-    unit = settled_unit(load_codes(None))
+    unit = settled_unit(codes_here())
     if file is None:
         sys.stdout.write(roll_as_csv(roll, unit).replace("\r\n", "\n"))
         return

@@ -1,7 +1,7 @@
 """`quorate roll add`, `edit` and `list`: single members."""
 
 from collections.abc import Generator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Annotated
 
@@ -174,7 +174,7 @@ def list_(
     if settings.json:
         console.print_json({"members": [each._asdict() for each in found], "groups": counts})
         return
-    unit = weight_unit(load_codes(None) if letters is None else letters)
+    unit = weight_unit(codes_here() if letters is None else letters)
     rows = [
         (m.display_name, m.login_id, m.group, unit.format(m.weight), m.member_number, m.email)
         for m in found
@@ -191,6 +191,13 @@ def existing_codes(path: Path) -> CodeList:
     if not (letters := open_codes(path)).exists:
         raise LocalError(f"{path}: no such file; `quorate roll import --codes` creates it")
     return letters
+
+
+def codes_here() -> CodeList | None:
+    """Return this folder's code list, for the unit of the shares, unless it is damaged."""
+    with suppress(LocalError):
+        return load_codes(None)
+    return None
 
 
 def _describe(member: members.Member, letters: CodeList) -> str:

@@ -23,6 +23,7 @@ from quorate_client.models import SealedTerms, WrittenElection
 from quorate_counting.definition import LASTING_CODES, MEMBERS, default_latecomers
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import Question
+from quorate_counting.shares import WeightUnit
 from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
 from quorate_proto.signing.roll import Act, Add, Change, Remove, parse_change
@@ -135,7 +136,7 @@ def build_definition(
     by_heads = is_stated and has_several and not needs_weights(questions)
     if by_heads:
         classes = Counter({1: classes.total()})
-    _check_weights(classes, terms, weighted=is_stated)
+    _check_weights(classes, terms, WeightUnit(plain.weight_unit), weighted=is_stated)
     definition = replace(
         definition,
         by_heads=by_heads,
@@ -192,7 +193,7 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
     classes = weight_classes(map(meeting.weight_of, entitled.voters))
     small = small_in_meeting(asked, count_every_ballot=count_every_ballot)
     min_class = MIN_BALLOTS if small == "withhold" else 1
-    _check_people(meeting, min_class)
+    _check_people(meeting, min_class, WeightUnit(asked.weight_unit))
     _check_class_count(len(classes))
     terms = SealedTerms.held_by_officer()
     definition = Definition(
@@ -241,7 +242,7 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
     return definition
 
 
-def _check_people(meeting: MeetingVote, min_class: int) -> None:
+def _check_people(meeting: MeetingVote, min_class: int, unit: WeightUnit) -> None:
     """Refuse a meeting's vote in which too few people cast the ballots, or those of one weight.
 
     A proxy's holder counts once: they know all the ballots that they cast.
@@ -256,7 +257,7 @@ def _check_people(meeting: MeetingVote, min_class: int) -> None:
             least=MIN_BALLOTS,
         )
     people = weight_classes(weight for _, weight in casters)
-    if rare := ", ".join([str(of.weight) for of in people if of.holders < min_class][:5]):
+    if rare := ", ".join([unit.format(of.weight) for of in people if of.holders < min_class][:5]):
         raise local_error(
             f"fewer than {MIN_BALLOTS} of those who may vote have the weight {rare}, which would "
             'reveal their votes; count every ballot (small = "accept"), give everybody one vote, '
@@ -312,7 +313,9 @@ def _changes(rows: Sequence[bytes]) -> Iterator[Act]:
                 yield parse_change(to_json(written))
 
 
-def _check_weights(classes: Mapping[int, int], terms: SealedTerms, *, weighted: bool) -> None:
+def _check_weights(
+    classes: Mapping[int, int], terms: SealedTerms, unit: WeightUnit, *, weighted: bool
+) -> None:
     """Refuse an election without voters, or one in which a weight identifies a voter."""
     if not classes:
         raise local_error(
@@ -339,7 +342,9 @@ def _check_weights(classes: Mapping[int, int], terms: SealedTerms, *, weighted: 
             count=held,
             least=terms.min_class,
         )
-    examples = ", ".join(f"{weight} ({held})" for weight, held in sorted(few.items())[:5])
+    examples = ", ".join(
+        f"{unit.format(weight)} ({held})" for weight, held in sorted(few.items())[:5]
+    )
     raise local_error(
         f"fewer than {terms.min_class} voters (min_class) have these weights: "
         f"{examples}. A rare weight can identify a voter; group voters into bands of "

@@ -74,7 +74,7 @@ class Progress(NamedTuple):
     """
 
     done: bool
-    waits_for: Literal["", "voting", "nodes", "missing-node", "teller", "officer"] = ""
+    waits_for: Literal["", "voting", "nodes", "missing-node", "teller", "officer", "paper"] = ""
     name: str = ""
 
 
@@ -130,13 +130,13 @@ def open_secret_vote(
 def count_vote(
     client: Client, folder: Path, meeting: str, vote: str, wait: Callable[[Progress], bool]
 ) -> Progress:
-    """Advance a closed secret vote until it is done or needs an officer. Raises LocalError.
+    """Advance a closed secret vote until it is done, or needs an officer or papers. Raises LocalError.
 
     `wait` pauses between the steps, and returns whether to go on.
     """
     while True:
         progress = advance_secret_vote(client, folder, meeting, vote)
-        if progress.done or progress.waits_for == "officer" or not wait(progress):
+        if progress.done or progress.waits_for in {"officer", "paper"} or not wait(progress):
             return progress
 
 
@@ -151,8 +151,7 @@ def advance_secret_vote(client: Client, folder: Path, meeting: str, vote: str) -
     if election.stage in _VOTING:
         return Progress(done=False, waits_for="voting")
     if election.stage is SealedStage.CLOSED:
-        missing = _missing_nodes(client, election)
-        return Progress(done=False, waits_for="missing-node" if missing else "nodes", name=missing)
+        return _before_board(client, election)
     if (teller := election.response.waits_for) and not election.definition.key_holder:
         return Progress(done=False, waits_for="teller", name=teller)
     try:
@@ -168,6 +167,14 @@ def advance_secret_vote(client: Client, folder: Path, meeting: str, vote: str) -
     if published.outcome is ActionOutcome.DONE:
         return Progress(done=True)
     return Progress(done=False, waits_for="nodes")
+
+
+def _before_board(client: Client, election: SealedElection) -> Progress:
+    definition = election.definition
+    if definition.paper_s and client.get_election(definition.title).paper.awaited:
+        return Progress(done=False, waits_for="paper")
+    missing = _missing_nodes(client, election)
+    return Progress(done=False, waits_for="missing-node" if missing else "nodes", name=missing)
 
 
 def _missing_nodes(client: Client, election: SealedElection) -> str:

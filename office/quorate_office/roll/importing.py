@@ -34,6 +34,7 @@ from quorate_office.roll.import_settings import (
 from quorate_office.roll.inspection import inspect_member_list
 from quorate_office.roll.latecomers import Latecomers, find_latecomers
 from quorate_office.roll.plan import Plan, compare, find_respelled, leaves_address
+from quorate_office.roll.shares import as_message
 from quorate_office.roll.units import ShareSettings, share_settings
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -240,7 +241,7 @@ def _unit_refusal(client: Client, letters: CodeList | None, preview: Preview) ->
             f"member, and it lacks {listing(others)}; add them, or --remove-absent. Nothing was "
             "done",
             code="weight-unit-partial",
-            unit=preview.shares.unit.text or 1,
+            unit=as_message(1, preview.shares.unit),
             names=listing(others),
         )
     try:

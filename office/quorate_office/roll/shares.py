@@ -15,6 +15,7 @@ from math import lcm
 from typing import NamedTuple
 
 from quorate_client.errors import LocalError, local_error
+from quorate_common.messages import Message
 from quorate_counting.formats.model import excerpt
 from quorate_counting.formats.table import fold, plain_digits
 from quorate_counting.shares import WeightUnit
@@ -161,8 +162,8 @@ class ShareColumn:
         shown, reading = excerpt(cell), self._reading(cell, unit)
         if reading is None and self._cells[cell]:
             raise local_error(
-                f"the share {shown} may have decimals or thousands; write it as 1250 or 1.2500, or "
-                "import with --decimal-mark . or --decimal-mark ,",
+                f"the share {shown} may have decimals or thousands; write thousands without a "
+                "mark and decimals with a fourth digit, or import with --decimal-mark",
                 code="share-ambiguous",
                 share=shown,
             )
@@ -172,7 +173,7 @@ class ShareColumn:
                 f"{unit.format(125)}",
                 code="share-invalid",
                 share=shown,
-                example=unit.format(125),
+                example=as_message(125, unit),
             )
         weight = self._value(cell, reading, unit) / unit.value
         if weight.denominator != 1:
@@ -181,7 +182,7 @@ class ShareColumn:
                 f"{self._cure(unit)}",
                 code="share-too-fine",
                 share=shown,
-                unit=unit.text or 1,
+                unit=as_message(1, unit),
             )
         if weight > most:
             raise too_large(shown, unit, most)
@@ -202,7 +203,7 @@ class ShareColumn:
             return value
         form = "/" if "/" in unit.text else self._usual_form
         alike = (c for c, its in self._cells.items() for r in its.values() if r.form == form)
-        example = next(alike, unit.format(1))
+        example = next(alike, as_message(1, unit))
         raise local_error(
             f"the share {excerpt(cell)} is not written like the others; write it like {example}",
             code="share-form-differs",
@@ -221,6 +222,12 @@ def _decimals(value: Fraction) -> int:
     return next(n for n in range(10 * MAX_CHARS) if 10**n % value.denominator == 0)
 
 
+def as_message(weight: int, unit: WeightUnit) -> str:
+    """Return a share as a message's parameter, so that a page can give it its own decimal mark."""
+    whole, point, decimals = (text := unit.format(weight)).partition(".")
+    return Message(text, code="share-decimal", whole=whole, decimals=decimals) if point else text
+
+
 def too_large(share: str, unit: WeightUnit, most: int = MAX_WEIGHT) -> LocalError:
     """Return the error for a share beyond a limit."""
     return local_error(
@@ -228,7 +235,7 @@ def too_large(share: str, unit: WeightUnit, most: int = MAX_WEIGHT) -> LocalErro
         "correct it, or give all shares fewer digits",
         code="share-too-large",
         share=share,
-        most=unit.format(most),
+        most=as_message(most, unit),
     )
 
 

@@ -3,7 +3,8 @@
 Rule 1. All weights of a list have one unit, which the store keeps.
 Rule 2. An import that changes the unit marks the list before it changes any weight, and unmarks it
         after the last. Until then nothing else reads or writes a share.
-Rule 3. A definition that uses weights states the list's unit. Without a list, it keeps its own.
+Rule 3. A definition that uses weights states the list's unit. If the list is not here, or has
+        never had shares, it keeps its own: a copy of the codes file alone has no unit.
 Rule 4. The unit changes only for the whole list at once, and not while votes are counted by it.
 """
 
@@ -16,7 +17,6 @@ from quorate_client.errors import LocalError, local_error
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
 from quorate_counting.formats.model import listing
-from quorate_counting.questions import Question
 from quorate_counting.rules import Quorum
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.credentials import CodeList
@@ -47,13 +47,17 @@ class ShareSettings(NamedTuple):
 
 
 def share_settings(letters: CodeList | None) -> ShareSettings:
-    """Return what the store has for a list."""
+    """Return what the store has for a list, or the defaults."""
+    return _stored(letters) or ShareSettings()
+
+
+def _stored(letters: CodeList | None) -> ShareSettings | None:
     sql = "SELECT unit, sums, is_changing FROM share_settings WHERE list = ?"
     for unit, sums, mark in (
         () if letters is None else letters.store.query(sql, (letters.rows.name,))
     ):
         return ShareSettings(WeightUnit(unit), bool(sums), bool(mark))
-    return ShareSettings()
+    return None
 
 
 def weight_unit(letters: CodeList | None) -> WeightUnit:
@@ -72,7 +76,7 @@ def with_unit(definition: Definition, letters: CodeList | None) -> Definition:
     """Return the definition as rule 3 has it. Raises LocalError."""
     if not definition.uses_weights:
         return replace(definition, weight_unit="")
-    if letters is not None and letters.exists:
+    if _stored(letters):
         definition = replace(definition, weight_unit=settled_unit(letters).text)
     if "." in definition.weight_unit and _has_fixed_weight(definition):
         raise _fixed_weight_error()
@@ -80,8 +84,8 @@ def with_unit(definition: Definition, letters: CodeList | None) -> Definition:
 
 
 def with_unit_of(letters: CodeList | None, terms: MeetingTerms) -> MeetingTerms:
-    """Return a meeting's terms with the list's unit, if the list is here. Raises LocalError."""
-    if letters is None or not letters.exists:
+    """Return a meeting's terms with the list's unit, as in rule 3. Raises LocalError."""
+    if not _stored(letters):
         return terms
     return replace(terms, weight_unit=settled_unit(letters).text)
 
@@ -94,7 +98,7 @@ def check_rules(terms: MeetingTerms, drafts: Iterable[VoteDraft]) -> None:
 
 def _fixed_weight_error() -> UnitError:
     text = (
-        "the members have shares with decimals, so a quorum or a majority by weight cannot be a "
+        "the members have shares with decimals, so a quorum by weight cannot be a "
         'fixed number; write it as a fraction of all shares, such as "1/2"'
     )
     return UnitError(Message(text, code="weight-rule-fixed"))
@@ -105,13 +109,8 @@ def _is_fixed(quorum: Quorum | None) -> bool:
 
 
 def _has_fixed_weight(definition: Definition) -> bool:
-    """Return whether a rule names a number of weights, whose meaning depends on the unit."""
-
-    def has_one(question: Question) -> bool:
-        majority = question.majority if definition.is_weighted(question) else None
-        return _is_fixed(question.quorum) or bool(majority and not majority.threshold.denominator)
-
-    return any(map(has_one, definition.questions))
+    """Return whether a quorum names a number of weights, whose meaning depends on the unit."""
+    return any(_is_fixed(each.quorum) for each in definition.questions)
 
 
 def _has_fixed_weights(terms: MeetingTerms, drafts: Iterable[VoteDraft]) -> bool:
@@ -134,7 +133,7 @@ def check_unit_can_change(client: Client) -> None:
             names.append(meeting.name)
     if names:
         raise local_error(
-            f"another unit would change the meaning of a quorum or a majority in {listing(names)}; "
+            f"another unit would change the meaning of a quorum in {listing(names)}; "
             'first write it as a fraction, such as "1/2". Nothing was done',
             code="weight-unit-in-rule",
             names=listing(names),

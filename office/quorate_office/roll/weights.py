@@ -9,7 +9,7 @@ from quorate_counting.display import quoted
 from quorate_counting.formats.table import Row, plain_digits
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.findings import Finding, note
-from quorate_office.roll.shares import MAX_WEIGHT, ShareColumn, is_share, too_large
+from quorate_office.roll.shares import MAX_WEIGHT, ShareColumn, as_message, is_share, too_large
 
 _MAX_DIGITS = 15
 
@@ -61,7 +61,7 @@ class Weights:
         weights = [self.of(row, findings) for row in rows]
         if len(rows) == 1 or not all(weights):
             return weights[0]
-        total, lines = self.unit.format(sum(weights)), ", ".join(str(row.line) for row in rows)
+        total, lines = as_message(sum(weights), self.unit), ", ".join(str(it.line) for it in rows)
         if sum(weights) > MAX_WEIGHT:
             findings.append(Finding(rows[0].line, message_of(too_large(total, self.unit))))
             return 0

@@ -16,6 +16,7 @@ from quorate_cli.output.meetings import (
     meeting_json,
     meeting_lines,
     time_json,
+    vote_state,
 )
 from quorate_cli.output.results import truncate
 from quorate_client import Meeting, MeetingVote
@@ -119,7 +120,7 @@ def _overview(meeting: Meeting) -> list[str]:
         (
             str(place),
             vote.name,
-            vote.state.name.lower() + ", secret" * vote.draft.secret,
+            vote_state(meeting, vote),
             ballots_of(vote),
             _title(meeting, vote),
         )

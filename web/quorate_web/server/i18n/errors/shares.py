@@ -4,11 +4,12 @@ from quorate_web.server.i18n import lazy
 
 TEXTS = {
     # A member's share
+    "share-decimal": lazy("%(whole)s.%(decimals)s"),
     "share-ambiguous": lazy("The share %(share)s may have decimals or thousands."),
     "share-invalid": lazy("%(share)s is not a valid share. Write a number such as %(example)s."),
     "share-too-fine": lazy(
         "The share %(share)s cannot be kept exactly in steps of %(unit)s, and is never rounded. "
-        "Correct it, or import the whole member list with such shares. Write a third as 1/3."
+        "Correct it, or import the whole member list with finer shares or with fractions."
     ),
     "share-too-large": lazy(
         "The share %(share)s is above the limit of %(most)s. Correct it, or give all shares fewer "
@@ -37,11 +38,11 @@ TEXTS = {
         "Import the list when that is over."
     ),
     "weight-unit-in-rule": lazy(
-        "These shares would change the meaning of a quorum or a majority in %(names)s. First "
-        "write that rule as a fraction, such as 1/2."
+        "These shares would change the meaning of a quorum in %(names)s. First "
+        "write that quorum as a fraction, such as 1/2."
     ),
     "weight-rule-fixed": lazy(
-        "Your members have shares with decimals. Write a quorum or a majority by weight as a "
+        "Your members have shares with decimals. Write a quorum by weight as a "
         "fraction, such as 1/2, and not as a number."
     ),
     # Settings
