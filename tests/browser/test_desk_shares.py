@@ -59,7 +59,7 @@ def test_the_desk_keeps_shares_paper_and_both_majorities(desk):
     page.fill("[name='q0.heads_majority']", "2/3")
     press("Save and check", "from 1 to 90")
     page.fill("#paper_days", "3")
-    press("Save and check", "needs ballots that count by weight")
+    press("Save and check", "needs a vote that is counted by weight")
     page.check("[name=weighted][value=yes]")
     press("Save and check", "They can be entered until")
     desk.open("/draft/edit?name=roof")

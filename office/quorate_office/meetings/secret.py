@@ -130,7 +130,7 @@ def open_secret_vote(
 def count_vote(
     client: Client, folder: Path, meeting: str, vote: str, wait: Callable[[Progress], bool]
 ) -> Progress:
-    """Advance a closed secret vote until it is done, or needs an officer or papers. Raises LocalError.
+    """Advance a closed secret vote until it is done or needs an officer. Raises LocalError.
 
     `wait` pauses between the steps, and returns whether to go on.
     """
