@@ -42,6 +42,7 @@ from quorate_office.roll.electorates.writing import (
     refusal,
 )
 from quorate_office.roll.roll_copy import accepts, code_state, in_pages
+from quorate_office.roll.units import weight_unit
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_proto.signing.codes import check_of_lookup, derive_card_code, derive_lookup
 from quorate_proto.signing.electorate import GUEST, OWN_KEYS
@@ -261,12 +262,13 @@ class Electorate:
                 name=name,
             )
         if self.weights is not None and weight not in self.weights:
+            share = weight_unit(self.codes).format(weight)
             raise local_error(
-                f"{quoted(name)} has the weight {weight}, which nobody else in this secret ballot "
+                f"{quoted(name)} has the weight {share}, which nobody else in this secret ballot "
                 "has, so the result would show their vote; they cannot be added with it",
                 code="admit-rare-weight",
                 name=name,
-                weight=weight,
+                weight=share,
             )
 
     def replace_code(self, login: str, *, replaces: int = 0) -> Replaced:

@@ -10,10 +10,10 @@ from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.walk_ins import WalkIn, add_walk_in
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.members import MemberError, RollRefused
-from quorate_office.roll.shares import parse_share
-from quorate_office.roll.units import settled_unit, weight_unit
+from quorate_office.roll.units import weight_unit
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.meetings.meeting_request import back_to, read_meeting, refusal_text, show
+from quorate_web.desk.members.member import typed_weight
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent
@@ -38,7 +38,7 @@ async def _show(
     ctx: DeskContext, meeting: Meeting, *errors: FieldError, alike: Sequence[Member] = ()
 ) -> Response:
     is_weighted, unit = await ctx.members(
-        lambda it: (_is_weighted(it, meeting), weight_unit(it.letters).text)
+        lambda it: (it.counts(meeting.terms.groups).is_weighted, weight_unit(it.letters).text)
     )
     return show(
         ctx,
@@ -51,11 +51,6 @@ async def _show(
         is_weighted=is_weighted,
         unit=unit,
     )
-
-
-def _is_weighted(directory: Directory, meeting: Meeting) -> bool:
-    has_shares = bool(weight_unit(directory.letters))
-    return has_shares or directory.counts(meeting.terms.groups).is_weighted
 
 
 @desk_page
@@ -86,12 +81,7 @@ def _add(ctx: DeskContext, directory: Directory, meeting: Meeting) -> int | list
     name, group, number = (
         form_value(ctx.filled, field) for field in ("display_name", "group", "member_number")
     )
-    groups, weight = meeting.terms.groups, 1
-    if _is_weighted(directory, meeting):
-        try:
-            weight = parse_share(form_value(ctx.filled, "weight"), settled_unit(directory.letters))
-        except LocalError as error:
-            raise FormError(FieldError("weight", describe_error(error))) from None
+    groups, weight = meeting.terms.groups, typed_weight(ctx, directory.letters)
     new = WalkIn(name, groups[0] if len(groups) == 1 else group, number, weight)
     seen = ctx.filled.get("none_of", ())
     ruled_out = {int(each[:18]) for each in seen if each.isdecimal()}
