@@ -204,6 +204,8 @@ def test_a_guest_holds_proxies_and_gets_a_code(ada, client, letters, codes):
     def guests():
         return MeetingMembers(Directory(client, letters), terms).guests
 
+    invitation = LetterElection.of_meeting(codes, terms)
+    invited = address_book(client, letters, invitation).counts()
     assert "No member of the meeting" in proxy("Hans", guest)
     assert "is a member, so clear" in proxy("Hans", "john doe", guest="yes")
     assert f"{guest} holds the proxy of Hans" in proxy("Hans", guest, guest="yes")
@@ -223,8 +225,7 @@ def test_a_guest_holds_proxies_and_gets_a_code(ada, client, letters, codes):
     meeting = client.get_meeting(codes, numbers=True)
     assert meeting.present == {number}
     assert (meeting.presence.present.voters, meeting.presence.represented.voters) == (0, 2)
-    book = address_book(client, letters, LetterElection.of_meeting(codes, terms))
-    assert book.without_email() == [it for it in book.without_email() if "guest" not in it]
+    assert address_book(client, letters, invitation).counts() == invited
     assert "is checked out" in ada.press(f"Check out: {guest}")
 
 
@@ -237,6 +238,7 @@ def test_commands_take_a_guest_until_the_name_is_erased(client, letters, capsys,
     assert "no list of members" in cli.type(*proxy[:2], "open", *proxy[3:], "--guest", exit_code=6)
     assert cli.ask(*proxy, "--guest")["card"] == cli.ask(*proxy, "--guest")["card"]
     assert "checked in: Gus Lawyer" in cli.type("meeting", "check-in", "typed", "gus")
+    assert "Gus Lawyer" in cli.type("meeting", "attendance", "typed")
     link = cli.ask("meeting", "link", "typed", "gus")["link"]
     assert client.voter_by_code(code=re.search(r"code=(\w+)", link)[1]).electorate
     assert client.end_meeting("typed")

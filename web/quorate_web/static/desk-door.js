@@ -9,7 +9,7 @@ const form = document.getElementById("find");
 /** Resolve with whether the desk has answered. */
 async function checkIn(text) {
   const page = await loadPage(form.action, new URLSearchParams({ name: form.elements.name.value, q: text }), TIMEOUT_MS);
-  const parts = ["notice", "found"].map((id) => page?.getElementById(id));
+  const parts = ["notice", "added", "found"].map((id) => page?.getElementById(id));
   for (const part of parts.filter(Boolean)) document.getElementById(part.id).replaceWith(part);
   return parts.every(Boolean);
 }
