@@ -33,10 +33,10 @@ def attendance_line(meeting: Meeting) -> str:
     if check is None:
         return line
     unit = WeightUnit(meeting.terms.weight_unit)
-    measure = "shares" if unit else "a weight"
+    weight = "{} shares" if unit else "a weight of {}"
     needed = [
         *([str(check.heads.needed)] if check.heads else []),
-        *([f"{measure} of {unit.format(check.weight.needed)}"] if check.weight else []),
+        *([weight.format(unit.format(check.weight.needed))] if check.weight else []),
     ]
     return f"{line}: {'quorate' if check.met else 'NOT quorate'}, {' and '.join(needed)} needed"
 
