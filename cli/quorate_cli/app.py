@@ -86,6 +86,7 @@ ROLES = {
         "practice": ("practice", "app"),
         "election": ("election", "app"),
         "meeting": ("meeting", "app"),
+        "paper": ("paper", "app"),
         "roll": ("roll", "app"),
         "voter": ("voter", "app"),
         "mail": ("mail", "app"),

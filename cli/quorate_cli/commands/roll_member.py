@@ -45,9 +45,6 @@ MemberNumberOption = Annotated[
     typer.Option("--member-number", metavar="TEXT", help="The organisation's own number."),
 ]
 GroupOption = Annotated[str | None, name_option("--group", "GROUP", "The member's group.")]
-WeightOption = Annotated[
-    int | None, typer.Option("--weight", metavar="N", help="The weight of the member's ballots.")
-]
 ShareOption = Annotated[
     str | None,
     typer.Option(

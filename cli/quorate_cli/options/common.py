@@ -35,7 +35,7 @@ DEFAULT_TIMEOUT_S = 30.0
 MIN_TIMEOUT_S = 0.1  # a call
 MAX_NAME_BYTES = 256  # what the cluster takes; a test compares both with the cluster's own
 MAX_TEXTS = 200  # groups, or choices, of an election
-_OFFICE_COMMANDS = {"election", "letters", "mail", "meeting", "practice"}
+_OFFICE_COMMANDS = {"election", "letters", "mail", "meeting", "paper", "practice"}
 _NAME_PREVIEW = 20  # characters of a name that is too long
 
 P = ParamSpec("P")

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from quorate_client import Client, MeetingVote, NotFound, VoteState
 from quorate_common.messages import Message
+from quorate_office.awaited_paper import few_online_warning
 from quorate_office.weighting import withholding_warning
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 
@@ -21,11 +22,20 @@ class Doubt(NamedTuple):
 
 
 def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
-    """Return an objection to closing a vote now, or else a warning that it withholds ballots."""
+    """Return an objection to closing a vote now, or else a warning about its secrecy."""
     if objection := objection_to_closing(client, vote):
         return Doubt(objection, is_objection=True)
-    warning = withholding_warning(client, vote)
+    warning = _warning(client, vote)
     return Doubt(warning, is_objection=False) if warning else None
+
+
+def _warning(client: Client, name: str) -> Message | None:
+    """While papers may follow, the online ballots do not show what will be withheld."""
+    with suppress(NotFound):
+        election = client.get_election(name, as_officer=True)
+        if election.HasField("paper") and (election.paper.marks or not election.meeting):
+            return few_online_warning(election)
+    return withholding_warning(client, name)
 
 
 def objection_to_closing(client: Client, election: str) -> Message | None:
@@ -36,7 +46,7 @@ def objection_to_closing(client: Client, election: str) -> Message | None:
             vote = client.get_meeting(meeting).vote(election)
     if vote is None or vote.state != VoteState.OPEN:
         return None
-    if not vote.ballots:
+    if not vote.ballots + vote.paper_marks:
         return Message("nobody has voted, so this vote has no ballots", code="vote-without-ballots")
     if vote.sealed and _withholds_all(client, vote):
         return Message(
@@ -49,6 +59,6 @@ def objection_to_closing(client: Client, election: str) -> Message | None:
 
 def _withholds_all(client: Client, vote: MeetingVote) -> bool:
     return (
-        vote.ballots < MIN_BALLOTS
+        vote.ballots + vote.paper_marks < MIN_BALLOTS
         and client.get_sealed_election(vote.name, e=vote.sealed).definition.small == "withhold"
     )

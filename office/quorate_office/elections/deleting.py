@@ -8,6 +8,7 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, Meeting
 from quorate_common.messages import Message
 from quorate_counting.questions import attachments_of
+from quorate_office import awaited_paper
 from quorate_office.election_toml.details import delete_attachments
 from quorate_office.elections.refusals import Refused
 from quorate_office.roll.credentials import codes_in
@@ -43,6 +44,8 @@ class Deletion(NamedTuple):
 def plan_deletion(client: Client, name: str) -> Deletion:
     """Return what `delete` would do. Raises Refused while the election is running."""
     election = client.get_election(name)
+    if election.paper.awaited:
+        raise Refused("AWAITS_PAPER", awaited_paper.describe(election))
     if election.state in _RUNNING:
         ends = election.end_time.ToDatetime(UTC)
         problem = f"it is not finished: voting ends {ends:%Y-%m-%dT%H:%M:%SZ}"

@@ -18,6 +18,7 @@ from quorate_client import (
 )
 from quorate_common.messages import Message
 from quorate_counting.decision import awaits_casting_vote
+from quorate_office import awaited_paper
 from quorate_office.elections.closing import objection_to_closing
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.elections.refusals import Refused
@@ -74,6 +75,8 @@ def publish(client: Client, name: str, *, act_id: bytes | None = None) -> Action
     If officers have opened the ballots, they are counted again here first. Trustees do that
     themselves.
     """
+    if (election := election_or_empty(client, name)).paper.awaited:
+        raise Refused("AWAITS_PAPER", awaited_paper.describe(election))
     if (sealed := _find_sealed(client, name)) is None:
         return client.publish_results(name, act_id=act_id)
     _require_counted(sealed)
@@ -145,6 +148,7 @@ def _published(client: Client, name: str) -> SealedElection:
     if not (e := client.get_election(name).sealed):
         problem = f"{name}: its ballots are not sealed, so nothing has to be confirmed"
         raise NotFound(problem)
+    awaited_paper.require_no_paper_awaited(client, name)
     sealed = client.get_sealed_election(name, e=e)
     _require_counted(sealed)
     if sealed.stage == SealedStage.COUNTED:

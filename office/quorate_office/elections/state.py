@@ -34,6 +34,11 @@ class AnnouncedElection:
         return self.details.election.HasField("delete_time")
 
     @property
+    def awaits_paper(self) -> bool:
+        """Whether online voting is over, and the count waits for the paper ballots."""
+        return self.details.election.paper.awaited
+
+    @property
     def is_held(self) -> bool:
         """Whether it is a secret ballot whose key the officer holds."""
         return self.sealed is not None and bool(self.sealed.definition.key_holder)
@@ -71,6 +76,8 @@ class AnnouncedElection:
             case "OPEN":
                 by_hand = definition.close_by_hand
                 return {"extend", "annul", *(["close"] if by_hand else [])}
+            case "CLOSED" if self.awaits_paper:
+                return {"annul"}
             case "CLOSED":
                 by_hand = self.stage == "COUNTED" if sealed else definition.publish_by_hand
                 return {"annul", *(["publish"] if by_hand else [])}

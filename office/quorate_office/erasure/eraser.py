@@ -31,6 +31,7 @@ from quorate_counting.display import quoted
 from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
 from quorate_office.mail.ledger import only_sender
+from quorate_office.meetings.guests import all_guests
 from quorate_office.roll.cards import leave_meetings
 from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.members import remove_member
@@ -170,6 +171,7 @@ class Eraser:
         """
         roll = self._client.list_voters(page_size=_PAGE_SIZE)
         people = [(each.name, each.display_name) for each in roll]
+        people += [(each.name, each.display_name) for each in all_guests(self._client)]
         people += read_people(self._read_heads(), self._code_lists, _marks(roll))
         logins, tidied = {login for login, _ in people}, tidy(name)
         named = {login for login, shown in people if shown and tidy(shown) == tidied}

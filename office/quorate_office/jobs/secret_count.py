@@ -67,7 +67,7 @@ class SecretCounts:
         """Count each of a meeting's secret votes that is closed. Return the counts, by vote."""
         due = dict[str, SecretCount]()
         for vote in meeting.votes:
-            if vote.draft.secret and vote.state == VoteState.CLOSED:
+            if vote.draft.secret and vote.state == VoteState.CLOSED and not vote.awaits_paper:
                 count = due[vote.name] = self._counts.setdefault(vote.name, SecretCount())
                 if is_asked or time.monotonic() >= count.look_from:
                     work = partial(self._count, meeting.name, vote.name, count)

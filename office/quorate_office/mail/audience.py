@@ -9,6 +9,7 @@ from quorate_client import Client, ElectionDetails, ElectionState, GetResultsOut
 from quorate_client.errors import local_error
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.publishing.publication import Publication
+from quorate_office.awaited_paper import require_no_paper_awaited
 from quorate_office.election_toml import read_election_file
 from quorate_office.letters.mailing import (
     LetterElection,
@@ -19,6 +20,7 @@ from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.queue import Kind
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import Letter
+from quorate_office.roll.roll_copy import in_pages
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
 
@@ -36,6 +38,7 @@ class Audience:
         publication: the result, for that kind of mail.
         is_verified: false if somebody must compare a sealed election's fingerprint.
         only: the login ids that were looked at. None is everybody.
+        on_paper: the login ids that are no longer asked to vote, because they are marked for paper.
     """
 
     election: LetterElection
@@ -46,6 +49,7 @@ class Audience:
     publication: Publication | None = None
     is_verified: bool = True
     only: Collection[str] | None = None
+    on_paper: frozenset[str] = frozenset()
 
     def occasion(self, kind: Kind) -> str:
         """Return the `identity` of a new batch. Each later end gets a mail of its own."""
@@ -65,6 +69,7 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
     For a notice, `name` may also be a draft's, or the path of an election file.
     """
     identity, publication, is_verified = "", None, True
+    on_paper = frozenset[str]()
     if kind == Kind.NOTICE:
         election = _planned_election(client, name)
     else:
@@ -79,7 +84,18 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
             if kind == Kind.EXTENSION:
                 _check_extended(client.get_election_details(name))
             election, is_verified = election_from_cluster(client, name)
-    return Audience(election, identity, (), {}, None, publication, is_verified, only=())
+            if kind != Kind.INVITATION and subject.HasField("paper"):
+                on_paper = _marked(client, subject)
+    return Audience(election, identity, (), {}, None, publication, is_verified, (), on_paper)
+
+
+def _marked(client: Client, election: Election) -> frozenset[str]:
+    numbers = (each.number for each in client.list_paper_marks(election.name))
+    return frozenset(
+        entry.name
+        for page in in_pages(numbers)
+        for entry in client.list_entries(election.electorate, numbers=page)
+    )
 
 
 def who_has_voted(
@@ -96,8 +112,9 @@ def with_voters(
     skipped: Mapping[str, Sequence[str]],
     voted: Collection[str] | None,
 ) -> Audience:
-    """Return the audience of those among `letters` who have not voted."""
-    left = [letter for letter in letters if letter.name not in (voted or ())]
+    """Return the audience of those among `letters` who have not voted, online or on paper."""
+    done = {*(voted or ()), *subject.on_paper}
+    left = [letter for letter in letters if letter.name not in done]
     count = None if voted is None else len(letters) - len(left)
     return replace(subject, letters=left, skipped=skipped, voted=count, only=None)
 
@@ -153,6 +170,7 @@ def _announced(client: Client, details: ElectionDetails) -> LetterElection:
 def _publication(client: Client, name: str, language: str) -> Publication:
     results = client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
+        require_no_paper_awaited(client, name)
         problem = f"{name}: no result is published; see `quorate election result`"
         raise local_error(problem, code="mail-no-result", name=name)
     return fetch_publication(client, name, results, language=language)

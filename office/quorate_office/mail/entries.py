@@ -18,7 +18,7 @@ from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.electorates.upkeep import replace_misdirected
 from quorate_office.roll.roll_copy import PAGE_SIZE, in_pages
-from quorate_proto.signing.electorate import OWN_KEYS
+from quorate_proto.signing.electorate import GUEST, OWN_KEYS
 
 LOOK_EVERY_S = 0.05
 """A sender asks for replaced codes before each mail, unless it has asked that recently."""
@@ -140,6 +140,7 @@ class _ElectorateBook(AddressBook):
             entry.name
             for numbers in in_pages({change["number"] for change in changes})
             for entry in self._client.list_entries(electorate, numbers=numbers)
+            if entry.group != GUEST
         ]
         with self.store.transaction(sync=False) as database:
             update = "UPDATE mail_marks SET seen = ? WHERE id = ?"

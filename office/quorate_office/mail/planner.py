@@ -104,7 +104,7 @@ class Planner:
                 f"{subject.identity} {book.directory.list}",
             )
             excluded = standing_out(book.store, key, scope, book.excluded)
-        only = {*excluded, *(voted or ()), *request.resend}
+        only = {*excluded, *(voted or ()), *subject.on_paper, *request.resend}
         if self.batch is None:
             only.update(each.voter for each in queue.of_the_troubled([b.id for b in self.batches]))
             with_email, without = book.counts()

@@ -40,6 +40,17 @@ def compose_officer_turn(
     return _mail(organisation, subject, title, paragraphs, (say("officer.button"), desk), ())
 
 
+def compose_note(
+    organisation: Organisation,
+    subject: str,
+    title: str,
+    paragraphs: Sequence[str],
+    button: tuple[str, str] = ("", ""),
+) -> Mail:
+    """Return any other single mail. `button` has a label and a link."""
+    return _mail(organisation, subject, title, paragraphs, button, ())
+
+
 def _mail(  # noqa: PLR0913, PLR0917 - all that it is made of
     organisation: Organisation,
     subject: str,

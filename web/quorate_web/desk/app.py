@@ -11,6 +11,7 @@ from quorate_web.desk.elections import routes as elections
 from quorate_web.desk.mail import routes as mail
 from quorate_web.desk.meetings import routes as meetings
 from quorate_web.desk.members import routes as members
+from quorate_web.desk.paper import routes as paper
 from quorate_web.desk.refresh import RefreshMiddleware
 from quorate_web.desk.request import LOGIN_PATH, RESPONSE_PATH, answer, http_error
 from quorate_web.desk.settings import routes as settings
@@ -34,6 +35,7 @@ ROUTES = [
     *members.ROUTES,
     *elections.ROUTES,
     *meetings.ROUTES,
+    *paper.ROUTES,
     *mail.ROUTES,
     *settings.ROUTES,
     *sharing.ROUTES,

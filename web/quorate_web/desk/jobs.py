@@ -4,7 +4,7 @@ from collections.abc import Generator
 from contextlib import closing, contextmanager
 
 from quorate_office import sharing
-from quorate_office.jobs import code_list, keys
+from quorate_office.jobs import code_list, keys, paper
 from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import mailer_for, sender_of
 from quorate_web.desk.meetings import secret_count
@@ -22,4 +22,5 @@ def running(desk: DeskSite) -> Generator[None]:
         keys.schedule(desk.state.jobs, desk.folder, desk.connect)
         turnout.schedule(desk)
         secret_count.schedule(desk)
+        paper.schedule(desk.state.jobs, desk.folder, desk.connect, lambda: mailer_for(desk))
         yield

@@ -8,7 +8,7 @@ from quorate_cli.commands.roll_member import (
     EmailOption,
     GroupOption,
     MemberNumberOption,
-    WeightOption,
+    ShareOption,
     changing_roll,
 )
 from quorate_cli.options.actions import action_id, interrupt_hint, require_done
@@ -22,6 +22,7 @@ from quorate_client import NotFound
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.elections import corrections
 from quorate_office.electorate import Replaced
+from quorate_office.roll import members
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 
 ElectionArgument = Annotated[str, name_argument("ELECTION", "The election's or meeting's name.")]
@@ -44,7 +45,7 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
     ] = False,
     email: EmailOption = None,
     group: GroupOption = None,
-    weight: WeightOption = None,
+    weight: ShareOption = None,
     member_number: MemberNumberOption = None,
     namesake: Annotated[
         bool, typer.Option("--namesake", help="Confirm that a similar member is another person.")
@@ -61,9 +62,9 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
     """
     if not new and (namesake or {email, group, weight, member_number} != {None}):
         raise typer.BadParameter("details need --new; `quorate roll edit` changes a member")
-    weight = 1 if weight is None else weight
-    details = corrections.NewMember(email or "", group or "", weight, member_number or "", namesake)
     letters = load_codes(codes)
+    votes = members.read_weight(letters, weight or "") if new else 1
+    details = corrections.NewMember(email or "", group or "", votes, member_number or "", namesake)
     with settings.client() as client:
         electorate = corrections.require_electorate(client, letters, election)
         try:

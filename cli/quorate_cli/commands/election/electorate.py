@@ -12,10 +12,12 @@ from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_client import LocalError
 from quorate_client.files.io import write_file
+from quorate_counting.shares import WeightUnit
 from quorate_office.elections import corrections
 from quorate_office.electorate import export
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.organisation import Organisation
+from quorate_office.roll.units import weight_unit
 
 OutputOption = Annotated[Path, file_option("--output", "The file to write.", "FILE.csv")]
 
@@ -34,6 +36,7 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
         is_meeting = electorate.is_meeting and electorate.name == election
         voted = None if is_meeting else electorate.voted(election)
         entries, missing = list(electorate.entries()), electorate.missing()
+    unit = weight_unit(electorate.codes) if any(it.weight > 1 for it in entries) else WeightUnit()
     rows = [
         {
             "login_id": each.name,
@@ -50,13 +53,14 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
     words: dict[object, str] = {True: "yes", False: "no", None: ""}
     table = [
         (
-            *(str(row[key]) for key in ("display_name", "login_id", "weight")),
+            *(str(row[key]) for key in ("display_name", "login_id")),
+            unit.format(entry.weight or 1),
             "disputed" if row["disputed"] else words[row["voted"]],
         )
-        for row in rows
+        for row, entry in zip(rows, entries, strict=True)
     ]
     table += [(each.display_name, each.login_id, "", "not admitted") for each in missing]
-    console.print_table(("name", "login id", "weight", "voted"), table)
+    console.print_table(("name", "login id", "share" if unit else "weight", "voted"), table)
     if voted is not None:
         console.print_line(f"{len(voted):,} of {len(entries):,} have voted")
     elif not is_meeting:

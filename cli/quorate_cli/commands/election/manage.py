@@ -1,5 +1,6 @@
 """`quorate election extend`, `close`, `publish`, `annul`, `confirm` and `take-over`."""
 
+from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
@@ -35,9 +36,11 @@ from quorate_client import (
     ActionResult,
     Client,
     ExtendElectionOutcome,
+    QuorateError,
     UsageError,
     new_request_id,
 )
+from quorate_office import awaited_paper
 from quorate_office.elections import manage
 from quorate_office.elections.closing import doubt_about_closing
 from quorate_office.elections.drafting import election_or_empty
@@ -132,8 +135,13 @@ def close(
     confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
         act = manage.close(client, name, despite_objection=True, act_id=repeated)
-    document = {"election": name, "outcome": require_done(act)}
-    console.print_result(document, f"closed: {name}", as_json=settings.json)
+        document: dict[str, object] = {"election": name, "outcome": require_done(act)}
+        lines = [f"closed: {name}"]
+        with suppress(QuorateError):  # it is closed all the same
+            if (election := client.get_election(name)).paper.awaited:
+                lines.append(f"Its {awaited_paper.describe(election)}")
+                document["paper_deadline"] = format_iso(election.paper.deadline.ToDatetime(UTC))
+    console.print_result(document, *lines, as_json=settings.json)
 
 
 @with_settings

@@ -90,6 +90,9 @@ class ElectionView:
         if election.HasField("turnout"):
             weighted = election.turnout.eligible_weight > 0
             details.append(f"{format_turnout(election.turnout, weighted=weighted)} have voted")
+        if election.paper.awaited:
+            deadline = format_time(election.paper.deadline.ToDatetime(UTC))
+            details.append(f"waits for paper ballots until {deadline}")
         if election.state in _NEXT_EVENT:
             word, moment = _NEXT_EVENT[ElectionState(election.state)]
             then = getattr(election, moment).ToDatetime(UTC)
@@ -236,7 +239,12 @@ def mine(
     listed = [each for each in of_group if not each.excluded]
     if settings.json:
         console.print_json(
-            [elections.summary_json(each.election) | {"voted": _voted(each)} for each in listed]
+            [
+                elections.summary_json(each.election)
+                | {"voted": _voted(each)}
+                | ({"on_paper": each.on_paper} if each.election.HasField("paper") else {})
+                for each in listed
+            ]
         )
         return
     times = time_columns([elections.end_of(each.election) for each in listed])
@@ -244,12 +252,18 @@ def mine(
         (
             each.election.name,
             elections.state_of(each.election),
-            "needs its own code" if each.needs_other_code else _VOTED[_voted(each)],
+            _voted_in_words(each),
             *ends,
         )
         for each, ends in zip(listed, times, strict=True)
     ]
     console.print_table(("election", "state", "voted", "end", *_local_heading(times)), rows)
+
+
+def _voted_in_words(mine: MyElection) -> str:
+    if mine.needs_other_code:
+        return "needs its own code"
+    return "on paper" if mine.on_paper else _VOTED[_voted(mine)]
 
 
 def _voted(mine: MyElection) -> bool | None:

@@ -23,6 +23,7 @@ from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.mail.new_codes import elections_with, unreplaced_texts
+from quorate_web.desk.members.member import typed_weight
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -171,14 +172,15 @@ def _member_page(
 async def admit(ctx: DeskContext) -> Response:
     """Add a forgotten member, first to the member list if they are new, and invite them."""
     name, login = form_value(ctx.filled, "name"), form_value(ctx.filled, "member")
-    person, email, group, weight = (
-        form_value(ctx.filled, it).strip() for it in _NEW_MEMBER_FIELDS.values()
+    person, email, group = (
+        form_value(ctx.filled, it).strip() for it in ("display_name", "email", "group")
     )
     try:
         namesake = bool(form_value(ctx.filled, "namesake"))
-        new = corrections.NewMember(
-            email, group, read_number("weight", weight or "1"), namesake=namesake
+        weight = (
+            1 if login else await asyncio.to_thread(lambda: typed_weight(ctx, ctx.desk.codes()))
         )
+        new = corrections.NewMember(email, group, weight, namesake=namesake)
         work = partial(
             corrections.admit, election=name, name=login or person, new=None if login else new
         )

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
@@ -26,12 +27,14 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
+from quorate_office.awaited_paper import few_online_warning
 from quorate_office.elections import manage
 from quorate_office.elections.decisions import standing
 from quorate_office.electorate import Electorate
 from quorate_office.jobs.turnout import history
 from quorate_office.mail import Kind, Request
 from quorate_office.roll.directory import Member
+from quorate_office.roll.units import weight_unit
 from quorate_office.runoff import default_name
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_proto.signing.encoding import to_base64
@@ -45,6 +48,7 @@ from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 
@@ -85,11 +89,13 @@ async def _show(
         ends=written(from_microseconds(now.election.end_time.ToMicroseconds()), ctx.zone),
         error=None if isinstance(error, FieldError) else error,
         errors=[error] if isinstance(error, FieldError) else [],
+        few_online=[error_text(it) for it in [few_online_warning(now.election)] if it],
         filled=ctx.filled,
         is_practice=is_practice(now.election.groups),
         is_stuck=is_stuck,
         it=found,
         key=await asyncio.to_thread(_key_state, ctx.desk.folder, found),
+        list_unit=await _list_unit(ctx, found),
         missing=await _missing(ctx, found),
         outcomes=sections(publication, ctx.gettext) if publication else [],
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
@@ -100,10 +106,27 @@ async def _show(
         runoff=await _runoff(ctx, publication) if publication and found.needs_runoff else None,
         share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
         standing=_standing(ctx, now),
-        title=now.election.title or now.definition.title,
+        title=await _title(ctx, now),
+        unit=now.definition.weight_unit,
         voting_site=site,
         zone=form_value(ctx.filled, "zone") or ctx.zone,
     )
+
+
+async def _title(ctx: DeskContext, now: ElectionDetails) -> str:
+    """Return what members call it. Of a secret vote, only its meeting knows that."""
+    election, vote = now.election, None
+    if election.meeting and election.sealed:
+        vote = (await ctx.client.get_meeting(election.meeting)).vote(election.name)
+    return vote.draft.title if vote else election.title or now.definition.title
+
+
+async def _list_unit(ctx: DeskContext, status: ElectionStatus) -> str:
+    """Return the unit in which a forgotten member's share is typed."""
+    with suppress(LocalError):  # the members' pages report a damaged code list
+        if status.has_cures and not ctx.is_refresh:
+            return (await asyncio.to_thread(lambda: weight_unit(ctx.desk.codes()))).text
+    return ""
 
 
 async def _missing(ctx: DeskContext, status: ElectionStatus) -> list[Member]:

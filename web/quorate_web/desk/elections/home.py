@@ -94,7 +94,9 @@ async def _announced(ctx: DeskContext) -> list[Election]:
 def _by_urgency(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Election]:
     def urgency(election: Election) -> tuple[bool, int]:
         ends = election.end_time.ToMicroseconds()
-        return (False, ends) if election.state in _RUNNING else (True, -ends)
+        return (
+            (False, ends) if election.state in _RUNNING or election.paper.awaited else (True, -ends)
+        )
 
     is_practising = practice.is_running(ctx.desk.folder)  # a confirmed result outlasts it
     found = [

@@ -29,6 +29,7 @@ NextStep = Literal[
     "invite",
     "wait",
     "follow",
+    "paper",
     "counting",
     "open",
     "trustees",
@@ -91,6 +92,7 @@ class ElectionStatus(AnnouncedElection):
             "invite": is_running and not self.is_invited,
             "wait": self.state == "ANNOUNCED",
             "follow": is_running,
+            "paper": self.awaits_paper,
             "open": self.is_held and self.stage in {"OPENING", "COUNTED"},
             "trustees": self.stage == "OPENING",
             "publish": "publish" in self.allowed,
@@ -136,7 +138,7 @@ async def _state(
     name, state = details.election.name, ElectionState(details.election.state)
     if state not in {ElectionState.CLOSED, ElectionState.PUBLISHED}:
         return state.name, None
-    if sealed is not None and state == ElectionState.CLOSED:  # its stage says more
+    if details.election.paper.awaited or (sealed is not None and state == ElectionState.CLOSED):
         return state.name, None
     results = await ctx.client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:

@@ -1,0 +1,60 @@
+"""The tables of paper ballots. `subject` is `paper_tellers.subject_of` an election."""
+
+from quorate_office.store.schema.table import Holds, Table
+
+COUNTS = Table(
+    "paper_counts",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE paper_counts (
+        subject BLOB PRIMARY KEY, name TEXT NOT NULL,
+        cluster TEXT NOT NULL,                -- its id before the first mark; a restore changes it
+        revision INTEGER NOT NULL DEFAULT 0,  -- every change of the count raises it
+        tellers TEXT NOT NULL DEFAULT '',     -- one on each line
+        marks INTEGER, papers INTEGER,        -- for `paper-done`; NULL unless a count is confirmed
+        is_settled INTEGER NOT NULL DEFAULT 0 -- the other tables have nothing of it any more
+    );
+    """,
+    key=("subject",),
+)
+ENTRIES = Table(
+    "paper_entries",
+    Holds.DERIVED,  # from the papers; so no backup has a vote in plaintext
+    """
+    CREATE TABLE paper_entries (
+        subject BLOB NOT NULL, id BLOB NOT NULL, position INTEGER NOT NULL,
+        stack BLOB NOT NULL,  -- a PaperStack: one paper, or totals
+        PRIMARY KEY (subject, id)
+    );
+    """,
+    key=("subject", "id"),
+)
+OUTBOX = Table(
+    "paper_outbox",
+    Holds.DERIVED,
+    """
+    CREATE TABLE paper_outbox (
+        subject BLOB NOT NULL,
+        position INTEGER NOT NULL,  -- a mark's number, or else the papers before this stack
+        content BLOB NOT NULL,      -- a CastSealedBallotRequest, or else a PaperStack
+        PRIMARY KEY (subject, position)
+    );
+    """,
+    key=("subject", "position"),
+)
+NOTICES = Table(
+    "paper_notices",
+    Holds.PLAIN,
+    """
+    CREATE TABLE paper_notices (
+        subject BLOB NOT NULL,
+        number INTEGER NOT NULL,    -- of a mark that the cluster has had; 0 for the officer's mail
+        attempts INTEGER NOT NULL,
+        due REAL,                   -- when to try its mail; NULL if there is nothing left to do
+        PRIMARY KEY (subject, number)
+    );
+    """,
+    key=("subject", "number"),
+)
+
+TABLES = (COUNTS, ENTRIES, OUTBOX, NOTICES)

@@ -1,0 +1,89 @@
+"""What tellers type becomes answers, and totals become papers with those totals."""
+
+from collections import Counter
+
+import pytest
+
+from quorate_client import LocalError
+from quorate_counting.answers import SPOILT, check
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_office.paper import Poll, typed
+from quorate_office.paper.counting import answers_of
+from quorate_proto.v1.election_pb2 import Election
+
+
+def asking(method, **more):
+    fields = {"id": "q", "text": "?", "choices": ["A", "B", "C"], "method": method}
+    return Question.from_json(fields | more)
+
+
+@pytest.mark.parametrize(
+    ("question", "text", "answer"),
+    [
+        (asking("plurality"), " 2 ", (1,)),
+        (asking("plurality", seats=2), "3,1", (0, 2)),
+        (asking("plurality"), "-", ()),
+        (asking("plurality", blank=False), "/", SPOILT),
+        (asking("irv"), "Ungültig", SPOILT),
+        (asking("irv"), "2 - 1", ((2,), (0,))),
+        (asking("irv"), "- - -", ()),
+        (asking("schulze"), "1 1 3", ((0, 1), (2,))),
+        (asking("schulze"), "2 1 1", ((1, 2), (0,))),
+        (asking("score"), "0 - 5", (0, -1, 5)),
+        (asking("majority-judgment", grades=["Bad", "Good"]), "2 1 -", (1, 0, -1)),
+    ],
+)
+def test_a_paper_is_typed_as_it_looks(question, text, answer):
+    assert typed.read_answer(question, text) == answer
+
+
+@pytest.mark.parametrize(
+    ("question", "text", "problem"),
+    [
+        (asking("plurality"), "", "no answer"),
+        (asking("plurality"), ",", "no answer"),
+        (asking("plurality"), "12", "from 1 to 3"),
+        (asking("plurality"), "0", "from 1 to 3"),
+        (asking("plurality"), "1 2", "only one"),
+        (asking("approval"), "1 1", "twice"),
+        (asking("plurality", blank=False), "-", "cannot be left blank"),
+        (asking("irv"), "1 2", "needs 3 entries"),
+        (asking("irv"), "1 1 -", "same number"),
+        (asking("irv"), "1 3 -", "skips"),
+        (asking("score"), "6 0 0", "from 0 to 5"),
+    ],
+)
+def test_a_typo_is_refused_and_never_guessed(question, text, problem):
+    with pytest.raises(LocalError, match=problem):
+        typed.read_answer(question, text)
+
+
+def test_a_withdrawal_makes_no_paper_invalid():
+    question = asking("irv", min=3)
+    assert typed.read_answer(question, "2 - 1", [1]) == ((2,), (0,), (1,))
+    assert typed.read_answer(question, "3 2 1", [1]) == ((2,), (1,), (0,))
+
+
+def expand(question, votes, valid):
+    definition = Definition(title="t", groups=("g",), questions=(question,), ends_us=1)
+    poll = Poll(None, None, Election(), definition)
+    return typed.expand_totals(poll, votes, blank=1, spoilt=2, valid=valid, weight=3)
+
+
+@pytest.mark.parametrize(("votes", "valid"), [([5, 0, 2], 5), ([4, 4, 2], 5), ([1, 1, 1], 3)])
+def test_totals_of_several_votes_become_valid_papers(votes, valid):
+    question, found = asking("plurality", seats=2), Counter()
+    papers = expand(question, votes, valid)
+    for each in papers:
+        [answer] = answers_of(each)
+        assert answer == SPOILT or not check(question, answer)
+        found.update([*(answer or ())] * each.ballots)
+    assert [found[choice] for choice in range(3)] == votes
+    assert sum(each.ballots for each in papers) == valid + 3
+
+
+@pytest.mark.parametrize(("votes", "valid"), [([3, 0, 0], 2), ([2, 2, 1], 2), ([1, 0, 0], 0)])
+def test_impossible_totals_are_refused(votes, valid):
+    with pytest.raises(LocalError, match="cannot have these totals"):
+        expand(asking("plurality", seats=2), votes, valid)
