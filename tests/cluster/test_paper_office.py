@@ -209,6 +209,7 @@ def test_a_sheet_has_names_numbers_or_a_column_for_each_choice(client):
 def test_a_roll_call_takes_a_represented_members_paper_by_name(client, officer):
     Path("agm.toml").write_text(
         'name = "agm"\ntitle = "AGM"\ngroups = ["members"]\npaper = true\nweighted = true\n'
+        "max_proxies = 1\n"
         '[[questions]]\nid = "roof"\ntext = "Renew the roof?"\nmethod = "motion"\nroll_call = true'
     )
     officer.type("meeting", "create", "agm.toml")

@@ -75,6 +75,7 @@ def announce(
 ) -> None:
     ends = (datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)).isoformat()
     file = Path(f"{name}.toml")
+    kind += f'\ntitle = "{name}"' * (PLAIN in kind)
     file.write_text(_FILE.format(name=name, ends=ends, kind=kind, questions=questions))
     announce_file(client, file)
 

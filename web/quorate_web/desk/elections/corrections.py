@@ -8,6 +8,7 @@ from collections.abc import Collection, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
 from quorate_client import Client, LocalError, NotFound
@@ -23,7 +24,6 @@ from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.mail.new_codes import elections_with, unreplaced_texts
-from quorate_web.desk.members.member import typed_weight
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -168,6 +168,11 @@ def _member_page(
     )
 
 
+def _typed_weight(ctx: DeskContext) -> int:
+    text, mark = form_value(ctx.filled, "weight").strip(), get_decimal_symbol(ctx.language)
+    return members.read_weight(ctx.desk.codes(), text, decimal_mark=mark)
+
+
 @desk_page
 async def admit(ctx: DeskContext) -> Response:
     """Add a forgotten member, first to the member list if they are new, and invite them."""
@@ -177,9 +182,7 @@ async def admit(ctx: DeskContext) -> Response:
     )
     try:
         namesake = bool(form_value(ctx.filled, "namesake"))
-        weight = (
-            1 if login else await asyncio.to_thread(lambda: typed_weight(ctx, ctx.desk.codes()))
-        )
+        weight = 1 if login else await asyncio.to_thread(_typed_weight, ctx)
         new = corrections.NewMember(email, group, weight, namesake=namesake)
         work = partial(
             corrections.admit, election=name, name=login or person, new=None if login else new
