@@ -17,6 +17,7 @@ from quorate_office.roll.members import add_member
 from release.user import NOT_PERMITTED, REJECTED, RELEASES, User
 from support.actions import CHAIR, FEE, define
 from support.cluster import LocalCluster, eventually
+from support.electorates import announce, import_members
 from support.former_program import FormerProgram, why_not
 from support.pages.web_server import WebServer, vote_on_page
 
@@ -117,6 +118,25 @@ def test_a_released_client_votes_with_a_new_code_and_a_renamed_voter_only_once(t
     today.run("roll", "edit", "Ann Lee", "--name", "Ann Roy", "--codes", "codes.csv")
     today.run(*vote, "--code-from", "-", typed=first, status=REJECTED)
     assert today.ask(*vote, "--code-from", "-", typed=second)["outcome"] == "COUNTED"
+
+
+def test_a_released_client_lists_an_election_with_paper_and_casts_nothing_for_a_mark(
+    today, programs
+):
+    (today.folder / "post").mkdir()
+    with Client(today.folder / "cluster") as client:
+        codes = import_members(client, today.folder / "post", ["Pia"], "post")
+        settings = 'codes = "lasting"\npaper = true'
+        announce(client, today.folder / "post", "postal", settings=settings, group="post")
+        (entry,) = client.list_entries(client.get_election("postal").electorate)
+        assert client.mark_paper("postal", entry.number).outcome == ActionOutcome.DONE
+        former = User(today.folder, programs[RELEASES[-1]])
+        assert "postal" in {each["name"] for each in former.ask("election", "list")}
+        vote = ("vote", "postal", "Ann", "--as", "Pia", "--code-from", "-")
+        assert "a newer quorate" in former.run(*vote, typed=codes["Pia"].code, status=6).stderr
+        client.close_election("postal")
+        refused = former.run("election", "result", "postal", status=REJECTED)
+        assert "paper ballots" in refused.stderr
 
 
 async def names_at_once(cluster, node, election):

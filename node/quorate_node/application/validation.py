@@ -21,6 +21,7 @@ import grpc
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
+from quorate_counting.shares import WeightUnit
 from quorate_node.auth.audience import INSIDER, Reader
 from quorate_node.errors import FieldViolation, Refusal
 from quorate_proto.signing.confusables import find_confusable_pair, legibility_error, visual_form
@@ -198,8 +199,8 @@ def find_warnings(
                     other=ascii(choice),
                 )
     rare = [weight for weight, voters in sorted(weights.items()) if voters < MIN_HOLDERS]
-    if definition.uses_weights and rare and len(weights) > 1:
-        shown = list_weights(rare)
+    if definition.uses_weights and rare and len(weights) > 1 and not definition.roll_call:
+        shown = list_weights(rare, definition.weight_unit)
         yield Message(
             f"fewer than {MIN_HOLDERS} voters share a weight ({shown}): the result may unmask them",
             code="weight-identifies",
@@ -208,9 +209,10 @@ def find_warnings(
         )
 
 
-def list_weights(weights: Sequence[int]) -> str:
-    """Return the first few weights, for a warning."""
-    return ", ".join(map(str, weights[:MAX_SHOWN])) + (", ..." if len(weights) > MAX_SHOWN else "")
+def list_weights(weights: Sequence[int], unit: str) -> str:
+    """Return the first few weights as shares of a `WeightUnit`, for a warning."""
+    shown = map(WeightUnit(unit).format, weights[:MAX_SHOWN])
+    return ", ".join(shown) + (", ..." if len(weights) > MAX_SHOWN else "")
 
 
 def _empty_group_warnings(missing: Collection[str], groups: Collection[str]) -> Iterator[Message]:

@@ -31,7 +31,8 @@ async def withholding_warnings(replica: Replica, e: bytes) -> list[Message]:
     withheld = await asyncio.to_thread(_count_withheld, *found)
     if not withheld:
         return []
-    count, least, weights = sum(withheld.values()), found[0].min_cast, list_weights([*withheld])
+    count, least = sum(withheld.values()), found[0].min_cast
+    weights = list_weights([*withheld], found[0].weight_unit)
     text = (
         f"fewer than {least} ballots have the weight {weights}. If voting ends now, these ballots "
         f"({count}) are withheld and not counted, and there may be no decision"

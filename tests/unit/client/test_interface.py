@@ -43,6 +43,7 @@ from quorate_proto.v1 import (
 from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_proto.v1.store_pb2 import CommitRecordsRequest
 from quorate_record.formats.definition import Definition as SealedDefinition
+from quorate_record.offline_votes import Hands, PaperStack
 from support import trust
 from support.client_fakes import FakeCluster, Fault
 from support.cluster import eventually
@@ -135,7 +136,11 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "disclose": (("lunch",), {}),
     "post_notice": (("lunch", "Read soup for soap."), {}),
     **dict.fromkeys(("read_as", "use_read_token"), ((TOKEN,), {})),
-    "record_dispute": (("lunch", 1), {}),
+    **dict.fromkeys(("mark_paper", "record_dispute"), (("lunch", 1), {})),
+    "count_papers": (("lunch", PaperStack((), bytes(16))), {"before": 0}),
+    "finish_paper": (("lunch",), {"marks": 0, "papers": 0}),
+    **dict.fromkeys(("list_paper_marks", "list_roll_call"), (("lunch",), {})),
+    "enter_hands": (("agm", "fee", Hands((1, 0))), {}),
     **dict.fromkeys(("drop_electorate", "list_entries"), ((bytes(16),), {})),
     "put_meeting": (("agm", TERMS), {}),
     "put_vote": (("agm", motion()), {}),
@@ -143,8 +148,10 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "define_secret_vote": ((None, "fee", LUNCH, None), {}),
     "make_charter": ((bytes(16), bytes(32), ()), {}),
     **dict.fromkeys(("check_in", "my_meeting"), (("agm", TOKEN), {})),
-    **dict.fromkeys(("revoke_proxy", "set_attendance"), (("agm", 1), {})),
-    **dict.fromkeys(("delete_vote", "get_entitled", "open_vote"), (("agm", "fee"), {})),
+    **dict.fromkeys(("record_shown_code", "revoke_proxy", "set_attendance"), (("agm", 1), {})),
+    **dict.fromkeys(
+        ("delete_vote", "get_entitled", "open_vote", "show_vote"), (("agm", "fee"), {})
+    ),
     **dict.fromkeys(
         ("begin_meeting", "delete_meeting", "end_meeting", "get_meeting", "list_attendance"),
         (("agm",), {}),

@@ -1,5 +1,7 @@
 """Likely mistakes in a definition produce warnings."""
 
+from dataclasses import replace
+
 import pytest
 
 from quorate_counting.definition import Definition
@@ -43,3 +45,10 @@ def test_a_rare_weight_gets_a_warning_in_a_weighted_election() -> None:
     assert list(find_warnings(define("Ann", "Ben", weighted=True), ["Staff"], {1: 3})) == []
     [reported] = find_warnings(define("Ann", "Ben", weighted=True), ["Staff"], weights)
     assert "(1000)" in reported
+
+
+def test_a_rare_weight_is_named_as_a_share_and_is_no_secret_in_a_roll_call() -> None:
+    shares = replace(define("Ann", "Ben", weighted=True), weight_unit="0.01")
+    [reported] = find_warnings(shares, ["Staff"], {1: 500, 7450: 1})
+    assert "(74.50)" in reported
+    assert not list(find_warnings(replace(shares, roll_call=True), ["Staff"], {1: 500, 7450: 1}))
