@@ -222,7 +222,8 @@ def _base(majority: Majority, for_or_against: int, result: Result, context: Cont
 def _decide_motion(question: Question, result: Result, context: Context) -> Result:
     majority = question.majority or Majority()
     base = _base(majority, result.counts[YES] + result.counts[NO], result, context)
-    heads = question.heads_majority and _count_heads(question, question.heads_majority, context)
+    by_heads = question.heads_majority
+    heads = _count_heads(question, by_heads, context) if by_heads else None
     result = replace(result, base=base, needed=majority.threshold.needed(base), heads=heads)
     missed = missed_majorities(result)
     if question.casting_vote and missed and all(map(_is_tied, missed)):

@@ -307,6 +307,10 @@ _LOST = {
     **dict.fromkeys(("mail_batches", "mail_deliveries", "mail_handovers"), _MAIL),
     **dict.fromkeys(("code_lists", "codes", "erased_numbers", "intents"), _CODES),
     **dict.fromkeys(("meetings", "meeting_names"), _MEETINGS),
+    "meeting_notes": Message(
+        "the officers' names or the chair's notes in some minutes may be missing; enter them again",
+        code="lost-notes",
+    ),
     **dict.fromkeys(
         ("mail_words", "mail_reminders"),
         Message(

@@ -35,6 +35,4 @@ def _figures(words: CountWording) -> str:
         ]
         if question.kind != "choosing" and not question.counting_method.yes_or_no:
             parts[:1] = [f"{chart.title}: {first}" for first in parts[:1]]
-    if result.blank:
-        parts.append(gettext("{} blank").format(words.figure(result.blank)))
-    return ", ".join((*parts, *words.uncounted())) + "."
+    return ", ".join((*parts, *words.set_aside())) + "."

@@ -23,7 +23,7 @@ from quorate_counting.publishing.sentences import (
 )
 from quorate_counting.publishing.tables import Table, wide_tables
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import Verdict, verdict
+from quorate_counting.publishing.verdict import Verdict, quorum_reasons, verdict
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 
@@ -46,6 +46,8 @@ class Section:
         corrections: the election's corrections, which follow its turnout.
         figures: the totals in one line.
         heads: the second chart of a motion that needs two majorities.
+        quorum: those of the verdict's reasons that are about the quorum.
+        set_aside: the blank, void and withheld votes, as far as there are any.
     """
 
     text: str
@@ -66,6 +68,8 @@ class Section:
     corrections: Sequence[str] = ()
     figures: str = ""
     heads: Chart | None = None
+    quorum: Sequence[str] = ()
+    set_aside: Sequence[str] = ()
 
 
 def sections(
@@ -126,6 +130,8 @@ def _section(
         ballots=ballots,
         chart=chart if result.pairs else replace(chart, title=words.measured(chart.title)),
         heads=heads,
+        quorum=list(quorum_reasons(words)),
+        set_aside=words.set_aside(),
         figures=describe_figures(words),
         rounds=round_charts(words) if result.rounds[1:] else (),
         tables=wide_tables(words),

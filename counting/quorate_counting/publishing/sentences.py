@@ -331,13 +331,17 @@ class CountWording:
         one, several = gettext("{} valid vote"), gettext("{} valid votes")
         sentence = [(one if valid == "1" else several).format(valid)]
         sentence.append(gettext("{} blank").format(self.figure(result.blank)))
-        sentence += self.uncounted()
+        sentence += self._uncounted()
         if result.quota:
             sentence.append(gettext("quota {}").format(self.figure(result.quota // result.unit)))
         return ", ".join(sentence)
 
-    def uncounted(self) -> Iterator[str]:
-        """Yield the void and the withheld votes, if there are any."""
+    def set_aside(self) -> list[str]:
+        """Return the blank, the void and the withheld votes, as far as there are any."""
+        blank = self.gettext("{} blank").format(self.figure(self.result.blank))
+        return [*[blank] * bool(self.result.blank), *self._uncounted()]
+
+    def _uncounted(self) -> Iterator[str]:
         result, gettext = self.result, self.gettext
         if result.void:
             is_spoilt = self._paper and not result.withdrawn

@@ -40,9 +40,9 @@ def verdict(words: CountWording) -> Verdict:
     """Return the verdict on a count."""
     result, headline = words.result, words.outcome(capital=True) + "."
     if result.decision == "no-quorum":
-        return Verdict(headline, (*_quorum(words), *_withdrawals(words)))
+        return Verdict(headline, (*quorum_reasons(words), *_withdrawals(words)))
     if result.decision == "undecided":
-        return Verdict(headline, (*_withheld(words), *_withdrawals(words), *_quorum(words)))
+        return Verdict(headline, (*_withheld(words), *_withdrawals(words), *quorum_reasons(words)))
     reasons = (
         *_weighting(words),
         *(_both_majorities(words) if result.heads else _majority(words)),
@@ -52,7 +52,7 @@ def verdict(words: CountWording) -> Verdict:
         *_list_threshold(words),
         *_withdrawals(words),
         *_withheld(words),
-        *_quorum(words),
+        *quorum_reasons(words),
     )
     return Verdict(headline, reasons, tuple(_explanation(words)))
 
@@ -83,7 +83,8 @@ def outcome_json(
     }
 
 
-def _quorum(words: CountWording) -> Iterator[str]:
+def quorum_reasons(words: CountWording) -> Iterator[str]:
+    """Yield the quorum as it applied, if there is one. A verdict has these sentences."""
     quorum, check, gettext = words.question.quorum, words.result.quorum, words.gettext
     if quorum is None or check is None:
         return

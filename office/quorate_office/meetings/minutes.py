@@ -2,11 +2,12 @@
 
 import json
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from itertools import takewhile
 from pathlib import Path
-from typing import NamedTuple
+from types import MappingProxyType
+from typing import NamedTuple, cast
 
 from quorate_client import (
     AuditLog,
@@ -19,26 +20,53 @@ from quorate_client import (
 )
 from quorate_client.api.audit_log import sealed_names, with_election_names
 from quorate_client.api.meetings import FIRST_CARD
+from quorate_client.sealed.definition import added_voters
+from quorate_counting.answers import Answer
 from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import SOURCE_LANGUAGE
-from quorate_office.meetings.attendance import Attendee, attendees, by_name
+from quorate_office.meetings.attendance import Attendee, attendees, by_name, unnamed_member
+from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.minutes_notes import read_notes
 from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
+from quorate_office.paper_tellers import tellers_of
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.directory import Directory
+from quorate_office.roll.directory import Directory, Member
 from quorate_proto.signing.confusables import name_key
-from quorate_proto.signing.encoding import to_base64, to_json
+from quorate_proto.signing.electorate import GUEST
+from quorate_proto.signing.encoding import from_json, to_base64, to_json
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, parse_change
+from quorate_record.meetings import guest_name
+
+
+class NamedBallot(NamedTuple):
+    """One member in a roll call.
+
+    Attributes:
+        answers: one for each question, which may be `SPOILT`. None if they did not vote.
+        holder: the name of the person who held their proxy.
+    """
+
+    number: int
+    name: str
+    answers: Sequence[Answer | int] | None
+    holder: str = ""
+    on_paper: bool = False
 
 
 class VoteRecord(NamedTuple):
-    """One vote. `number` is its place from 1, and `excluded` has the members' names."""
+    """One vote. `number` is its place from 1, and `excluded` has the members' names.
+
+    `roll_call` has everybody who was entitled, by name. `tellers` counted its paper ballots.
+    """
 
     number: int
     vote: MeetingVote
     excluded: tuple[str, ...] = ()
     publication: Publication | None = None
     annulled_because: str = ""
+    roll_call: Sequence[NamedBallot] = ()
+    tellers: Sequence[str] = ()
 
 
 class Corrections(NamedTuple):
@@ -54,6 +82,7 @@ class Minutes(NamedTuple):
     """A meeting so far. `attendance` has those who took part, and `votes` also the unopened.
 
     `officers` has a row of the audit log for each person who ran it through a shared certificate.
+    `notes` has the texts of `minutes_notes`, by field.
     """
 
     meeting: Meeting
@@ -61,6 +90,7 @@ class Minutes(NamedTuple):
     votes: Sequence[VoteRecord]
     officers: Sequence[AuditLogEntry] = ()
     corrections: Corrections = Corrections()
+    notes: Mapping[str, str] = MappingProxyType({})
 
 
 def read_attendance(
@@ -89,7 +119,23 @@ def read_attendance(
             *(each._replace(group=group) for each in fixed.members),
             *(each for each in roll if each.number not in numbers),
         ]
+    named = {each.number for each in roll if each.login_id != str(each.number)}
+    guests = _guests(directory, meeting, numbers_in(meeting, events) - named)
+    roll = [*(each for each in roll if each.number not in guests), *guests.values()]
     return meeting, attendees(roll, meeting.terms, events)
+
+
+def _guests(directory: Directory, meeting: Meeting, numbers: Collection[int]) -> dict[int, Member]:
+    """Return those of these numbers who are guests. Only the electorate has their names."""
+    if not numbers or not meeting.terms.has_electorate:
+        return {}
+    known = MeetingMembers(directory, meeting.terms).guests
+    guests = {number: each for number, each in known.items() if number in numbers}
+    if others := sorted(set(numbers) - guests.keys()):
+        added = added_voters(directory.client.get_roll_log(electorate=meeting.terms.meeting_id))
+        for number in (each for each in others if each in added and added[each][0] == GUEST):
+            guests[number] = unnamed_member(number)._replace(login_id=guest_name(number))
+    return guests
 
 
 def read_minutes(
@@ -104,28 +150,32 @@ def read_minutes(
     meeting, attendance = read_attendance(client, folder, letters, name)
     names = distinct_names(attendance)
     votes = [
-        _record(client, number, vote, names, language)
+        _with_names(client, folder, meeting, _record(client, number, vote, names, language), names)
         for number, vote in enumerate(meeting.votes, 1)
     ]
     log = client.read_audit_log()
-    officers = _officers(client, meeting, log)
-    return Minutes(meeting, attendance, votes, officers, _corrections(client, meeting, log))
+    officers, corrections = named_officers(client, meeting, log), _corrections(client, meeting, log)
+    notes = read_notes(client, folder, meeting)
+    return Minutes(meeting, attendance, votes, officers, corrections, notes)
 
 
 def _corrections(client: Client, meeting: Meeting, log: AuditLog) -> Corrections:
-    """Count the changes of a meeting's electorate. Those of voting cards do not count."""
+    """Count the changes of a meeting's electorate. Cards and guests do not count."""
     if not meeting.terms.has_electorate:
         return Corrections()
     own = to_base64(meeting.terms.meeting_id)
     begin = "meeting-begin", own
     before = takewhile(lambda row: (row.what, row.object.get("meeting")) != begin, log.actions)
     early = {it.object.get("seq") for it in before if it.object.get("electorate") == own}
-    counts, struck = Counter[type](), set[int]()
+    counts, struck, guests = Counter[type](), set[int](), set[int]()
     for batch in map(json.loads, client.get_roll_log(electorate=meeting.terms.meeting_id)):
         for act in (parse_change(to_json(each)) for each in batch["acts"]):
+            if isinstance(act, Add) and act.group == GUEST:
+                guests.add(act.number)
+            is_member = act.number < FIRST_CARD and act.number not in guests
             is_correction = isinstance(act, Reissue) or batch["seq"] not in early
             kind = Add if act.number in struck else type(act)  # a change brings them back
-            counts[kind] += is_correction and act.number < FIRST_CARD
+            counts[kind] += is_correction and is_member
             (struck.add if kind is Remove else struck.discard)(act.number)
     return Corrections(counts[Reissue], counts[Add], counts[Remove], counts[Change])
 
@@ -143,7 +193,7 @@ def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:
     }
 
 
-def _officers(client: Client, meeting: Meeting, log: AuditLog) -> list[AuditLogEntry]:
+def named_officers(client: Client, meeting: Meeting, log: AuditLog) -> list[AuditLogEntry]:
     """Return one row for each named officer who acted on the meeting or on one of its votes."""
     names = {meeting.name, *(vote.name for vote in meeting.votes)}
     if any(vote.draft.secret for vote in meeting.votes):
@@ -162,3 +212,32 @@ def _record(
     if vote.state == VoteState.ANNULLED:
         return record._replace(annulled_because=client.get_election(vote.name).annulled_because)
     return record
+
+
+def _with_names(
+    client: Client, folder: Path, meeting: Meeting, record: VoteRecord, names: Mapping[int, str]
+) -> VoteRecord:
+    """Add the tellers and the roll call of a published vote."""
+    vote = record.vote
+    if record.publication is None or vote.deleted:
+        return record
+    if vote.paper_ballots:
+        record = record._replace(tellers=tellers_of(folder, client.get_election(vote.name)))
+    if not vote.draft.roll_call:
+        return record
+    entitled = client.get_entitled(meeting.name, vote.name)
+    holders = {each.member: names.get(each.holder, str(each.holder)) for each in entitled.proxies}
+    given = {each.member: each for each in client.list_roll_call(vote.name)}
+    ballots = (
+        NamedBallot(
+            number,
+            names.get(number, str(number)),
+            cast("Sequence[Answer | int]", from_json(given[number].vote))
+            if number in given
+            else None,
+            holders.get(number, ""),
+            number in given and given[number].on_paper,
+        )
+        for number in entitled.voters.values()
+    )
+    return record._replace(roll_call=sorted(ballots, key=lambda it: (name_key(it.name), it.number)))

@@ -47,7 +47,7 @@ def keep_names(client: Client, folder: Path, letters: CodeList | None, meeting: 
     names = _names(client, letters, numbers_in(meeting, client.list_attendance(meeting.name)))
     cluster = client.get_roll_head().cluster
     with _open(folder) as store, store.transaction() as database:
-        key = _add(store, cluster, meeting)
+        key = meeting_row(store, cluster, meeting)
         database.executemany(
             "REPLACE INTO meeting_names VALUES (?, ?, ?, ?, ?)", [(key, *each) for each in names]
         )
@@ -71,7 +71,7 @@ def fixed_participants(
             totals, weights = _weigh(client, meeting, events)
             with store.transaction() as database:
                 if not store.query(select, which):  # or another officer was faster
-                    key = _add(store, cluster, meeting)
+                    key = meeting_row(store, cluster, meeting)
                     database.executemany(
                         "INSERT OR IGNORE INTO meeting_names VALUES (?, ?, ?, ?, ?)",
                         [(key, *each) for each in names],
@@ -126,7 +126,8 @@ def _open(folder: Path) -> Store:
     return Store(folder, create=os.access(folder, os.W_OK))
 
 
-def _add(store: Store, cluster: bytes, meeting: Meeting) -> int:
+def meeting_row(store: Store, cluster: bytes, meeting: Meeting) -> int:
+    """Return the id of a meeting's row, which is added if it is missing."""
     [(key,)] = store.query(
         "INSERT INTO meetings (cluster, meeting_id, name) VALUES (?, ?, ?) "
         "ON CONFLICT DO UPDATE SET name = excluded.name RETURNING id",

@@ -1,6 +1,7 @@
 """A meeting's minutes and its audit."""
 
 import json
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Annotated
 from zoneinfo import ZoneInfo
@@ -12,14 +13,20 @@ from quorate_cli.options.locale import Language, check_zone
 from quorate_cli.options.meeting import CodesOption, MeetingArgument, code_list, officer_folder
 from quorate_cli.output import console
 from quorate_cli.output.meetings import attendees_json, meeting_json, vote_json
-from quorate_client import QuorateError
+from quorate_client import Meeting, QuorateError
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.export import write_json
+from quorate_office.meetings import minutes_notes as notes
 from quorate_office.meetings.audit import audit_meeting
-from quorate_office.meetings.minutes import Minutes, read_minutes
+from quorate_office.meetings.members import is_guest
+from quorate_office.meetings.minutes import Minutes, NamedBallot, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
-from quorate_office.meetings.votes import is_unopened
+from quorate_office.meetings.votes import find_vote, is_unopened
 from quorate_office.organisation import Organisation
+
+
+def _text_option(flag: str, metavar: str, text: str) -> object:
+    return typer.Option(flag, metavar=metavar, help=text, show_default=False)
 
 
 @with_settings
@@ -37,6 +44,20 @@ def minutes(  # noqa: PLR0913 - one argument per option
             "--zone", metavar="NAME", callback=check_zone, help="Time zone, such as Europe/Berlin."
         ),
     ] = None,
+    chair: Annotated[str | None, _text_option("--chair", "NAME", "Who chaired.")] = None,
+    secretary: Annotated[
+        str | None, _text_option("--secretary", "NAME", "Who took the minutes.")
+    ] = None,
+    tellers: Annotated[
+        list[str] | None, _text_option("--teller", "NAME", "Who counted. Repeat it for each.")
+    ] = None,
+    note: Annotated[
+        str | None, _text_option("--note", "TEXT", "The chair's notes on the whole meeting.")
+    ] = None,
+    vote_notes: Annotated[
+        list[str] | None,
+        _text_option("--vote-note", "VOTE=TEXT", "A note on one vote, by its name or number."),
+    ] = None,
     codes: CodesOption = None,
 ) -> None:
     """Write the minutes, to print and sign.
@@ -45,11 +66,25 @@ def minutes(  # noqa: PLR0913 - one argument per option
     numbers, outcome and hashes. Open the file in a browser to print it. The organisation's name,
     and the default language and time zone, come from `quorate organisation set`.
 
-    Example: quorate meeting minutes agm --output minutes.html
+    Names and notes are kept in your folder for the next time, and for the desk. An empty text
+    removes one.
+
+    Example: quorate meeting minutes agm --chair "Ada Abel" --output minutes.html
     """
     organisation = Organisation.load(officer_folder(codes))
     tag = language.value if language else organisation.language
+    texts = {
+        notes.CHAIR: chair,
+        notes.SECRETARY: secretary,
+        notes.TELLERS: ", ".join(filter(None, tellers)) if tellers else None,
+        notes.GENERAL: note,
+    }
+    changed = {field: text for field, text in texts.items() if text is not None}
     with settings.client() as client:
+        if changed or vote_notes:
+            meeting = client.get_meeting(name)
+            changed |= _vote_notes(meeting, vote_notes or ())
+            notes.save_notes(client, officer_folder(codes), meeting, changed)
         found = read_minutes(client, officer_folder(codes), code_list(codes), name, language=tag)
     if settings.json:
         page = f"{json.dumps(_minutes_json(found), indent=2)}\n".encode()
@@ -61,6 +96,27 @@ def minutes(  # noqa: PLR0913 - one argument per option
     else:
         write_file(to, page, mode=None)
         console.print_note(f"written: {to}")
+        if not settings.json and notes.CHAIR not in found.notes:
+            console.print_note(_names_hint(found))
+
+
+def _names_hint(found: Minutes) -> str:
+    hint = "They name no chair: add --chair, --secretary and --teller, or write them by hand."
+    logged = ", ".join(dict.fromkeys(each.officer for each in found.officers))
+    return f"{hint} The audit log names {logged}." if logged else hint
+
+
+def _vote_notes(meeting: Meeting, given: Sequence[str]) -> dict[str, str]:
+    parts = [each.partition("=") for each in given]
+    if not all(sign for _, sign, _ in parts):
+        raise typer.BadParameter('write the vote and its note, such as --vote-note "2=Amended."')
+    return {
+        notes.vote_field(find_vote(meeting, vote.strip()).name): text for vote, _, text in parts
+    }
+
+
+def _roll_call_json(ballot: NamedBallot) -> dict[str, object]:
+    return ballot._asdict() | {"holder": ballot.holder or None}
 
 
 def _minutes_json(found: Minutes) -> dict[str, object]:
@@ -70,12 +126,22 @@ def _minutes_json(found: Minutes) -> dict[str, object]:
             "excluded_names": list(each.excluded),
             "annulled_because": each.annulled_because or None,
             "result": json.loads(write_json(each.publication)) if each.publication else None,
+            "note": found.notes.get(notes.vote_field(each.vote.name)),
+            "tellers": list(each.tellers),
+            "roll_call_votes": list(map(_roll_call_json, each.roll_call)),
         }
         for each in found.votes
     ]
     listed = [each for each in found.attendance if each.stays or each.proxies]
     officers = [{"officer": each.officer, "by": each.by} for each in found.officers]
-    more = {"votes": votes, "members": attendees_json(listed), "officers": officers}
+    more: dict[str, object] = {
+        "votes": votes,
+        "members": attendees_json([each for each in listed if not is_guest(each.member)]),
+        "guests": attendees_json([each for each in listed if is_guest(each.member)]),
+        "officers": officers,
+    }
+    for field in (notes.CHAIR, notes.SECRETARY, notes.TELLERS, notes.GENERAL):
+        more[field] = found.notes.get(field)
     return meeting_json(found.meeting) | more | {"corrections": found.corrections._asdict()}
 
 
@@ -84,7 +150,8 @@ def audit(settings: Settings, name: MeetingArgument) -> None:
     """Check every vote of a meeting against the signed audit log.
 
     It checks who was entitled to each vote, and that nobody took part both in person and by proxy.
-    Exits with 1 if it finds anything. `quorate audit` checks the record of a secret vote.
+    It compares shows of hands and marks for paper with what officers signed, and counts each roll
+    call again. Exits with 1 if it finds anything. `quorate audit` checks a secret vote's record.
 
     Example: quorate meeting audit agm
     """

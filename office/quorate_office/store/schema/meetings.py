@@ -1,4 +1,4 @@
-"""The tables of meetings: who took part, as it was when each one ended."""
+"""The tables of meetings: who took part, as it was when each one ended, and the minutes' notes."""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -30,5 +30,19 @@ MEETING_NAMES = Table(
     key=("meeting", "number"),
     parent="meetings",
 )
+MEETING_NOTES = Table(
+    "meeting_notes",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE meeting_notes (
+        meeting INTEGER NOT NULL REFERENCES meetings ON DELETE CASCADE,
+        field TEXT NOT NULL,  -- see `meetings.minutes_notes`
+        text TEXT NOT NULL,
+        PRIMARY KEY (meeting, field)
+    );
+    """,
+    key=("meeting", "field"),
+    parent="meetings",
+)
 
-TABLES = (MEETINGS, MEETING_NAMES)
+TABLES = (MEETINGS, MEETING_NAMES, MEETING_NOTES)

@@ -1,12 +1,11 @@
-"""Desk views of meetings as a whole: the list, a meeting's settings, and its minutes."""
+"""Desk views of meetings as a whole: the list, and a meeting's settings."""
 
 from collections.abc import Sequence
 from hashlib import sha256
-from zoneinfo import ZoneInfo
 
 from starlette.responses import Response
 
-from quorate_client import Client, InvalidRequest, LocalError, Meeting, MeetingState, VoteState
+from quorate_client import InvalidRequest, LocalError, Meeting, MeetingState, VoteState
 from quorate_client.validation import from_microseconds, parse_time, timestamp
 from quorate_common.messages import Message
 from quorate_counting.definition import (
@@ -22,12 +21,9 @@ from quorate_office.electorate.export import read_link
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
-from quorate_office.meetings.minutes import Minutes, read_minutes
-from quorate_office.meetings.minutes_page import write_minutes
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.directory import Directory
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
-from quorate_web.desk.documents import document_response
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for
 from quorate_web.desk.elections.question_form import rule_fields, rule_table
@@ -239,23 +235,3 @@ async def disclose(ctx: DeskContext) -> None:
     """Make the meeting and its votes public, for good."""
     require_confirmed(ctx)
     require(await ctx.client.disclose(meeting_name(ctx), act_id=ctx.action_id))
-
-
-@desk_page
-async def minutes(ctx: DeskContext) -> Response:
-    """Show the minutes so far, as a document to print or to save."""
-
-    def read(client: Client) -> Minutes:
-        desk, name = ctx.desk, meeting_name(ctx)
-        return read_minutes(client, desk.folder, desk.codes(), name, language=ctx.language)
-
-    page = write_minutes(
-        await ctx.desk.run(read),
-        organisation=ctx.desk.organisation.name,
-        language=ctx.language,
-        zone=ZoneInfo(ctx.zone),
-    )
-    response = document_response(page)
-    if ctx.query("download"):
-        response.headers["Content-Disposition"] = 'attachment; filename="minutes.html"'
-    return response

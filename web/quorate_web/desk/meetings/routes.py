@@ -10,6 +10,7 @@ from quorate_web.desk.meetings import (
     meeting_key,
     meeting_votes,
     meetings,
+    minutes,
 )
 
 _POST = ["POST"]
@@ -22,7 +23,7 @@ ROUTES = [
     Route("/meeting/codes", codes.codes),
     Route("/meeting/codes", codes.act, methods=_POST),
     Route("/meeting/dispute", codes.dispute, methods=_POST),
-    Route("/meeting/minutes", meetings.minutes),
+    *minutes.ROUTES,
     Route("/meeting/vote", meeting_votes.form),
     Route("/meeting/vote", meeting_votes.save, methods=_POST),
     Route("/meeting/vote/delete", meeting_votes.delete, methods=_POST),

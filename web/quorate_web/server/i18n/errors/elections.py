@@ -70,9 +70,6 @@ TEXTS = {
     "casting-vote-majority": lazy(
         "A casting vote decides only where the majority is more than 1/2."
     ),
-    "heads-majority-unweighted": lazy(
-        "A majority of both heads and weights needs a vote that is counted by weight."
-    ),
     "runoff-one": lazy("Enter 2 or more, or 0 for no run-off."),
     "runoff-needs-majority": lazy(
         "A run-off follows a missed majority. Enter the majority needed too."

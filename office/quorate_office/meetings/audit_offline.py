@@ -1,0 +1,161 @@
+"""The audit of what officers enter in a meeting's vote: hands, paper, and a roll call's names.
+
+Rule 1: a show of hands has the totals that an officer signed, and no more than were entitled.
+Rule 2: an officer has signed each mark for paper, for somebody who was entitled, and only once.
+Rule 3: there are no more papers than marks, and as many as the officer signed when finishing.
+Rule 4: a roll call names each ballot's member once, and its answers add up to the result.
+
+Nothing here shows that hands were counted truly, or what the papers say.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any, cast
+
+from quorate_client import AuditLogEntry, Client, Meeting, MeetingVote, VoteState
+from quorate_counting.answers import SPOILT, SPOILT_PACKED, check, pack
+from quorate_counting.counter import count
+from quorate_counting.decision import Context
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.result import Result
+from quorate_office.publishing import find_publication
+from quorate_proto.signing.encoding import FieldReader, from_json, to_base64
+from quorate_proto.v1.meeting_pb2 import RollCallVote
+from quorate_record.meetings import EntitledSet
+from quorate_record.offline_votes import Hands
+
+
+def offline_problems(
+    client: Client,
+    meeting: Meeting,
+    vote: MeetingVote,
+    entitled: EntitledSet,
+    signed: Sequence[AuditLogEntry],
+) -> Iterator[str]:
+    """Yield each violation of the rules in an opened vote. `signed` was read after `meeting`."""
+    own = _since_opening(meeting, vote, signed)
+    if not own or vote.state == VoteState.ANNULLED:
+        return
+    is_hands = bool(vote.hands_us) or own[0].what == "meeting-hands"
+    publication = None
+    if vote.state == VoteState.PUBLISHED and (is_hands or vote.draft.roll_call):
+        publication = find_publication(client, vote.name)
+    if is_hands:
+        yield from hands_problems(vote, entitled, own[0], publication)
+    yield from paper_problems(vote, entitled, own)
+    if publication and vote.draft.roll_call:
+        yield from roll_call_problems(publication, entitled, own, client.list_roll_call(vote.name))
+
+
+def _since_opening(
+    meeting: Meeting, vote: MeetingVote, signed: Sequence[AuditLogEntry]
+) -> list[AuditLogEntry]:
+    """Return the vote's last opening, and then the rows about its paper."""
+    rows, opening = list[AuditLogEntry](), (to_base64(meeting.terms.meeting_id), vote.name)
+    for row in signed:
+        if row.what in {"meeting-open", "meeting-hands"}:
+            rows = [row] if (row.object.get("meeting"), row.object.get("vote")) == opening else rows
+        elif rows and row.what in {"paper", "paper-done"} and row.object.get("name") == vote.name:
+            rows.append(row)
+    return rows
+
+
+def hands_problems(
+    vote: MeetingVote, entitled: EntitledSet, row: AuditLogEntry, publication: Publication | None
+) -> Iterator[str]:
+    """Yield each violation of rule 1. `row` opened the vote."""
+    if row.what != "meeting-hands" or not vote.hands_us:
+        yield "the audit log and the nodes disagree on whether it was a show of hands"
+        return
+    if vote.draft.secret or vote.draft.roll_call:
+        yield "it was a show of hands, although it is secret or a roll call"
+    if row.object.get("held") != vote.opened_us:
+        yield "the show of hands has another time than the officer signed"
+    hands = FieldReader(dict(row.object)).inner("hands", Hands.read)
+    for measure, totals, most in zip(hands._fields, hands, entitled.presence.voting, strict=True):
+        if sum(totals) > most:
+            yield f"the {measure} of the show of hands add up to {sum(totals)}, of {most} entitled"
+    for question, result in publication.counted if publication else ():
+        is_weighted = publication and publication.definition.is_weighted(question)
+        counts = [
+            (result, hands.weights if is_weighted else hands.heads),
+            (result.heads, hands.heads),
+        ]
+        if any(each and (*each.counts, each.blank) != totals for each, totals in counts):
+            yield "the result has other totals than the show of hands that the officer signed"
+
+
+def paper_problems(
+    vote: MeetingVote, entitled: EntitledSet, rows: Sequence[AuditLogEntry]
+) -> Iterator[str]:
+    """Yield each violation of rules 2 and 3."""
+    marks = Counter(row.object.get("number") for row in rows if row.what == "paper")
+    for number, times in marks.items():
+        if number not in entitled.voters:
+            yield f"number {number} is marked for paper, and was not entitled"
+        if times > 1:
+            yield f"number {number} is marked for paper more than once"
+    is_over = vote.state != VoteState.OPEN and not vote.awaits_paper  # or the log may have more
+    if vote.paper_marks > len(marks) or (is_over and vote.paper_marks < len(marks)):
+        yield f"it has {vote.paper_marks} marks for paper, and officers have signed {len(marks)}"
+    if vote.paper_ballots > vote.paper_marks:
+        yield f"it has {vote.paper_ballots} papers for {vote.paper_marks} marks"
+    for row in rows:
+        stated = row.object.get("marks"), row.object.get("papers")
+        if (
+            is_over
+            and row.what == "paper-done"
+            and stated != (vote.paper_marks, vote.paper_ballots)
+        ):
+            yield "it has other numbers of marks and papers than the officer signed when finishing"
+
+
+def roll_call_problems(
+    publication: Publication,
+    entitled: EntitledSet,
+    rows: Sequence[AuditLogEntry],
+    votes: Iterable[RollCallVote],
+) -> Iterator[str]:
+    """Yield each violation of rule 4."""
+    listed, voters = list(votes), entitled.voters
+    named = Counter(each.member for each in listed)
+    if strangers := sorted(named - Counter(voters.values())):
+        yield f"the roll call names number {strangers[0]} twice, or without being entitled"
+        return
+    marks = {row.object.get("number") for row in rows if row.what == "paper"}
+    marked = {member for number, member in voters.items() if number in marks}
+    for each in listed:
+        if each.on_paper != (each.member in marked):
+            yield f"the roll call and the marks disagree on whether {each.member} voted on paper"
+    if len(listed) != publication.voted or not _adds_up(publication, entitled, listed):
+        yield "the roll call's answers do not add up to the result"
+
+
+def _adds_up(
+    publication: Publication, entitled: EntitledSet, votes: Sequence[RollCallVote]
+) -> bool:
+    ballots = [(cast("list[Any]", from_json(each.vote)), each.member) for each in votes]
+    if any(len(answers) != len(publication.results) for answers, _ in ballots):
+        return False
+    for at, (question, result) in enumerate(publication.counted):
+        heads, weights = Counter[bytes](), Counter[bytes]()
+        for answers, member in ballots:
+            if answers[at] != SPOILT and check(question, answers[at]):
+                return False
+            packed = SPOILT_PACKED if answers[at] == SPOILT else pack(question, answers[at])
+            heads[packed] += 1
+            weights[packed] += entitled.weights.get(member, 1)
+        weighted = publication.definition.is_weighted(question)
+        context = Context(
+            weighted=weighted, withdrawn=result.withdrawn, presence=entitled.presence, heads=heads
+        )
+        lot = bytes.fromhex(publication.definition_hash)
+        if _totals(count(question, weights if weighted else heads, lot, context)) != _totals(
+            result
+        ):
+            return False
+    return True
+
+
+def _totals(result: Result) -> object:
+    return result.counts, result.blank, result.void, result.pairs, result.grades, result.heads
