@@ -277,6 +277,8 @@ def test_the_desk_reads_a_qr_code_in_the_cameras_picture(desk) -> None:
     assert read(bytes(len(picture)), len(rows)).json() == {"text": ""}
     assert read(picture + b"\0", len(rows)).status_code == 400
     assert read(picture, 0).status_code == 400
+    for jpeg in (b"", picture, b"\xff\xd8\xff\xe0"):
+        assert desk.browser.post("/meeting/frame", files={"frame": jpeg}).status_code == 400
 
 
 def test_a_header_does_not_change_where_a_request_comes_from(desk) -> None:

@@ -19,8 +19,9 @@ async function readAtDesk(video) {
   const size = Math.min(SIDE_PX, side);
   canvas.width = canvas.height = size;
   canvas.getContext("2d")?.drawImage(video, (video.videoWidth - side) / 2, (video.videoHeight - side) / 2, side, side, 0, 0, size, size);
+  const picture = await new Promise((resolve) => canvas.toBlob(resolve, "image/jpeg", QUALITY));
   const body = new FormData();
-  body.set("frame", await new Promise((resolve) => canvas.toBlob(resolve, "image/jpeg", QUALITY)), "frame");
+  body.set("frame", picture, "frame");
   const response = await fetch("/meeting/frame", { method: "POST", body, signal: AbortSignal.timeout(TIMEOUT_MS) });
   return (await response.json()).text;
 }
