@@ -188,6 +188,8 @@ def test_a_missing_member_is_added_once_and_gets_their_code(ada, client, letters
     assert client.voter_by_code(code=code).name == new.name
     rows = [each for each in client.read_audit_log().actions if each.what == "meeting-code"]
     assert [(each.officer, each.object["member"]) for each in rows[-2:]] == [("Cy", new.number)] * 2
+    odd = {"name": "walk", "member": client.get_voter("box6@secret.example").number}
+    assert re.search("#code=", cy.browser.post("/meeting/code", data=odd).text)  # and no login id
     cy.open("/meeting/door?name=walk")
     assert client.end_meeting("walk")
     assert "That was not done" in cy.press("Show code")

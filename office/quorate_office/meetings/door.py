@@ -114,6 +114,8 @@ def show_code(directory: Directory, meeting: Meeting, member: Member) -> Letter:
         raise local_error(text, code="meeting-own-keys", name=member.display_name)
     letter = valid_letter(directory, meeting, member)
     require(directory.client.record_shown_code(meeting.name, member.number))
+    if "@" in letter.name and not directory.shows_addresses:
+        return letter._replace(name="")  # a link works without the login id
     return letter
 
 
