@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from datetime import UTC, tzinfo
+from pathlib import Path
 from typing import cast
 
 from quorate_client import (
@@ -39,6 +40,7 @@ from quorate_counting.publishing.sentences import outcome as describe_outcome
 from quorate_counting.rules import Headcount
 from quorate_counting.slate import Slate
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
+from quorate_office.paper_tellers import tellers_of
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.audit.audit import audit
@@ -120,6 +122,13 @@ def read_publication(
         corrections=_read_corrections(now.election),
         heading=now.election.title if now.election.meeting else "",
     )
+
+
+def with_tellers(client: Client, folder: Path, publication: Publication) -> Publication:
+    """Add who counted the paper ballots, if the officer's folder knows. Raises LocalError."""
+    if not publication.paper or not publication.paper.ballots:
+        return publication
+    return replace(publication, tellers=tellers_of(folder, client.get_election(publication.name)))
 
 
 def _read_corrections(election: Election) -> Corrections:
@@ -277,7 +286,7 @@ def describe_irregularities(
         several = translate("Trackers that are there more than once, and count each time: {}.")
         yield several.format(len(outcome.duplicates))
     if outcome.withheld:
-        unit = election.definition.weight_unit
+        unit = election.definition.weight_unit * needs_weights(election.definition.questions)
         weights = ("; " if unit else ", ").join(
             format_weight(each, unit, translate) for each in outcome.withheld
         )

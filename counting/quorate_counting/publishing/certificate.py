@@ -83,3 +83,5 @@ def _facts(
         entitled = f"{electorate.voters} ({entitled})" if entitled else str(electorate.voters)
     yield gettext("Entitled to vote"), entitled
     yield gettext("Turnout"), " ".join(describe_turnout(publication, gettext))
+    if publication.tellers:
+        yield gettext("Tellers"), join_names(list(map(isolated, publication.tellers)), gettext)

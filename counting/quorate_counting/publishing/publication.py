@@ -74,6 +74,7 @@ class Publication:
         corrections: what officers have changed since the announcement.
         heading: the title of a meeting's vote. If that is secret, its definition has only its name.
         paper: its paper ballots, if the election allowed any. `voted` includes them.
+        tellers: who counted those, if the reader knows. Only the certificate names them.
     """
 
     name: str
@@ -90,6 +91,7 @@ class Publication:
     corrections: Corrections = field(default_factory=Corrections)
     heading: str = ""
     paper: PaperCount | None = None
+    tellers: tuple[str, ...] = ()
 
     @classmethod
     def read(  # noqa: PLR0913 - the optional facts are keywords

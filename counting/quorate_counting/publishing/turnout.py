@@ -41,7 +41,10 @@ def describe_counting(publication: Publication, gettext: Translate = untranslate
     """Return the sentences on a show of hands, a roll call and paper ballots; often none."""
     if publication.definition.by_hands:
         return [gettext("The vote was taken by show of hands.")]
-    sentences = list(describe_paper(publication.paper, gettext)) if publication.paper else []
+    paper, is_meetings = publication.paper, bool(publication.heading)
+    sentences = (
+        list(describe_paper(paper, gettext)) if paper and (paper.marks or not is_meetings) else []
+    )
     if publication.definition.roll_call:
         sentences.append(gettext("This was a roll call: the minutes say who voted how."))
     return sentences

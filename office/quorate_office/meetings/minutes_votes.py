@@ -51,6 +51,7 @@ def roll_call_lines(record: VoteRecord, at: int, gettext: Translate) -> list[tup
     """Return each answer that was given to the question at this index, with who gave it."""
     question = record.vote.draft.questions[at]
     given = defaultdict[tuple[int, Sequence[object], str], list[str]](list)
+    key: tuple[int, tuple[object, ...], str]
     for ballot in record.roll_call:
         answer = None if ballot.answers is None else ballot.answers[at]
         if answer is None:

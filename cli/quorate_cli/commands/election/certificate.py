@@ -12,7 +12,7 @@ from quorate_cli.output import console
 from quorate_cli.output.results import require_available
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
-from quorate_office.publishing import fetch_publication, write_certificate
+from quorate_office.publishing import fetch_publication, with_tellers, write_certificate
 
 
 def _organisation(value: str) -> str:
@@ -53,7 +53,8 @@ def certificate(  # noqa: PLR0913 - one argument per option
     """Write the certificate of a result, to print and sign.
 
     It has the dates, the electorate, the turnout, each question's rules and result, the hashes and
-    lines for signatures. Open the file in a browser to print it or to save it as a PDF.
+    lines for signatures. In the folder where paper ballots were counted, it names the tellers.
+    Open the file in a browser to print it or to save it as a PDF.
 
     Example: quorate election certificate agm --organisation "Hill Rowing Club" --output agm.html
     """
@@ -63,6 +64,7 @@ def certificate(  # noqa: PLR0913 - one argument per option
         results = client.get_results(name)
         require_available(results)
         publication = fetch_publication(client, name, results, language=language.value)
+        publication = with_tellers(client, Path(), publication)
     page = write_certificate(
         publication,
         organisation=organisation,

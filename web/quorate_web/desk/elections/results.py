@@ -9,7 +9,7 @@ from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
 from quorate_counting.publishing.certificate import certificate as word_certificate
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections
-from quorate_office.publishing import find_publication
+from quorate_office.publishing import find_publication, with_tellers
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.request import redirect
 
@@ -35,7 +35,7 @@ async def certificate(ctx: DeskContext) -> Response:
     organisation = ctx.query("organisation")[:MAX_ORGANISATION_LENGTH] or ctx.desk.organisation.name
     localizer = ctx.site.renderer.localizers[ctx.language]
     words = word_certificate(
-        publication,
+        await ctx.desk.run(partial(with_tellers, folder=ctx.desk.folder, publication=publication)),
         organisation,
         lambda microseconds: localizer.format_timestamp(from_microseconds(microseconds)),
         ctx.gettext,
