@@ -29,6 +29,7 @@ from quorate_client import (
 )
 from quorate_client.models import SealedTerms, WrittenElection
 from quorate_counting.definition import Definition
+from quorate_proto import voting_pb2, voting_pb2_grpc
 from quorate_proto.signing.electorate import GUEST, MEMBER
 from quorate_proto.signing.roll import Add
 from quorate_proto.v1 import meeting_pb2, meeting_pb2_grpc, office_pb2, office_pb2_grpc
@@ -138,7 +139,15 @@ def test_a_mark_or_a_phones_ballot_wins_in_a_plain_election(cluster, client):
     assert set(told.values()) == {marks_win, phones_win}
     marked = [n for n in NUMBERS if told[n] == marks_win]
     assert [each.number for each in client.list_paper_marks("plain")] == marked
-    assert client.close_election("plain").outcome == DONE
+    with cluster.channel("n1") as channel:
+        course, by = voting_pb2_grpc.eVotingStub(channel), KEYS[marked[0]]
+        name = voting_pb2.VoterName(name=by.name)
+        response = voting_pb2.Response(value=by.key.sign(course.PreAuth(name).value))
+        token = course.Auth(voting_pb2.AuthRequest(name=name, response=response))
+        vote = voting_pb2.Vote(election_name="plain", choice_name="Ann", token=token)
+        assert course.CastVote(vote).code == 4  # has voted
+        assert client.close_election("plain").outcome == DONE
+        assert course.GetResult(voting_pb2.ElectionName(name="plain")).status == 2  # ongoing
     assert client.get_results("plain").outcome == GetResultsOutcome.AWAITS_PAPER
 
     def count(*papers):
@@ -228,13 +237,14 @@ def test_a_meeting_has_a_guest_a_roll_call_with_paper_and_a_show_of_hands(cluste
     assert client.get_meeting("agm").shown.name == named
     assert client.open_vote("agm", named).entitled.guests == (VISITOR,)
     client.cast_vote(named, [[0]], by=KEYS[1])
-    assert client.mark_paper(named, card).outcome == client.close_election(named).outcome == DONE
+    assert client.mark_paper(named, card).outcome == client.mark_paper(named, 2).outcome == DONE
+    assert client.close_election(named).outcome == DONE
     now = client.get_meeting("agm", numbers=True)
-    assert (now.shown, now.on_paper, now.present) == (None, {card}, {1, 2, VISITOR})
+    assert (now.shown, now.on_paper, now.present) == (None, {2, card}, {1, 2, VISITOR})
     assert (now.current.state, now.current.awaits_paper) == (VoteState.CLOSED, True)
     stack = PaperStack((Papers(BEN, member=3),), bytes(16))
     assert client.count_papers(named, stack, before=0).outcome == DONE
-    assert client.finish_paper(named, marks=1, papers=1).outcome == DONE
+    assert client.finish_paper(named, marks=2, papers=1).outcome == DONE
     called = [(each.member, each.vote, each.on_paper) for each in client.list_roll_call(named)]
     assert called == [(1, ANN, False), (3, BEN, True)]
     shown, held_us = (
@@ -247,17 +257,22 @@ def test_a_meeting_has_a_guest_a_roll_call_with_paper_and_a_show_of_hands(cluste
     assert client.enter_hands("agm", shown, hands).outcome == ActionOutcome.TOO_MANY_HANDS
     assert client.enter_hands("agm", shown, hands, held_us=held_us)
     assert json.loads(client.wait_results(shown).result)["questions"][0]["decision"] == "adopted"
-    with cluster.channel("n1") as channel:
-        for method, request in [
-            (
-                office_pb2_grpc.OfficeServiceStub(channel).ListPaperMarks,
-                office_pb2.ListPaperMarksRequest(name=named),
-            ),
-            (
-                meeting_pb2_grpc.MeetingServiceStub(channel).ListRollCall,
-                meeting_pb2.ListRollCallRequest(vote=named),
-            ),
-        ]:
-            with pytest.raises(grpc.RpcError) as refused:
-                method(request, timeout=10)
-            assert refused.value.code() == grpc.StatusCode.PERMISSION_DENIED
+    marks = office_pb2.ListPaperMarksRequest(name=named, page_size=1)
+    found = pages(cluster, lambda of: office_pb2_grpc.OfficeServiceStub(of).ListPaperMarks, marks)
+    assert [[each.member for each in page.marks] for page in found] == [[2], [3]]
+    votes = meeting_pb2.ListRollCallRequest(vote=named, page_size=1)
+    found = pages(cluster, lambda of: meeting_pb2_grpc.MeetingServiceStub(of).ListRollCall, votes)
+    assert [[each.member for each in page.votes] for page in found] == [[1], [3]]
+
+
+def pages(cluster, method, request):
+    """Return the pages of a list that only officers get."""
+    with cluster.channel("n1") as channel, pytest.raises(grpc.RpcError) as refused:
+        method(channel)(request, timeout=10)
+    assert refused.value.code() == grpc.StatusCode.PERMISSION_DENIED
+    with cluster.officer_channel("n1", "operator") as channel:
+        found = [method(channel)(request, timeout=10)]
+        while found[-1].next_page_token:
+            request.page_token = found[-1].next_page_token
+            found.append(method(channel)(request, timeout=10))
+    return found
