@@ -18,6 +18,7 @@ from quorate_client import (
     SealedStage,
 )
 from quorate_client.errors import local_error
+from quorate_office.awaited_paper import require_no_paper_awaited
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.sealed.key_records import record_opening
@@ -77,6 +78,8 @@ def await_board(client: Client, election: SealedElection) -> SealedElection:
     """Return an election that has ended, once its list of ballots is signed. Raises NotDone."""
     if election.stage in _VOTING and client.cluster_clock() < election.ends:
         return election
+    if election.definition.paper_s:
+        require_no_paper_awaited(client, election.definition.title)
     before = {*_VOTING, SealedStage.CLOSED}
     return _await(client, election, lambda it: it.stage in before, "signed the list of ballots")
 

@@ -43,6 +43,7 @@ from quorate_client import (
 )
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES
+from quorate_office import awaited_paper
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import announcing, setups
@@ -52,6 +53,7 @@ from quorate_office.sealed.actions import (
 from quorate_office.sealed.freezes import abandon_freeze
 from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_office.sealed.setups import find_sealed, join_names
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.booth_manifest import hash_of
 from quorate_record.formats.definition import format_fingerprint
 
@@ -398,7 +400,7 @@ def _show_announced(settings: Settings, name: str) -> None:
     with settings.client() as client:
         election = find_sealed(client, name)
         now = client.cluster_clock()
-        added = client.get_election(name).corrections.added if election.definition.codes else 0
+        listed = client.get_election(name) if election.definition.codes else Election()
     response = election.response
     document = {
         "election": name,
@@ -418,21 +420,29 @@ def _show_announced(settings: Settings, name: str) -> None:
         "on_hold": election.is_on_hold,
         "record_is_behind": response.restored.record_is_behind,
     }
+    if election.definition.paper_s:
+        document["awaits_paper"] = listed.paper.awaited
     if settings.json:
         console.print_json(document)
     else:
         console.print_table(
-            ("", ""), list(_rows(settings, name, election, now, added)), header=False
+            ("", ""), list(_rows(settings, name, election, now, listed)), header=False
         )
 
 
 def _rows(
-    settings: Settings, name: str, election: SealedElection, now: datetime, added: int
+    settings: Settings, name: str, election: SealedElection, now: datetime, listed: Election
 ) -> Iterator[tuple[str, str]]:
     response, stage, d = election.response, election.stage, election.definition
     yield "election", name
     yield "fingerprint", election.fingerprint
-    yield "state", _STAGES.get(stage, stage.name.lower())
+    awaits_paper, added = listed.paper.awaited, listed.corrections.added
+    yield (
+        "state",
+        "closed; waits for paper ballots"
+        if awaits_paper
+        else _STAGES.get(stage, stage.name.lower()),
+    )
     yield "end", format_time(election.ends)
     yield "trustees", ", ".join(trustee.name for trustee in d.trustees)
     if response.voted:
@@ -451,7 +461,7 @@ def _rows(
         return
     command = _next_command(election)
     to_run = command_line("quorate", *command, *with_names(settings.flags(), name))
-    yield "next", _NEXT_STEPS.get(stage, to_run)
+    yield "next", awaited_paper.describe(listed) if awaits_paper else _NEXT_STEPS.get(stage, to_run)
     if stage == SealedStage.OPENING and command == ("record", "fetch"):
         yield "then", "quorate election hand-in FILE, with the file that the trustee sends back"
 
