@@ -1,4 +1,4 @@
-"""The wording of errors about shares, and about a meeting's setting for paper."""
+"""The wording of errors about shares, and about the settings for paper and double majorities."""
 
 from quorate_web.server.i18n import lazy
 
@@ -46,6 +46,10 @@ TEXTS = {
         "fraction, such as 1/2, and not as a number."
     ),
     # Settings
+    "heads-majority-unweighted": lazy(
+        "A majority of both heads and shares needs a vote that is counted by weight. Choose that, "
+        "or untick this rule."
+    ),
     "meeting-paper-impossible": lazy(
         "This meeting was created without the settings that paper ballots need. Create a new "
         "meeting, and allow paper ballots there."
