@@ -86,7 +86,7 @@ def shows_nothing_of(visitor: Visitor, letter: dict[str, str], *, is_offered=Fal
     """`is_offered`: the voter is still logged in, so a button has their name."""
     switch = visitor.page.get_by_role("button", name=f"Switch to {letter['name']}", exact=True)
     expect(switch).to_have_count(int(is_offered))
-    switch.evaluate_all("(all) => all.forEach((each) => each.remove())")
+    switch.evaluate_all("(all) => all.forEach((each) => (each.form ?? each).remove())")
     fields = visitor.page.eval_on_selector_all("input", "all => all.map((each) => each.value)")
     seen = " ".join([visitor.page.url, visitor.page.content(), *fields])
     for private in (letter["name"], letter["code"], "Ann Archer", "Your ballot is cast"):

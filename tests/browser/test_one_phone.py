@@ -11,11 +11,14 @@ from playwright.sync_api import Browser, Page, expect
 
 from quorate_client import ActionOutcome, Client, Hands, MeetingTerms, VoteDraft
 from quorate_counting.rules import Majority
-from quorate_office.meetings import secret
+from quorate_office.meetings import door, secret
 from quorate_office.meetings.changes import create_meeting
+from quorate_office.meetings.guests import add_guest
+from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import CODES_FILE, open_codes
-from support import electorates
+from quorate_office.roll.directory import Directory
+from support import electorates, programs
 from support.cluster import eventually
 from support.pages import Council
 from support.pages.accessibility import barriers
@@ -75,6 +78,13 @@ class Club:
         key = Ed25519PrivateKey.generate().public_key().public_bytes_raw() if is_sealed else b""
         marked = self.office(lambda client: client.mark_paper(election, number, key=key))
         assert marked.outcome == ActionOutcome.DONE
+
+    def count(self, election: str) -> None:
+        """Open the ballots of a secret election whose key the officer holds."""
+        assert self.run("election", "open", election, "--yes").returncode == 0
+
+    def run(self, *words: str):
+        return programs.run("quorate", *words, cwd=self.folder)
 
     def link(self, page: Page, member: str) -> None:
         page.goto(f"{self.site.site_urls[0]}/?link=1&meeting={self.name}#code={self.codes[member]}")
@@ -173,6 +183,8 @@ def test_a_holder_casts_forty_proxies_at_once_through_a_lost_network(
     apart = page.locator(f".ballot[data-card='{cards[0]}']")
     apart.get_by_text("Vote separately").click()
     apart.get_by_label("No", exact=True).check()
+    press(page, "Cast for all")
+    expect(apart).to_contain_text("Cast it first")
     apart.get_by_role("button").click()
     club.mark(vote, cards[1])
     expect(page.locator(".on-paper")).to_contain_text("this ballot is cast on paper")
@@ -210,10 +222,40 @@ def test_a_holder_casts_forty_proxies_at_once_through_a_lost_network(
     assert club.site.cast(vote) == 41
 
 
+def test_a_guest_has_only_the_ballots_of_their_proxies(club: Club, window: Window) -> None:
+    club.meet("guest")
+    club.admit("Hal", "Mia", "Tom")
+
+    def invite(client: Client) -> str:
+        directory = Directory(client, open_codes(club.folder / CODES_FILE))
+        meeting = client.get_meeting("guest")
+        guest = add_guest(directory, meeting, "Gus")
+        for name in AWAY[:2]:
+            door.give_proxy(
+                directory, "guest", MeetingMembers(directory, meeting.terms).find(name), guest
+            )
+        return door.valid_letter(directory, meeting, guest).code
+
+    page, club.codes["Gus"] = window.page, club.office(invite)
+    club.link(page, "Gus")
+    expect(page.locator(".panel")).to_contain_text("to vote for the members whom you represent")
+    press(page, "Check in")
+    expect(page.locator("#meeting")).to_contain_text("You are checked in")
+    vote = club.open_secret("Sell the boat?")
+    expect(page.locator(".ballot h3")).to_contain_text([f"For {name}" for name in AWAY[:2]])
+    page.locator(".all-ballots").get_by_label("Yes").check()
+    assert not barriers(page, "one-phone-guest", "phone")
+    press(page, "Cast for all")
+    expect(page.locator(".all-ballots")).to_contain_text("Ballots cast: 2 of 2.")
+    expect(page.locator("#meeting > .note")).to_have_count(0)
+    assert club.site.cast(vote) == 2
+
+
 def test_a_couple_takes_turns_in_the_booth_and_neither_sees_the_other_vote(
     club: Club, window: Window
 ) -> None:
-    codes = club.office(lambda it: electorates.announce(it, club.folder, "chair", electorates.HELD))
+    kind = f"{electorates.HELD}\nmin_cast = 2"
+    codes = club.office(lambda client: electorates.announce(client, club.folder, "chair", kind))
     first = window.open(f"/booth/?link=1#code={codes['Mia']}")
     first.get_by_label("Ben").check()
     window.page = window.context.new_page()
@@ -232,7 +274,13 @@ def test_a_couple_takes_turns_in_the_booth_and_neither_sees_the_other_vote(
     expect(page.locator("main")).to_contain_text("this page hides how you voted")
     expect(page.get_by_text("Save my ballot file")).to_have_count(0)
     assert not barriers(page, "one-phone-booth", "phone")
+    club.site.close("chair")
+    club.count("chair")
+    press(page, "Check again")
+    expect(page.locator("main")).to_contain_text("Your vote was counted")
+    assert "Ben" not in page.content()
     window.open(f"/booth/?link=1#code={codes['Mia']}")
+    expect(page.get_by_text("Show how I voted")).to_be_visible()
     expect(page.get_by_text("Save my ballot file")).to_have_count(1)
     press(page, "Log everybody out")
     for each in (first, page):
@@ -261,6 +309,10 @@ def test_a_mark_for_paper_wins_the_race_and_then_replaces_the_ballot(
     window.open(link)
     expect(page.locator("main")).to_contain_text("Only your paper ballot counts, so you cannot")
     assert not barriers(page, f"one-phone-paper-{name}", "phone")
+
+    (club.folder / "code").write_text(codes[voter])
+    refused = club.run("vote", name, "Ann", "--code-from", "code")
+    assert (refused.returncode, noted[1:] in refused.stderr) == (3, True)
 
     club.site.close(name)
     waits = "The count waits for the paper ballots, at the latest until"

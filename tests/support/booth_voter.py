@@ -5,6 +5,8 @@ from urllib.parse import urlencode
 
 from playwright.sync_api import Browser, BrowserContext, Page, Request, expect
 
+_OF_LOGINS = ("quorate-booth", "quorate-several")
+
 
 class Visitor:
     """Her page. `sent`: address and body of each request; `complaints`: of the browser.
@@ -77,10 +79,9 @@ class Visitor:
         return self.save("Save my ballot file", file)
 
     def stored(self) -> dict[str, str]:
-        """Return the browser's local storage, without the list of its logins to the booth."""
+        """Return the browser's local storage, without what it knows of logins to the booth."""
         entries: dict[str, str] = self.page.evaluate("() => ({ ...localStorage })")
-        entries.pop("quorate-booth", None)
-        return entries
+        return {name: each for name, each in entries.items() if name not in _OF_LOGINS}
 
     def come_back(self, file: Path, number: int | None = None) -> None:
         """Open a ballot file. Without a link, the page asks for the number on the letter."""

@@ -8,14 +8,16 @@ from urllib.parse import urlencode
 
 import pytest
 
-from quorate_client import Client
+from quorate_client import Client, Profile, Unknown
 from quorate_office.meetings.votes import annul_vote, draft_of, motion
+from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.live_meetings import MAX_PHONES
 from quorate_web.server.session import decode_session, decode_value
 from support.cluster import eventually
 from support.pages import CAST, Council
 from support.pages.council import KINDS
 from support.pages.meeting import ROOF, Assembly, Stream
+from support.web_app import web_app
 
 pytestmark = pytest.mark.cluster
 
@@ -73,6 +75,30 @@ def test_a_holder_without_scripts_casts_the_same_answer_for_all(council: Council
     assert "A ballot was cast already" in holder.press(page, "Cast for all", {"q0": "0"}).text
     council.close(vote)
     assert council.results(vote)[0].counts[:2] == (2, 1)
+
+
+def test_a_form_for_all_says_which_ballots_are_done_and_can_be_sent_again(
+    council: Council, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    meeting, holder, *away = Assembly(council), *(council.someone() for _ in range(3))
+    meeting.admit(holder)
+    cards = [meeting.give_proxy(member, holder) for member in away]
+    vote, cast_vote = meeting.open(), ClusterClient.cast_vote
+
+    async def lose_cards(client, *args, card, **options):
+        if card in cards:
+            raise Unknown("lost", b"")
+        return await cast_vote(client, *args, card=card, **options)
+
+    with web_app(Profile.load(council.cluster.folder)) as holder.site_url:
+        with monkeypatch.context() as broken:
+            broken.setattr(ClusterClient, "cast_vote", lose_cards)
+            partly = holder.press(meeting.enter(holder), "Cast for all", {"q0": "1"})
+        assert (partly.status, partly.text.count("The ballot is counted.")) == (503, 1)
+        assert "Not every ballot is confirmed" in partly.text
+        assert holder.press(partly, "Cast for all").text.count("The ballot is counted.") == 3
+    council.close(vote)
+    assert council.results(vote)[0].counts[:2] == (0, 3)
 
 
 def test_a_stream_sends_only_the_items_of_the_agenda_that_change(council: Council) -> None:

@@ -88,10 +88,11 @@ class Member:
         """Return the member's standing. A vote that is newer than `mine` has no ballot yet."""
         mine, vote, number = self.mine, snapshot.vote, self.mine.number
         present = number in snapshot.meeting.present
+        names = (self._names.get(each.member, "") for each in snapshot.holds.get(number, ()))
         standing = Standing(
             present,
             mine.represented_by if number in snapshot.holders else "",
-            tuple(self._names.get(each.member, "") for each in snapshot.holds.get(number, ())),
+            tuple(sorted(names, key=str.casefold)),
             0 if present or snapshot.meeting.terms.self_check_in else number,
             is_guest=mine.is_guest,
         )
@@ -101,12 +102,13 @@ class Member:
         weight_of, marked = snapshot.weight_of, snapshot.meeting.on_paper
         own = number in snapshot.voters
         ballots = [Ballot(0, "", weight_of(number), 0 in voted, number in marked)] if own else []
-        ballots += [
+        held = [
             Ballot(
                 card, self._names.get(member, ""), weight_of(card), card in voted, card in marked
             )
             for member, _, card in snapshot.cards.get(number, ())
         ]
+        ballots += sorted(held, key=lambda each: each.name.casefold())
         barred = ""
         if number in vote.draft.excluded:
             barred = "excluded"

@@ -27,6 +27,7 @@ if (canFetch) {
   if ("hasSecrets" in texts) loadSecrets().catch(() => {}); // while this server is alive
   root.addEventListener("submit", submit);
   root.addEventListener("change", keepBlankApart);
+  for (const type of ["change", "click"]) root.addEventListener(type, noteAnswer);
   follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, item, agenda, status: quorum, lost });
 }
 
@@ -156,6 +157,12 @@ function say(form, text, isError = false) {
   Object.assign(status, { textContent: text, className: isError ? "flaw" : "hint" });
 }
 
+/** Note that a ballot has an answer of its own, which the form for all must not overrule. */
+function noteAnswer({ type, target }) {
+  const isAnswer = type === "change" || target.closest("button[type=button]");
+  if (isAnswer) target.closest(".question, .tick")?.closest("form").setAttribute("data-changed", "");
+}
+
 /** Untick "blank" when an answer is given. */
 function keepBlankApart({ target }) {
   const blank = target.closest(".question")?.nextElementSibling?.querySelector(".tick > input");
@@ -195,6 +202,8 @@ async function send(form, fields) {
 const pendingForms = (all) =>
   [...root.querySelectorAll(".ballot form:not([data-sending])")].filter((each) => each.elements.vote.value === all.elements.vote.value);
 
+const answersOf = (form) => String(new URLSearchParams([...new FormData(form)].filter(([name]) => /^q\d/.test(name))));
+
 /** Name only the pending ballots in the form for all, and hide it once there are none. */
 function updateAll() {
   const all = root.querySelector(".all-ballots form:not([data-sending])");
@@ -213,6 +222,12 @@ async function castAll(all) {
   const named = new FormData(all).getAll("card");
   const [first, ...others] = pendingForms(all).filter((each) => named.includes(each.elements.card.value));
   if (!first) return;
+  const apart = [first, ...others].find((each) => "changed" in each.dataset && answersOf(each) !== answersOf(all));
+  if (apart) {
+    apart.closest("details")?.setAttribute("open", "");
+    say(apart, texts.castFirst, true);
+    return apart.querySelector(":scope > button").focus();
+  }
   let cast = 0;
   const progress = () => texts.progress.replace("{cast}", cast).replace("{count}", others.length + 1);
   const sendOne = async (form) => {

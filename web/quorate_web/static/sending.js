@@ -1,7 +1,7 @@
 // Failover for forms and links: the page stays until one of the web servers has answered. Each server
 // gets the same form with the same id, so a ballot counts once. Without this script, or in a browser
 // that lacks what it needs, forms and links work as usual and the voter opens another address by hand.
-import { forgetCode, otherTabs } from "/booth/voter/remembered_code.js";
+import { forgetLogins, otherTabs } from "/booth/voter/remembered_code.js";
 import { canFetch, findServer, moveTo, request, servers, voidLogin } from "/looks/servers.js";
 
 // Without `submitter` (Safari before 15.4) "Change it" could not be told from "Cast my ballot".
@@ -58,7 +58,7 @@ async function cast(form) {
 }
 
 async function logOut(form) {
-  forgetCode();
+  forgetLogins();
   otherTabs?.postMessage({ name: form.querySelector("bdi")?.textContent }); // a booth in another tab ends too
   const found = await findServer();
   if (found) return submit(form, found.server, "/logout");

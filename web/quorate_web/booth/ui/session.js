@@ -12,7 +12,7 @@
  */
 
 import { endPlainLogin, switchPlainLogin } from "../api/http.js";
-import { boothLogins, forgetInTab, otherTabs, rememberInTab, treatDeviceAsShared } from "../voter/remembered_code.js";
+import { boothLogins, forgetInTab, forgetLogins, hasSeveralVoters, otherTabs, rememberInTab, treatDeviceAsShared } from "../voter/remembered_code.js";
 import { make } from "./dom.js";
 import { localized } from "./i18n.js";
 import { closeSteps, startSteps } from "./navigation.js";
@@ -77,18 +77,18 @@ export function startSession(loggedIn, logins) {
  */
 export function identify({ name, displayName = name, number }, others = [], isRemembered = false) {
   owner = { name, number };
-  hidesVote = isRemembered && others.length > 0;
+  hidesVote = hasSeveralVoters(others.length > 0) && isRemembered;
   if (name) {
     leadPlainPagesTo(name);
     otherTabs?.postMessage({ arrived: name });
   }
   const who = make(
     "div",
-    { class: "who" },
+    { class: others.length ? "who shared" : "who" },
     displayName ? localized("who.name", { name: displayName }) : localized("who.number", { number: String(number) }),
     make("button", { type: "button", class: "plain", onclick: logOut }, localized(others.length ? "who.log-out-all" : "who.log-out")),
   );
-  startSteps(make("div", {}, who, others.length > 0 && switches(others)));
+  startSteps(make("div", { class: "banner" }, who, others.length > 0 && switches(others)));
 }
 
 /** Return the logins of this browser, one for each voter. @returns {Promise<Login[]>} */
@@ -120,7 +120,8 @@ async function pauseUnless(name) {
   isPaused = true;
   closeSteps();
   forgetInTab();
-  document.getElementById("main")?.append(make("h1", {}, localized("who.paused")), switches(await allLogins()));
+  const out = make("button", { type: "button", class: "plain", onclick: logOut }, localized("who.log-out-all"));
+  document.getElementById("main")?.append(make("h1", {}, localized("who.paused")), switches(await allLogins()), out);
 }
 
 function logOut() {
@@ -130,6 +131,7 @@ function logOut() {
 
 async function leave() {
   treatDeviceAsShared(); // a login that is still under way keeps nothing either
+  forgetLogins();
   closeSteps();
   document.getElementById("main")?.append(make("h1", {}, localized("who.logged-out")));
   const server = await endPlainLogin().catch(() => null);

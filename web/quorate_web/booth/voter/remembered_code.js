@@ -16,6 +16,7 @@ import { readEntry, removeEntry, shiftEntries, writeEntry } from "./storage.js";
 const NAME = "quorate-login";
 const TAB_LOGIN_S = 3600; // as long as a login to the plain pages
 const BOOTH_LOGINS = "quorate-booth";
+const SEVERAL = "quorate-several";
 const MAX_LOGINS = 4; // as in session.py
 /** The entries of the plain pages' logins, the latest first. Some are of logins that were replaced. */
 const ENTRIES = Array.from({ length: 2 * MAX_LOGINS }, (_, at) => (at ? `${NAME}-${at}` : NAME));
@@ -99,6 +100,22 @@ export function forgetCode() {
   for (const each of [...ENTRIES, BOOTH_LOGINS]) removeEntry(each);
   forgetInTab();
   setTabKey("", 0);
+}
+
+/** Return whether several voters have been logged in at once since the last log-out. @param {boolean} areNow */
+export function hasSeveralVoters(areNow) {
+  try {
+    if (areNow) localStorage.setItem(SEVERAL, "1");
+    return localStorage.getItem(SEVERAL) !== null;
+  } catch {
+    return areNow; // storage is blocked
+  }
+}
+
+/** Forget all that this browser knows of logins, because they end. */
+export function forgetLogins() {
+  forgetCode();
+  removeEntry(SEVERAL);
 }
 
 const tabKey = () => /(?:^|; )booth=([\w-]{42}[AEIMQUYcgkosw048])(?:;|$)/.exec(document.cookie)?.[1];
