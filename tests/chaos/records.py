@@ -106,7 +106,8 @@ class SealedElection:
 
     `stage`: how far it came, by its name in `SealedStage`; `ballots`: every voter's files, with the
     receipts that they got; `records`: as they were fetched on the way, by when; `finals`: the
-    record as each node has it when everything is mended; empty: it gave none.
+    record as each node has it when everything is mended; empty: it gave none; `marks`: the key
+    of each acknowledged mark for a paper ballot, by number.
     """
 
     name: str
@@ -115,6 +116,30 @@ class SealedElection:
     ballots: tuple[bytes, ...]
     records: Mapping[str, bytes]
     finals: Mapping[str, bytes]
+    marks: Mapping[int, bytes] = field(default_factory=dict[int, bytes])
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PaperFinal:
+    """A node's marked numbers, its result's counts, and what that result states about paper."""
+
+    marks: tuple[int, ...]
+    counts: tuple[int, ...]
+    stated: Mapping[str, int]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PaperElection:
+    """A plain election in which phones voted for the first choice, and papers for the second.
+
+    `races`: the outcomes of each number's mark and online ballot; `papers`: how many were
+    acknowledged; `finals`: by node, when everything is mended.
+    """
+
+    name: str
+    races: Mapping[int, tuple[str, str]]
+    papers: int
+    finals: Mapping[str, PaperFinal] = field(default_factory=dict[str, PaperFinal])
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -134,6 +159,7 @@ class Run:
     began_us: int = 0  # wall clock at second 0, since 1970; 0: not known
     copies: tuple[Copy, ...] = ()
     sealed: tuple[SealedElection, ...] = ()
+    paper: tuple[PaperElection, ...] = ()
     proxy_votes: int = 0  # the meeting's votes that were judged, and had a ballot by proxy
     erased: int = 0  # voters whose election was deleted, and whose name was erased
     rekey_races: int = 0  # codes that an officer tried to replace while their holders voted

@@ -20,7 +20,7 @@ from chaos.nemesis import Nemesis
 from chaos.nodes import NodeEnded
 from chaos.program import origin_of
 from chaos.progress import follow
-from chaos.records import Copy, NodeFinal, Run, SealedElection
+from chaos.records import Copy, NodeFinal, PaperElection, Run, SealedElection
 from chaos.schedule import Planned, schedule
 from chaos.stage import SNAPSHOT_ENTRIES, Stage
 from quorate_client import QuorateError
@@ -101,6 +101,7 @@ class _Scene:
         self._finals: tuple[NodeFinal, ...] = ()
         self._stopped = ""
         self._copies: list[Copy] = []
+        self._paper: tuple[PaperElection, ...] = ()
         self._sealed: tuple[SealedElection, ...] = ()
         self._stores: dict[str, StoreFinal] = {}
         self._statements: dict[str, bytes] = {}
@@ -156,6 +157,7 @@ class _Scene:
         await stage.wait_ready()
         await load.read_again()
         self._stores = await load.stores()
+        self._paper = await load.paper()
         self._sealed = await load.sealed()
         await stage.each(stage.kill)
         self._statements = {name: _statements(stage.data(name)) for name in stage.names}
@@ -183,6 +185,7 @@ class _Scene:
             began_us=self._load.began_us,
             copies=tuple(self._copies),
             sealed=self._sealed,
+            paper=self._paper,
             proxy_votes=self._load.meeting.judged,
             erased=len(self._load.leavers.erased),
             rekey_races=self._load.rekeying.races,

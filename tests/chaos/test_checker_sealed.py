@@ -68,6 +68,12 @@ def test_a_ballot_on_the_board_is_a_voters_and_has_a_receipt() -> None:
     assert rules(replace(left(), ballots=(unfinished, *others))) == {"no-receipt"}
 
 
+def test_an_acknowledged_mark_is_in_the_log_and_excludes_an_online_ballot() -> None:
+    voted = min(closed().numbers.values())
+    assert rules(replace(left(), marks={999: bytes(32)})) == {"marks-differ"}
+    assert "mark-and-ballot" in rules(replace(left(), marks={voted: bytes(32)}))
+
+
 def test_all_nodes_have_the_same_record_in_the_end() -> None:
     assert rules(replace(left(), finals={**left().finals, "n3": b""})) == {"records-differ"}
 

@@ -21,6 +21,7 @@ What it holds a cluster to, and the rules by which a violation goes:
 9. All but 6 and 8 is true of a cluster, too, that was restored from a backup: of what was promised
    before (`copies`).
 10. The officers' store loses and doubles no commit, and its lease has one holder (`store`).
+11. Nobody has both a mark and an online ballot, and every mark and paper counts once (`paper`).
 
 A NOT_DONE is taken at its word: what was only ever told so is not counted. So is a rejection.
 Elections must be created, and everything asked again, within the record.
@@ -34,6 +35,7 @@ from chaos.checker.existence import check_existence
 from chaos.checker.finals import check_finals
 from chaos.checker.history import History
 from chaos.checker.orders import check_orders
+from chaos.checker.paper import check_paper
 from chaos.checker.restores import as_run
 from chaos.checker.service import check_service
 from chaos.checker.store import check_store
@@ -59,6 +61,7 @@ def check(run: Run) -> Verdict:
             *verdict.violations,
             *check_service(history),
             *check_sealed(run),
+            *check_paper(run),
             *(
                 Violation(found.rule, f"{name}: {found.what}")
                 for name, copy in copies

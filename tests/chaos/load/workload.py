@@ -21,13 +21,14 @@ from chaos.load.importing import Importer
 from chaos.load.leavers import Leavers
 from chaos.load.meetings import Meeting
 from chaos.load.officer import Holding
+from chaos.load.paper import PaperVoting
 from chaos.load.reading import Reader
 from chaos.load.recorder import Recorder, pause
 from chaos.load.rekeying import Rekeying
 from chaos.load.restores import ask_copy
 from chaos.load.voters import People
 from chaos.load.voting import Voting
-from chaos.records import Backup, Copy, NodeFinal, Op, SealedElection
+from chaos.records import Backup, Copy, NodeFinal, Op, PaperElection, SealedElection
 from chaos.sealed.finals import finals_of as sealed_finals_of
 from chaos.sealed.workload import SealedHolding
 from quorate_client import AsyncClient, Profile
@@ -86,6 +87,7 @@ class Workload:
         self.meeting = Meeting(self._recorder, rng)
         self.leavers = Leavers(self._recorder, rng)
         self.rekeying = Rekeying(self._recorder, rng)
+        self._paper = PaperVoting(self._recorder, rng)
         self.store_calls: Sequence[StoreCall] = ()
         self._slips = Slips(self._recorder, self._people, self._voting, rng)
         self._folder = Path(self._stack.enter_context(TemporaryDirectory(prefix="quorate-chaos-")))
@@ -156,6 +158,7 @@ class Workload:
             begin(self._slips.keep_withdrawing(officer, stopping))
             begin(self.leavers.keep_leaving(officer, stopping))
             begin(self.rekeying.keep_racing(officer, stopping))
+            begin(self._paper.keep_racing(officer, stopping))
             if size.sealed:
                 begin(self._sealed.keep_holding(stopping))
             for number in range(size.casters):
@@ -206,6 +209,11 @@ class Workload:
         """Ask every node for the officers' store."""
         names = [node.name for node in self._profile().nodes]
         return {name: await store_final(await self._one_node(name)) for name in names}
+
+    async def paper(self) -> tuple[PaperElection, ...]:
+        """Ask every node for the marks and the result of every plain election with paper."""
+        nodes = {node.name: await self._one_node(node.name) for node in self._profile().nodes}
+        return await self._paper.finals(nodes)
 
     async def sealed(self) -> tuple[SealedElection, ...]:
         """Ask every node for the record of every sealed election."""

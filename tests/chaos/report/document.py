@@ -33,6 +33,7 @@ def document(run: Run, verdict: Verdict) -> dict[str, object]:
     - `proxy_votes`: the meeting's votes that were judged, and had a ballot by proxy
     - `erased`: voters whose election was deleted, and whose name was erased
     - `rekey_races`: codes that an officer tried to replace while their holders voted
+    - `paper_races`: members of plain elections whom an officer tried to mark while they voted
     - `store_commits`: the commits that the officers' store has in the end
     - `violations`: `count`, and the `first` 50: `rule` and `what`
 
@@ -90,6 +91,7 @@ def _found(run: Run, verdict: Verdict, numbers: Figures) -> dict[str, object]:
         "proxy_votes": run.proxy_votes,
         "erased": run.erased,
         "rekey_races": run.rekey_races,
+        "paper_races": sum(len(each.races) for each in run.paper),
         "store_commits": max((len(store.records) for store in run.stores.values()), default=0),
         "sealed": {
             "held": len(run.sealed),

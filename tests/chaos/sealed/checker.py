@@ -8,6 +8,8 @@
 4. Nobody has signed two things that exclude one another, in whichever record, and no node has
    written down two to sign: `signed-twice`.
 5. It comes to its end, unless officers have annulled it: `sealed-unfinished`.
+6. Its log has exactly the acknowledged marks for paper, and nobody who is marked has an online
+   ballot: `marks-differ`, `mark-and-ballot`.
 """
 
 from collections import Counter
@@ -55,6 +57,16 @@ def _judge(election: SealedElection) -> Iterator[tuple[str, str]]:
         yield "signed-twice", twice.signer.hex()
     if books and books[0].board is not None:
         yield from _compare(election, books[0])
+        yield from _compare_marks(election, books[0])
+
+
+def _compare_marks(election: SealedElection, book: Record) -> Iterator[tuple[str, str]]:
+    logged = [each.payload["number"] for each in book.actions if each.what == "paper"]
+    if Counter(logged) != Counter(election.marks.keys()):
+        yield "marks-differ", f"the log has {logged}, and {[*election.marks]} were acknowledged"
+    for row in book.rows:
+        if election.marks.get(row.number, row.key) != row.key:
+            yield "mark-and-ballot", f"number {row.number}"
 
 
 def _stated_twice(file: bytes) -> Iterator[str]:

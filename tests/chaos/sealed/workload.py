@@ -5,7 +5,7 @@ Rule 2. Of a definition whose nodes have left, or got new keys, no majority may 
 election is annulled.
 Rule 3. One at least is held: after the load where the roll has grown faster than it was frozen.
 Rule 4. Every other one has an electorate and is for members only. Some of its codes are replaced
-while their holders vote.
+while their holders vote. Other jurors are marked for paper meanwhile, and an officer casts that.
 What stays is for the checker: everybody's ballot files, and the record whenever it was fetched.
 """
 
@@ -13,7 +13,7 @@ import asyncio
 import random
 import secrets
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -22,7 +22,9 @@ from pathlib import Path
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from chaos.load.importing import enroll
+from chaos.load.leavers import insist
 from chaos.load.officer import FEE, answer_to
+from chaos.load.paper import PAPER_S, RETURNED
 from chaos.load.recorder import AGAIN_S, Recorder, pause
 from chaos.load.rekeying import rekey, write_electorate
 from chaos.records import SealedElection
@@ -30,9 +32,12 @@ from quorate_client import ActionOutcome, AsyncClient, QuorateError, SealedStage
 from quorate_client.models import CastSealedBallotOutcome, SealedTerms, WrittenElection
 from quorate_counting.definition import Definition as Asked
 from quorate_proto.signing.encoding import digest, to_base64
+from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
 from quorate_record.crypto.trustee_keys import TrusteeKeys, derive_keys
+from quorate_record.formats import signed_messages
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.session import RefusedError
+from quorate_record.voters.ballot_file import BallotFile
 from support.entries import Entries
 from support.sealed.on_nodes import CHAIR, accepted, opened
 
@@ -42,6 +47,7 @@ TERMS = SealedTerms((TRUSTEE,), min_cast=1, min_class=1, wait_board=0, wait_last
 OPEN_S = (3.5, 6.0)
 TWO_BALLOTS = 0.25  # how often a juror seals a second one, and sends both
 REKEYED, RACE_S = 0.5, 0.5  # how often a code is replaced, and how long after voting with it began
+MARKED = 0.4  # how often an officer tries to mark a juror instead
 PAUSE_S, LONGER = 12.0, 1.5  # in which the roll goes on; each record has all acts before it
 FIRST_S = 30.0  # after the load, for one to begin in which most vote: a busy machine lets few
 MAX_STRETCH = 4
@@ -53,6 +59,7 @@ class Held:
     """One election. `last`: how far it was when somebody looked, and what went wrong then.
 
     `timeout_s`: how long after its end somebody still works for its outcome.
+    `marks`: the keys of those that were acknowledged; `papers`: how many of them have cast.
     """
 
     definition: Definition
@@ -65,6 +72,10 @@ class Held:
     is_handed_in: bool = False
     last: str = ""
     cast: int = 0
+    marks: dict[int, bytes] = field(default_factory=dict[int, bytes])
+    papers: int = 0
+    is_voting_done: bool = False
+    is_paper_done: bool = False
 
     @property
     def is_lively(self) -> bool:
@@ -90,6 +101,7 @@ class Held:
             ballots=tuple(file.read_bytes() for file in self.files),
             records=self.records,
             finals=finals,
+            marks=self.marks,
         )
 
 
@@ -142,8 +154,8 @@ class SealedHolding:
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._see_through(held))
             tasks.create_task(self._withdraw(held))
-            for juror in self._jurors:
-                tasks.create_task(self._vote(held, juror))
+            await asyncio.gather(*(self._vote(held, juror) for juror in self._jurors))
+            held.is_voting_done = True
         return True
 
     async def _are_enrolled(self) -> bool:
@@ -199,7 +211,7 @@ class SealedHolding:
             return None
         (entries, head), read_token = found, secrets.token_bytes(32)
         keys = derive_keys(secrets.token_bytes(32), entries.id)
-        asked = replace(written.definition, codes="election", audience="members")
+        asked = replace(written.definition, codes="election", audience="members", paper_s=PAPER_S)
         with suppress(QuorateError):
             preview = await client.define_sealed(
                 WrittenElection(asked.title, asked, TERMS),
@@ -258,9 +270,19 @@ class SealedHolding:
                 await client.submit_action_once("outcome" if is_counted else "confirm", about)
             case _ if await _have_left(client, definition):
                 await client.submit_action_once("annul", about | {"reason": "its nodes have gone"})
+            case SealedStage.CLOSED if held.entries and held.is_voting_done:
+                await self._finish_paper(client, held)
             case _:
                 pass
         return False
+
+    async def _finish_paper(self, client: AsyncClient, held: Held) -> None:
+        if not held.is_paper_done:
+            name = held.definition.title
+            told = await client.finish_paper(name, marks=len(held.marks), papers=held.papers)
+            held.is_paper_done = told.outcome != ActionOutcome.ELECTION_OPEN
+            if told.outcome == ActionOutcome.PAPERS_DIFFER:
+                self._recorder.unexpected.append(f"{name} has other marks or papers than were told")
 
     async def _fetch(self, client: AsyncClient, held: Held) -> bytes:
         """Return the record as some node has it now, and keep it."""
@@ -276,9 +298,34 @@ class SealedHolding:
         count = 2 if self._rng.random() < TWO_BALLOTS else 1
         by = juror if held.entries is None else held.entries.key(juror.name)
         ballots = (self._cast(held, by, number) for number in range(count))
-        is_rekeyed, *cast = await asyncio.gather(self._rekey(held, juror.name), *ballots)
-        if is_rekeyed and any(cast):
-            self._recorder.unexpected.append(f"{juror.name} got a new code despite a sealed ballot")
+        rival = self._mark if held.entries and self._rng.random() < MARKED else self._rekey
+        has_won, *cast = await asyncio.gather(rival(held, juror.name), *ballots)
+        if has_won and any(cast):
+            self._recorder.unexpected.append(f"{juror.name} has a ballot despite {rival.__name__}")
+
+    async def _mark(self, held: Held, name: str) -> bool:
+        """Try to mark a juror, and then mostly cast their paper. Return whether they are marked."""
+        definition, number = held.definition, held.entries.numbers[name]
+        key = Ed25519PrivateKey.generate()
+        public = key.public_key().public_bytes_raw()
+        await asyncio.sleep(self._rng.uniform(0.0, RACE_S / 2))
+        async with self._connect() as client:
+            mark = partial(client.mark_paper, definition.title, number, key=public)
+            told = await insist(partial(mark, act_id=secrets.token_bytes(16)))
+        if told.outcome != ActionOutcome.DONE:
+            return False
+        held.marks[number] = public
+        if self._rng.random() < RETURNED:
+            vote, seed = ([0], [self._rng.randrange(2)]), secrets.token_bytes(SEED_BYTES)
+            ballot = seal_ballot(definition, 1, public, vote, seed).cast
+            signature = key.sign(signed_messages.ballot(definition.e, public, ballot))
+            file = self._folder / f"{definition.title}-{name}-paper.ballot"
+            paper = BallotFile(definition, number, 1, public, vote, seed, signature)
+            file.write_bytes(paper.written)
+            held.files.append(file)
+            is_cast = await self._send(held, file)
+            held.papers += is_cast
+        return True
 
     async def _rekey(self, held: Held, name: str) -> bool:
         """Perhaps replace a juror's code, and vote with the new one. Return whether it was."""
@@ -295,15 +342,24 @@ class SealedHolding:
         """Seal a ballot, and send it until it is refused for good or cast. Return which."""
         file = self._folder / f"{held.definition.title}-{juror.name}-{number}.ballot"
         vote = [[self._rng.randrange(len(CHAIR.choices))], [self._rng.randrange(2)]]
+
+        async def seal(client: AsyncClient) -> None:
+            election = await client.get_sealed_election(held.definition.title, e=held.definition.e)
+            await client.seal_vote(election, vote, file, by=juror)
+
+        return await self._send(held, file, seal)
+
+    async def _send(
+        self, held: Held, file: Path, seal: Callable[[AsyncClient], Awaitable[None]] | None = None
+    ) -> bool:
+        """Send a ballot's file, which `seal` first writes. Return whether it is cast."""
         async with self._connect() as client:
             while not held.is_over:
                 try:
-                    if file not in held.files:
+                    if seal and file not in held.files:
                         if time.time() > held.ends_s:
                             return False
-                        name, e = held.definition.title, held.definition.e
-                        election = await client.get_sealed_election(name, e=e)
-                        await client.seal_vote(election, vote, file, by=juror)
+                        await seal(client)
                         held.files.append(file)
                     told = await client.cast_sealed(file)
                     held.cast += told.is_cast
