@@ -275,3 +275,15 @@ def test_no_mail_is_written_while_a_misdirected_code_works(client, letters, monk
     with lock_code_list(letters.path), pytest.raises(LocalError, match="another command"):
         address_book(client, letters, invitation)
     assert address_book(client, letters, invitation).letters([name])[0].code != old.code
+
+
+def test_bad_input_at_the_door_gets_an_answer(ada, client, letters):
+    begin(client, letters, "odd")
+    fields = ["q", "added", "member", "holder", "guest", "arrives", "display_name", "none_of"]
+    posts = ["find", "check", "code", "add", "proxy", "proxy/revoke"]
+    for value in ("", "\0", "'\"<,%", "9" * 30, "\u00b2", "\u0308 \u202e", "ue " * 999):
+        form = dict.fromkeys(fields, value) | {"name": "odd", "weight": "1"}
+        pages = [ada.browser.get(f"/meeting/{it}", params=form) for it in ("door", "members")]
+        pages += [ada.browser.post(f"/meeting/{it}", data=form) for it in posts]
+        guest = ada.browser.post("/meeting/proxy", data=form | {"member": "Hans"})
+        assert [each.url for each in (*pages, guest) if each.status_code >= 500] == [], value
