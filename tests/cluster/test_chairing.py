@@ -104,7 +104,7 @@ def test_hands_replace_an_open_vote_only_after_every_check(owners):
     form = owners.follow("Show of hands instead")
     assert "Members entitled to vote: 5. Their shares add up to 800.00." in form
     assert "annuls its ballots (1 so far)" in form
-    assert "many is not a valid share" in desk.press("Show the outcome", {"weights0": "many"})
+    assert "is not a valid share" in desk.press("Show the outcome", {"weights0": "many"})
     assert "had only 800.00" in desk.press("Show the outcome", {"weights0": "800,01"})
     typed = {"weights0": "125,50", "weights1": "300"}
     assert "Rejected" in desk.press("Show the outcome", typed)
@@ -112,9 +112,10 @@ def test_hands_replace_an_open_vote_only_after_every_check(owners):
     assert [(it.state, it.ballots) for it in owners.meeting.votes] == [(VoteState.OPEN, 1)]
 
     desk.press("Annul the ballots", times=2)
-    assert "These figures are shares" in owners.chair("Tied")
+    assert "300.00 no, 0.00 abstained" in owners.chair("Tied")
     desk.press("Record the casting vote", {"answer": "yes"})
     assert "Show of hands" in owners.projector()
+    assert "These figures are shares" in owners.screen.text
     assert "Adopted by the chair's casting vote" in owners.screen.text
     assert [it.state for it in owners.meeting.votes] == [VoteState.ANNULLED, VoteState.PUBLISHED]
 
@@ -166,7 +167,13 @@ def test_hands_are_entered_after_the_end_with_the_attendance_of_their_time(owner
     held = datetime.now(UTC)
     owners.run("check-out Ada")
     assert "only 3 members" in owners.run("hands 1 --for 5 --yes", 3)
+    owners.run("check-out Bob Cyd Dan")
     owners.run("end --yes")
+    owners.chair()
+    assert "entitled to vote: 0. That was at the end" in owners.follow("Enter a show of hands")
+    assert "Enter when the show" in owners.desk.press("Show the outcome", {"heads0": "5"})
+    typed = {"held": "2001-01-01T20:00"}
+    assert "a time during the meeting" in owners.desk.press("Show the outcome", typed)
     assert "--held" in owners.run("hands 1 --for 5 --yes", 6)
     late = (held + timedelta(hours=1)).isoformat()
     assert "not during the meeting" in owners.run(f"hands 1 --for 5 --yes --held {late}", 6)
@@ -226,3 +233,23 @@ def test_a_vote_with_only_marks_closes_and_waits_for_its_papers(owners):
     owners.cast("Bob", YES)
     desk.press("Close the vote")  # without marks, that is all
     owners.chair("Adopted")
+
+
+def test_a_secret_vote_is_counted_by_itself_once_its_papers_are_finished(owners):
+    desk, client = owners.desk, owners.client
+    owners.run("add 'Dismiss the manager?' --secret --one-vote-each")
+    owners.chair()
+    desk.press("Allow paper")
+    assert "does not let officers see who has voted" in desk.press("Open the vote")
+    vote = owners.meeting.current.name
+    for member in ("Ada", "Bob"):
+        key, file = client.voter_by_code(code=owners.letter(member).code), Path(f"{member}.ballot")
+        client.seal_vote(client.get_sealed_election(vote), [[YES]], file, by=key)
+        assert client.cast_sealed(file).is_cast
+    assert main(["paper", "mark", vote, "Cyd"]) == 0
+    assert "Only 2 voted online" in desk.press("Close the vote")
+    assert "would not be counted" not in desk.text
+    assert "Enter the paper ballots" in desk.press("Close the vote anyway")
+    tellers = ["--teller", "Tom", "--teller", "Una"]
+    assert main(["paper", "enter", vote, "--total", "No=1", *tellers, "--yes"]) == 0
+    owners.chair("Adopted: 2 yes, 1 no")

@@ -1,6 +1,9 @@
 """A meeting's agenda: adding, rewording, showing and removing a vote. Raises MeetingRefused."""
 
+from pathlib import Path
+
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
+from quorate_office.meetings.minutes_notes import forget_note
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.weighting import keep_rule
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
@@ -57,7 +60,9 @@ def show_vote(client: Client, meeting: str, name: str) -> None:
         require(client.show_vote(meeting, name))
 
 
-def remove_vote(client: Client, meeting: Meeting, name: str) -> None:
-    """Delete a vote that has not opened."""
+def remove_vote(client: Client, meeting: Meeting, name: str, folder: Path | None = None) -> None:
+    """Delete a vote that has not opened, and the note on it that `folder` has for the minutes."""
     require(client.delete_vote(meeting.name, name))
+    if folder is not None:
+        forget_note(client, folder, meeting, name)
     keep_rule(client, meeting)

@@ -144,8 +144,6 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
     now_us = validation.timestamp(client.cluster_clock(), "now").ToMicroseconds()
     held_us = _check_time(found, held_us, now_us)
     presence = client.get_entitled(meeting, vote.name, held_us=held_us or now_us).presence
-    if not presence.voting.voters:
-        raise MeetingRefused(ActionOutcome.NOBODY_ENTITLED)
     return HandsPlan(found, vote, presence, held_us)
 
 

@@ -195,7 +195,7 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
     with settings.client() as client:
         meeting = client.get_meeting(name)
         vote = find_vote(meeting, which)
-        agenda.remove_vote(client, meeting, vote.name)
+        agenda.remove_vote(client, meeting, vote.name, Path())
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     line = f"removed: {vote.name}, {vote.draft.title}"
     console.print_result(document, line, as_json=settings.json)

@@ -198,7 +198,7 @@ async def open_vote(ctx: DeskContext) -> None:
 
 @meeting_action("/meeting")
 async def close_vote(ctx: DeskContext) -> Response | None:
-    """Close a vote, after a warning if that withholds ballots. Its result follows by itself."""
+    """Close a vote, after any warning about its secrecy. Its result follows by itself."""
     meeting = await read_meeting(ctx)
     vote = votes.opened_vote(meeting, _vote_name(ctx))
 
@@ -212,7 +212,8 @@ async def close_vote(ctx: DeskContext) -> Response | None:
         counts.closed_by.pop(vote.name, None)
         if doubt.is_objection:
             raise LocalError(doubt.message)
-        return show(ctx, "close.html", meeting, vote=vote, warning=error_text(doubt.message))
+        warning, withholds = error_text(doubt.message), "withhold" in doubt.message.code
+        return show(ctx, "close.html", meeting, vote=vote, warning=warning, withholds=withholds)
     counts.start(await read_meeting(ctx))
     return None
 

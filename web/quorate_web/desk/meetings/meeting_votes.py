@@ -199,4 +199,4 @@ async def delete(ctx: DeskContext) -> None:
     """Delete a vote that has not been opened."""
     require_confirmed(ctx)
     meeting, vote = await read_meeting(ctx), form_value(ctx.filled, "vote")
-    await ctx.desk.run(lambda client: agenda.remove_vote(client, meeting, vote))
+    await ctx.desk.run(lambda client: agenda.remove_vote(client, meeting, vote, ctx.desk.folder))
