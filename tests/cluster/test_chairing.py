@@ -203,6 +203,8 @@ def test_the_chair_shows_a_motion_and_sees_who_is_missing_and_who_voted_how(owne
     desk.press("Put on the screen: Mend")
     desk.press("Take off the screen")
     assert "Agenda" in owners.projector()
+    desk.press("Put the result on the screen")
+    assert "Adopted" in owners.projector()
 
 
 def test_a_vote_with_only_marks_closes_and_waits_for_its_papers(owners):

@@ -175,10 +175,13 @@ async def end(ctx: DeskContext) -> None:
 
 @meeting_action("/meeting")
 async def show_vote(ctx: DeskContext) -> None:
-    """Put a vote on the projector and the phones for the debate. Without one, show the agenda."""
+    """Put a vote on the projector and the phones for the debate, or the result, or the agenda."""
     await ctx.desk.run(lambda it: agenda.show_vote(it, meeting_name(ctx), _vote_name(ctx)))
-    if not _vote_name(ctx) and (current := votes.current_vote(await read_meeting(ctx))):
-        ctx.desk.state.of(_PutAway)[meeting_name(ctx)] = _stage(current)
+    put_away = ctx.desk.state.of(_PutAway)
+    if form_value(ctx.filled, "result"):
+        put_away.pop(meeting_name(ctx), None)
+    elif not _vote_name(ctx) and (current := votes.current_vote(await read_meeting(ctx))):
+        put_away[meeting_name(ctx)] = _stage(current)
 
 
 @meeting_action("/meeting")
