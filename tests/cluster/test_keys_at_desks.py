@@ -17,6 +17,7 @@ from quorate_office.jobs.keys import KeySweeper
 from quorate_office.meetings import chairing, door, secret, votes
 from quorate_office.meetings.meeting_key import keep_backup
 from quorate_office.meetings.minutes import read_minutes
+from quorate_office.meetings.minutes_notes import read_notes, save_notes
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.members import add_member
@@ -176,6 +177,11 @@ def test_a_meeting_goes_on_at_a_second_desk(client, desks, swept):
     minutes = read_minutes(client, a, codes(a), "agm")
     assert {each.member.display_name for each in minutes.attendance} == set(NAMES)
     assert [each.vote.ballots for each in minutes.votes if each.publication] == [3, 3]
+    for folder, chair in ((b, "Ada"), (a, "Bob")):
+        save_notes(client, folder, minutes.meeting, {"chair": chair})
+        for desk in desks:
+            Store(desk).catch_up()
+            assert read_notes(client, desk, minutes.meeting) == {"chair": chair}
 
 
 def test_a_key_opens_only_the_recorded_ballots(client, desks, swept, monkeypatch):

@@ -158,6 +158,9 @@ def test_the_minutes_name_those_who_ran_the_meeting(ada, bo):
     bo.post("/meeting/begin", id="begin", name=name)
     minutes = re.sub("<[^>]*>", "", ada.get(f"/meeting/minutes?name={name}").text)
     assert "Ada (via registrar), Bo (via registrar)" in minutes
+    form = bo.get(f"/meeting/notes?name={name}").text
+    assert re.findall(r'<option value="(\w+)"></option>', form) == ["Bo", "Ada"]
+    assert "Zoë" in bo.post("/meeting/notes", id="notes", name=name, chair="Zoë").text
 
 
 def test_an_upload_and_a_response_belong_to_one_officer(ada, bo):

@@ -60,12 +60,13 @@ def save_notes(client: Client, folder: Path, meeting: Meeting, changed: Mapping[
         with store.transaction() as database:
             key = meeting_row(store, cluster, meeting)
             delete = "DELETE FROM meeting_notes WHERE meeting = ? AND field = ?"
-            database.executemany(delete, [(key, field) for field in texts])
+            replaced = database.executemany(delete, [(key, field) for field in texts]).rowcount
             database.executemany(
                 "INSERT INTO meeting_notes VALUES (?, ?, ?)",
                 [(key, field, text) for field, text in texts.items() if text],
             )
-        store.scrub()  # the former text may have named somebody who was erased
+        if replaced and meeting.ended_us:  # perhaps to remove an erased name; too slow before that
+            store.scrub()
 
 
 def forget_note(client: Client, folder: Path, meeting: Meeting, vote: str) -> None:
