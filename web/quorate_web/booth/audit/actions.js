@@ -98,7 +98,7 @@ const isVoting = ({ history, row }) => !history.closed && !history.isClosedEarly
 const awaitsPaper = ({ definition, history }) => definition.paper && history.papers === null && (history.marks.size > 0 || !definition.meeting);
 
 /** Return the earliest time of the `close` row. @param {Context} context */
-const closesAt = (context) => context.history.ends + (awaitsPaper(context) ? context.definition.paper * SECOND_US : 0);
+const closesAt = (context) => context.history.ends + (awaitsPaper(context) ? (context.definition.paper ?? 0) * SECOND_US : 0);
 
 /** @param {Context} context */
 function takesPaper(context) {

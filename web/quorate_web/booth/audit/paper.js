@@ -49,8 +49,8 @@ export function readMarks(reader, board) {
  * @param {Set<string>} keys all those of the electorate
  */
 export const areMarksValid = (marks, { board, electorate, history }, keys) =>
-  [...marks].every(([number, key]) => electorate.has(number) && !electorate.get(number).hasOwnKeys && !keys.has(toBase64(key))) &&
-  [null, board.rows.filter(({ number }) => marks.has(number)).length].includes(history.papers);
+  [...marks].every(([number, key]) => electorate.has(number) && !electorate.get(number)?.hasOwnKeys && !keys.has(toBase64(key))) &&
+  [null, (board?.rows ?? []).filter(({ number }) => marks.has(number)).length].includes(history.papers);
 
 /**
  * @param {import("../formats/definition.js").Definition} definition
@@ -62,9 +62,9 @@ export function paperReport({ min_cast }, board, { lateMarks, marks }) {
   const papers = board?.rows.filter(({ number }) => marks.has(number)) ?? [];
   const online = new Map(papers.map(({ weight }) => [weight, 0]));
   for (const { number, weight } of board?.rows ?? []) {
-    if (online.has(weight) && !marks.has(number)) online.set(weight, online.get(weight) + 1);
+    if (online.has(weight) && !marks.has(number)) online.set(weight, (online.get(weight) ?? 0) + 1);
   }
-  const few = [...online].filter(([weight, count]) => board.weights.includes(weight) && count < Math.max(FEW_ONLINE, min_cast));
+  const few = [...online].filter(([weight, count]) => board?.weights.includes(weight) && count < Math.max(FEW_ONLINE, min_cast));
   const exposed = few.reduce((sum, [, count]) => sum + count, 0);
   return { marks: marks.size, lateMarks, ballots: papers.length, missing: board ? marks.size - papers.length : 0, exposed };
 }
