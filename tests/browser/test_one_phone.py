@@ -11,6 +11,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from quorate_client import ActionOutcome, Client, Hands, MeetingTerms, VoteDraft
 from quorate_counting.rules import Majority
+from quorate_office.letters.mailing import election_from_cluster
 from quorate_office.meetings import door, secret
 from quorate_office.meetings.changes import create_meeting
 from quorate_office.meetings.guests import add_guest
@@ -148,11 +149,17 @@ def test_a_couple_follows_the_agenda_and_takes_turns(club: Club, window: Window)
     expect(page.get_by_text("Receipt")).to_have_count(0)
     club.site.close(roof)
     expect(page.locator("#agenda .outcome-line")).to_contain_text("Adopted")
+    expect(page.locator(".result .chart")).to_have_count(2)  # by shares, and by heads
 
     assert club.office(lambda client: client.enter_hands("couple", fence, Hands((1, 2, 0, 0))))
     expect(main).to_contain_text("Result of the show of hands")
     expect(page.locator("#agenda .outcome-line")).to_contain_text(["Adopted", "Rejected"])
     save_picture(page, "phone/one-phone-hands")
+    invited, _ = club.office(lambda client: election_from_cluster(client, "couple"))
+    assert [each.outcomes(str)[0].partition(":")[0].split()[0] for each in invited.agenda] == [
+        "Adopted",
+        "Rejected",
+    ]
 
     vote = club.open_secret("Sell the boat?")
     for member in ("Mia", "Tom"):

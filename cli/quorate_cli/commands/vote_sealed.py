@@ -138,7 +138,13 @@ class Booth:
                 details = client.get_election_details(definition.title)
                 console.print_note(*notice_lines(details))
             seed, withdrawn = f"{definition.title}\0{by.name}", self.election.withdrawn
-            paper = Paper(definition.description, seed, withdrawn, client.get_attachment)
+            paper = Paper(
+                definition.description,
+                seed,
+                withdrawn,
+                client.get_attachment,
+                definition.weight_unit,
+            )
             vote = source.vote(definition.questions, title=definition.title, paper=paper)
             client.seal_vote(self.election, vote, path, by=by)
         cast(self.settings, path, repeated=False)

@@ -52,6 +52,7 @@ class Paper:
     """By question id."""
     fetch: Callable[[str], bytes] | None = None
     """Returns an attachment by its hash."""
+    weight_unit: str = ""
 
     def gone(self, question: Question) -> Collection[int]:
         """Return the candidates who have withdrawn from a question."""
@@ -114,7 +115,7 @@ def _ask(question: Question, title: str, paper: Paper) -> Answer:
         console.print_note(*question.text.splitlines())
     gone = paper.gone(question)
     console.print_note(
-        *explanation_lines(question),
+        *explanation_lines(question, paper.weight_unit),
         *(f"{question.choices[each]} has withdrawn and cannot be chosen." for each in gone),
     )
     order = display_order(question, paper.seed, gone)
@@ -331,7 +332,13 @@ class BallotSource:
             console.print_note(*notice_lines(now))
             _warn_of_rare_weight(definition)
             seed = f"{election}\0{by.name}"
-            paper = Paper(definition.description, seed, now.withdrawn, client.get_attachment)
+            paper = Paper(
+                definition.description,
+                seed,
+                now.withdrawn,
+                client.get_attachment,
+                definition.weight_unit,
+            )
             return _shortest(definition, self.vote(questions, title=definition.title, paper=paper))
 
     def vote(self, questions: Sequence[Question], *, title: str, paper: Paper = _BARE) -> Answers:

@@ -15,6 +15,7 @@ from quorate_counting.display import visible
 from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import wording
+from quorate_counting.publishing.turnout import describe_counting
 from quorate_counting.publishing.verdict import announcement
 from quorate_office.i18n import translations
 from quorate_office.letters.mailing import Mailing
@@ -186,7 +187,8 @@ def _outcomes(publication: Publication, language: str) -> Sequence[str]:
             yield f"{asked}\n{said}\n{disputed}".strip()
 
     corrections = describe_corrections(publication, gettext, name=str)
-    notes = "\n".join(map(one_line, (*publication.about_sealed[_SMALL_LINES:], *corrections)))
+    about = (*publication.about_sealed[_SMALL_LINES:], *describe_counting(publication, gettext))
+    notes = "\n".join(map(one_line, (*about, *corrections)))
     return [*questions(), *([notes] if notes else [])]
 
 
