@@ -231,6 +231,7 @@ def test_a_vote_with_only_marks_closes_and_waits_for_its_papers(owners):
     assert client.count_papers(vote, stack, before=0)
     assert client.finish_paper(vote, marks=1, papers=1)
     owners.chair("Rejected")
+    assert "Papers entered: 1 of 1" in owners.projector()
     desk.press("Open the vote")
     owners.cast("Bob", YES)
     desk.press("Close the vote")  # without marks, that is all
