@@ -45,7 +45,7 @@ class Person(NamedTuple):
     Attributes:
         entry: None for a member of its groups who is not in its electorate.
         is_member: whether they are on the member list now.
-        has_voted: None if officers do not see that.
+        has_voted: None if officers do not see that. A mark for paper counts.
     """
 
     login_id: str
@@ -54,6 +54,7 @@ class Person(NamedTuple):
     is_member: bool
     entry: Voter | None = None
     has_voted: bool | None = None
+    on_paper: bool = False
 
     @property
     def has_own_keys(self) -> bool:
@@ -82,11 +83,24 @@ def _people(electorate: Electorate, text: str = "", *, login: str = "") -> list[
         known[name] = Person(name, entries[name].display_name or name, "", False)
     groups, voted = electorate.rules.groups, electorate.voted()
     due = {each.login_id for each in listed if each.group in groups}
+    marked = _marked(electorate)
+    on_paper = {name for name, entry in entries.items() if entry.number in marked}
     return [
-        person._replace(entry=entries.get(name), has_voted=None if voted is None else name in voted)
+        person._replace(
+            entry=entries.get(name),
+            has_voted=None if voted is None else name in voted or name in on_paper,
+            on_paper=name in on_paper,
+        )
         for name, person in known.items()
         if name in entries or name in due
     ]
+
+
+def _marked(electorate: Electorate) -> set[int]:
+    client, name = electorate.client, electorate.name
+    if electorate.is_meeting or not client.get_election(name).HasField("paper"):
+        return set()
+    return {each.number for each in client.list_paper_marks(name)}
 
 
 async def _find(ctx: DeskContext, name: str, text: str = "", *, login: str = "") -> list[Person]:
