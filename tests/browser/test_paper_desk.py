@@ -30,7 +30,7 @@ CAMERA = """(rawValue) => {
     detect = async () => [{ rawValue }];
   };
 }"""
-BY_WEIGHT = "sealed = false\nweighted = true"
+BY_WEIGHT = "sealed = false\nweighted = true\nweight_unit = '0.01'"
 
 
 def at_cluster(work):

@@ -40,6 +40,9 @@ function setUpMarking(form) {
 /** @param {HTMLFormElement} form */
 function setUpTyping(form) {
   const fields = [...form.querySelectorAll("input:not([type=hidden]), select")].filter((each) => each instanceof HTMLElement);
+  fields.find((each) => each.ariaInvalid)?.focus();
+  form.addEventListener("submit", () => (form.inert = true)); // keys of the next paper must not change this one
+  addEventListener("pageshow", () => (form.inert = false));
   form.addEventListener("keydown", (event) => {
     const next = fields[fields.findIndex((each) => each === event.target) + 1];
     if (event.key !== "Enter" || !next || event.target instanceof HTMLButtonElement) return;
