@@ -72,9 +72,12 @@ def test_a_postal_election(tmp_path, monkeypatch, chromium, locale, check):  # n
                 assert not check(page, f"{locale}/paper, {name}"), name
 
             def type_lines(*lines):
+                page.keyboard.type("".join(f"{line}\n" for line in lines))
+
+            def search(text):
+                page.focus("#q")
                 with next_page(page):
-                    for line in lines:
-                        page.keyboard.type(f"{line}\n")
+                    type_lines(text)
 
             look("home")
             window.open("/paper/print?name=post")
@@ -92,12 +95,11 @@ def test_a_postal_election(tmp_path, monkeypatch, chromium, locale, check):  # n
             expect(page.locator("#answer .good")).to_contain_text(DEE)
             page.click("#camera")
             look("marked")
-            page.focus("#q")
-            type_lines(slip)
+            search(slip)
             expect(page.locator("#answer .bad")).to_contain_text(DEE)
-            type_lines("fox")
+            search("fox")
             window.press(".people button")
-            type_lines("ben")
+            search("ben")
             look("search")
             window.press(".people button")
             look("has voted")
@@ -110,8 +112,14 @@ def test_a_postal_election(tmp_path, monkeypatch, chromium, locale, check):  # n
             look("awaited")
             window.open("/paper/count?name=post")
             type_lines("80,25", "1", "1 3", "2 - 1", "5 0", "3 -")
+            expect(page.locator(".entries li")).to_have_count(1)
             look("typing")
-            type_lines("12.5", "2", "/", "-", "4 4", "1 1")
+            with next_page(page):  # a typo comes back, to be corrected
+                type_lines("12.5", "2", "/", "1 1 -", "4 4", "1 1")
+            expect(page.locator("#answer2")).to_be_focused()
+            page.fill("#answer2", "-")
+            with next_page(page):
+                type_lines("", "", "")
             window.press("main a[href^='/paper/summary']")
             look("summary")
             page.fill("#teller1", "Tia")

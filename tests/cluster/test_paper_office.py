@@ -176,7 +176,8 @@ def test_tellers_type_a_secret_ballot_at_the_desk(client, officer, folder):  # n
     assert (found["board"], found["trip"]) == ([1, 1, 1], [6, 4])
     assert paper == {"ballots": 2, "late_marks": 0, "marks": 3}
     officer.type("record", "fetch", "post", "--output", "post.qrecord")
-    officer.type("audit", "post.qrecord")
+    fingerprint = client.get_sealed_election("post").printed
+    assert "paper ballots 2" in officer.type("audit", "post.qrecord", "--fingerprint", fingerprint)
 
 
 def test_a_sheet_has_names_numbers_or_a_column_for_each_choice(client):

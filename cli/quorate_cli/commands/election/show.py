@@ -8,7 +8,7 @@ import json
 import sys
 import time
 from collections.abc import Generator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from datetime import UTC, timedelta
 from enum import StrEnum
 from pathlib import Path
@@ -38,11 +38,12 @@ from quorate_cli.output.elections import (
 from quorate_cli.output.outcomes import Deleted
 from quorate_cli.output.results import require_available, result_lines
 from quorate_cli.output.times import format_iso, format_time, time_columns
-from quorate_client import ElectionState
+from quorate_client import ElectionState, NotFound
 from quorate_client.files.io import write_file
 from quorate_counting.display import visible
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Publication
+from quorate_office import awaited_paper
 from quorate_office.publishing import fetch_publication, write_ballots
 from quorate_proto.v1.election_pb2 import MyElection, WatchElectionResponse
 
@@ -338,6 +339,10 @@ def result(  # noqa: PLR0913 - as many ways to write it
         raise typer.BadParameter(f"give --json or --format {form}, not both")
     form = form or (Format.JSON if settings.json else Format.TABLE)
     with settings.client() as client:
+        if wait:
+            with suppress(NotFound):  # the result's outcome reports it
+                if (election := client.get_election(name)).paper.awaited:
+                    console.print_note(f"note: {awaited_paper.describe(election)}")
         results = client.wait_results(name) if wait else client.get_results(name)
         require_available(results)
         publication = fetch_publication(client, name, results)

@@ -62,7 +62,7 @@ def _chosen(ctx: DeskContext, poll: Poll, people: list[Person]) -> list[Person]:
 
 def _named(poll: Poll, text: str) -> list[Person]:
     if not (found := marking.search(poll, text)):
-        raise DeskError(lazy("No voter matches %(text)s.", text=text))
+        raise DeskError(lazy("No voter matches %(name)s.", name=text))
     return [each for each in found if each.name.casefold() == text.casefold()] or found
 
 
