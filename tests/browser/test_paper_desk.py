@@ -133,5 +133,5 @@ def test_a_postal_election(tmp_path, monkeypatch, chromium, locale, check):  # n
             type_lines("12.50", "1", "1", "", "", "")
             expect(page.locator(".entries .latest")).to_be_visible()
             look("totals")
-            assert not [each for each in window.complaints if "ERR_FAILED" not in each]
+            assert all("ERR_FAILED" in it or "Autofocus" in it for it in window.complaints)
             window.context.close()

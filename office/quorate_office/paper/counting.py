@@ -20,7 +20,7 @@ from typing import NamedTuple, cast
 from quorate_client import ActionOutcome, CastSealedBallotOutcome, Envelope, LocalError, Unknown
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
-from quorate_counting.answers import SPOILT, Answer
+from quorate_counting.answers import SPOILT
 from quorate_counting.paper import named_choices
 from quorate_counting.questions import Question
 from quorate_office import awaited_paper
@@ -266,7 +266,7 @@ def _totals(at: int, question: Question, stack: Sequence[Papers]) -> Totals:
             for choice, score in enumerate(cast("Sequence[int]", answer)):
                 votes[choice] += (score + 1 if question.grades else max(score, 0)) * papers.ballots
         else:
-            first = cast("Answer", answer[:1] if question.kind == "ranking" else answer)
+            first = answer[:1] if question.kind == "ranking" else answer
             for choice in named_choices(question, first):
                 votes[choice] += papers.ballots
     return Totals(question, tuple(votes), blank, spoilt)

@@ -55,10 +55,10 @@ class Poll:
         except NotFound:
             if (unopened := _find_unopened(client, name)) is None:
                 raise
-            details, (election, definition) = None, unopened
+            election, definition = unopened
         else:
             election, definition = details.election, details.definition
-        if not (election.HasField("paper") if details else definition.paper_s):
+        if not (election.HasField("paper") or definition.paper_s):
             problem = f"{name} takes no paper ballots; they must be allowed before voting opens"
             raise Refused("NO_PAPER", Message(problem, code="paper-not-allowed", name=name))
         sealed = client.get_sealed_election(name, e=election.sealed) if election.sealed else None

@@ -94,6 +94,21 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.PROXY_LIMIT: lazy("This member holds as many proxies as the meeting allows."),
     ActionOutcome.PROXY_NOT_FOUND: lazy("This proxy has ended already."),
     ActionOutcome.VOTE_OPENED: lazy("This vote has been opened, so it cannot change any more."),
+    ActionOutcome.NO_PAPER: lazy("This election takes no paper ballots."),
+    ActionOutcome.HAS_CAST: lazy("The online ballot stands. Set any envelope aside unopened."),
+    ActionOutcome.ALREADY_MARKED: lazy("No second paper: already marked"),
+    ActionOutcome.HAS_OWN_KEYS: lazy(
+        "This member has made their own keys, and can vote only online."
+    ),
+    ActionOutcome.NOT_ENTITLED: lazy("This member has no ballot in this election."),
+    ActionOutcome.TOO_MANY_PAPERS: lazy("There are more papers than marks."),
+    ActionOutcome.PAPERS_DIFFER: lazy(
+        "A paper or a mark has changed meanwhile. Check the summary again."
+    ),
+    ActionOutcome.VOTE_INVALID: lazy("These numbers or answers do not fit the vote."),
+    ActionOutcome.TOO_MANY_HANDS: lazy("There are more hands than votes present."),
+    ActionOutcome.ELECTION_NOT_OPEN: lazy("Voting has not opened yet."),
+    ActionOutcome.TOO_MANY_MARKS: lazy("At most 10,000 members can vote on paper."),
 }
 RETRYABLE = frozenset({ActionOutcome.ELECTION_OPEN})
 """Outcomes that may change in a moment: here, a result that is still being counted."""
