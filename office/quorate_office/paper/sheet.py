@@ -32,7 +32,7 @@ _HEADINGS = {
     _WEIGHT: "weight share shares gewicht stimmgewicht anteil anteile",
     _MEMBER: "member name mitglied",
     _COUNT: "count papers anzahl",
-    _IGNORED: "no nr number paper ballot stimmzettel note notes remark bemerkung",
+    _IGNORED: "no nr number paper ballot stimmzettel note notes remark remarks comment bemerkung",
 }
 _TICKS, _NO_TICKS = {"x", "1", "yes", "ja", "true", "✓", "✔"}, {"", "0", "-", "no", "nein", "false"}
 _DECIMAL = re.compile(r"[0-9]+[.,][0-9]+")
