@@ -249,6 +249,16 @@ def test_a_late_mark_and_a_restore_make_the_tellers_look_again(client, officer, 
     assert counts(client, "late")[0] == {"roof": [1, 1, 0]}
 
 
+def test_tellers_hear_that_the_election_has_closed_without_their_papers(client):
+    club.announce(client, "overdue")
+    poll = club.mark_and_close(client, "overdue", ADA)
+    counting.add(poll, b"1", [Papers(YES)])
+    client.finish_paper("overdue", marks=1, papers=0)  # as the deadline does
+    with pytest.raises(Refused, match="only 0 of the 1 papers"):
+        counting.send(poll.again(), expected=1)
+    assert not poll.store.query("SELECT 1 FROM paper_entries")
+
+
 def test_without_marks_nothing_is_asked(client, officer):
     club.announce(client, "none")
     club.mark_and_close(client, "none")

@@ -401,10 +401,10 @@ def _split(poll: Poll, stack: Sequence[Papers]) -> Iterator[tuple[int, bytes]]:
             before, part, size = before + sum(each.ballots for each in part), [], 0
 
 
-def send(poll: Poll) -> Finished:
+def send(poll: Poll, *, expected: int = 0) -> Finished:
     """Send what is confirmed, and let the count begin. Repeat it after NotDone and Unknown.
 
-    Raises LocalError if not all of it could be counted.
+    Raises LocalError if not all of it is counted, or fewer papers than the tellers `expected`.
     """
     with poll.store.reading():
         count = _count(poll)
@@ -422,7 +422,7 @@ def send(poll: Poll) -> Finished:
     now = poll.again()
     if now.is_over:
         clear(now.store, now.subject, is_secret=bool(now.sealed))
-        return _final_numbers(now, count, is_new=poll.is_awaited)
+        return _final_numbers(now, max(count.papers, expected), is_new=poll.is_awaited)
     if not now.is_awaited:
         raise now.refusal()
     if outcome in _MAY_PASS:
@@ -459,17 +459,17 @@ def _send_outbox(poll: Poll, outbox: Sequence[tuple[int, bytes]]) -> tuple[str, 
     return "", ""
 
 
-def _final_numbers(poll: Poll, count: _Count, *, is_new: bool) -> Finished:
+def _final_numbers(poll: Poll, expected: int, *, is_new: bool) -> Finished:
     paper = poll.election.paper
     if poll.election.annulled_because:
         raise poll.refusal()
-    if paper.ballots < count.papers:
+    if paper.ballots < expected:
         message = Message(
-            f"it was closed when only {paper.ballots} of the {count.papers} papers were counted; "
+            f"it was closed when only {paper.ballots} of the {expected} papers were counted; "
             "if the others matter, annul it",
             code="paper-too-late",
             counted=paper.ballots,
-            papers=count.papers,
+            papers=expected,
         )
         raise Refused("ELECTION_CLOSED", message)
     return Finished(paper.marks, paper.ballots, is_new)
