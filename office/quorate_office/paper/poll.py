@@ -19,17 +19,14 @@ from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
 from quorate_counting.shares import WeightUnit
-from quorate_office.paper_tellers import subject_of
+from quorate_office.paper_tellers import cluster_id, register_paper, subject_of
 from quorate_office.refusal import Refused
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.secret import require_secret
 from quorate_office.store.database import Store
-from quorate_office.store.locks import retrying
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNOUNCED, Election
 from quorate_proto.v1.office_pb2 import PaperMark
 from quorate_record.formats.definition import Definition as SealedDefinition
-
-_NO_RECORDS = 2**63  # no revision of the cluster's store is higher
 
 
 @dataclass(frozen=True)
@@ -151,15 +148,11 @@ class Poll:
 
     def cluster_id(self) -> str:
         """Return the cluster's id, which changes with a restore."""
-        return self.client.read_records(_NO_RECORDS).cluster_id
+        return cluster_id(self.client)
 
     def register(self) -> None:
-        """Give it a row in the store, by which the desk's job follows it up."""
-        if not self.store.query("SELECT 1 FROM paper_counts WHERE subject = ?", (self.subject,)):
-            sql = "INSERT OR IGNORE INTO paper_counts (subject, name, cluster) VALUES (?, ?, ?)"
-            row = self.subject, self.name, self.cluster_id()
-            with self.codes.saving():
-                retrying(lambda: self.store.query(sql, row))
+        """Give it a row in the store, unless its announcement has."""
+        register_paper(self.client, self.codes, self.election)
 
     def refusal(self) -> Refused:
         """Return why it takes no marks, or no papers, now."""

@@ -8,7 +8,7 @@ COUNTS = Table(
     """
     CREATE TABLE paper_counts (
         subject BLOB PRIMARY KEY, name TEXT NOT NULL,
-        cluster TEXT NOT NULL,                -- its id before the first mark; a restore changes it
+        cluster TEXT NOT NULL,                -- its id at the announcement;   a restore changes it
         revision INTEGER NOT NULL DEFAULT 0,  -- every change of the count raises it
         tellers TEXT NOT NULL DEFAULT '',     -- one on each line
         marks INTEGER, papers INTEGER,        -- for `paper-done`; NULL unless a count is confirmed
