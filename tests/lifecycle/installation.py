@@ -65,7 +65,7 @@ def quorate(folder, *words, shown=None):
     printed, errors = (each.buffer.getvalue().decode() for each in (out, err))
     report = f"`quorate {' '.join(words)}` ended with {status}: {printed}{errors}"
     if shown is not None:
-        shown.append(errors)
+        shown.append(errors + printed * bool(status))
     if status in _REFUSING_STATUSES:
         raise RefusedError(report)
     assert status == 0, report

@@ -11,6 +11,8 @@ Rule 4. Only commands, forms and the jobs that forms start draw choices. Periodi
         seed replays.
 Rule 5. Those jobs take the code list's lock at any time, and a command that only reads then leaves
         open changes to them. So the reading that is checked waits for that lock.
+Rule 6. In Python 3.11, all objects of a class share the lock of a `cached_property`. Two programs
+        would not, so it is taken away.
 """
 
 import asyncio
@@ -22,13 +24,16 @@ import re
 import smtplib
 import threading
 import weakref
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from contextvars import Context, ContextVar
+from functools import cached_property
 from itertools import count
 from pathlib import Path
 from unittest.mock import patch
 
+from quorate_client import Client
 from quorate_client.transport.call import Call
 from quorate_office.store.database import Store
 
@@ -86,6 +91,21 @@ class Kill:
         if may_die and self._choose.chance(f"kill {next(self._serial)}", self._chance):
             self.victim, self.point, program.is_dead = program, point, True
             logging.disable()  # until `resume_logging`
+
+
+class KillAtNewPoint(Kill):
+    """Kills a program at its first point that `used` lacks, and adds that."""
+
+    def __init__(self, used):
+        self._used, self._reached = used, Counter()
+        self.victim = self.point = None
+
+    def reach(self, program, point, *, changes):
+        self._reached[point] += 1
+        if changes and not self.victim and (key := (point, self._reached[point])) not in self._used:
+            self._used.append(key)
+            self.victim, self.point, program.is_dead = program, point, True
+            logging.disable()
 
 
 def resume_logging():
@@ -177,6 +197,18 @@ def _calling(run):
     return at_points
 
 
+def _casting(cast):
+    """Sealed papers go in a stream, which is no `Call`."""
+
+    def at_points(*arguments, **options):
+        _pass("before the call CastSealedBallots")
+        answers = cast(*arguments, **options)
+        _pass("after the call CastSealedBallots")
+        return answers
+
+    return at_points
+
+
 def _transacting(transaction):
     @contextmanager
     def at_points(self, **options):
@@ -261,6 +293,7 @@ def points():
     opening = _changing(io.open, "writing", lambda mode="r", *_, **__: bool({*mode} & {*"wax+"}))
     replacements = [
         (Call, "run", _calling(Call.run)),
+        (Client, "cast_sealed_ballots", _casting(Client.cast_sealed_ballots)),
         (Store, "transaction", _transacting(Store.transaction)),
         (Store, "catch_up", _in_a_transaction(Store.catch_up)),
         (Store, "scrub", _changing(Store.scrub, "scrubbing the store")),
@@ -275,6 +308,8 @@ def points():
     with ExitStack() as stack:
         for each in replacements:
             stack.enter_context(patch.object(*each))
+        no_lock = property(lambda _: nullcontext(), lambda *_: None)
+        stack.enter_context(patch.object(cached_property, "lock", no_lock, create=True))
         stack.enter_context(patch("builtins.open", opening))
         stack.callback(resume_logging)
         yield

@@ -10,6 +10,7 @@ from urllib.parse import quote
 from lifecycle.officers.command_line import QUESTION
 from lifecycle.results import (
     check_every_form,
+    check_roll_calls,
     check_same_minutes,
     check_text,
     read_minutes,
@@ -197,6 +198,10 @@ class Invariants:
             ):
                 continue
             now, since = read_minutes(world, meeting), erased.keys() - meeting.erased
+            roll_calls = [each for each in votes if each.is_roll_call and each.has_result]
+            check_roll_calls(world, meeting, roll_calls, has_names=False)
+            if (gone := sum(each.is_deleted for each in roll_calls)) > meeting.deleted_roll_calls:
+                meeting.minutes, meeting.deleted_roll_calls = now, gone  # their names have gone
             for form, first in meeting.minutes.items():
                 check_same_minutes(first, now[form], [erased[it] for it in since], form)
             meeting.minutes, meeting.erased = now, set(erased)

@@ -18,7 +18,7 @@ from hypothesis.internal.conjecture.providers import AVAILABLE_PROVIDERS, Primit
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
 from lifecycle.steps import FREQUENCIES
-from lifecycle.story import ELECTORATES, Step, Story
+from lifecycle.story import ELECTORATES, OFFLINE_VOTES, Step, Story
 
 DRAWS = 42
 """About 30 of these find something to do."""
@@ -27,6 +27,7 @@ NAMES = st.sampled_from(
 )
 NUMBERS = st.integers(0, 99_999)
 """0 is no step, so that the simplest example is the empty story."""
+FIRST_OFFLINE_SEED = 21
 WIND_UP = Step("wind_up", 0)
 
 
@@ -61,6 +62,13 @@ class Search:
         return not failure
 
 
+def _kind_of_story(number):
+    """Return what a seed adds to the number of its first step."""
+    if number % 6 == 3 and number >= FIRST_OFFLINE_SEED:
+        return OFFLINE_VOTES
+    return ELECTORATES * (number % 3 == 0)
+
+
 class Lifecycle(RuleBasedStateMachine):
     def __init__(self, search):
         super().__init__()
@@ -69,7 +77,7 @@ class Lifecycle(RuleBasedStateMachine):
 
     @initialize(number=NUMBERS)
     def found(self, number):
-        self.step("found", number and number + ELECTORATES * (SeededProvider.seed % 3 == 0))
+        self.step("found", number and number + _kind_of_story(SeededProvider.seed))
         self._goes_on = self._goes_on and bool(self._steps)
 
     @rule(name=NAMES, number=NUMBERS)

@@ -5,7 +5,8 @@ It imports nothing of the product, and knows no login ids, roll numbers or keys.
 
 from collections import Counter
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timedelta
+from typing import NamedTuple
 
 MOTION = ("Yes", "No", "Abstain")
 CANDIDATES = ("Oak", "Elm", "Fir")
@@ -14,6 +15,9 @@ MIN_BALLOTS = 3
 MAX_NEW_CODES = 5
 MAX_PROXIES = 2
 LATECOMERS = 2
+PAPER_DAYS = 14
+GUESTS = "guests"
+"""The group of those who hold proxies, and are no members."""
 
 
 @dataclass(eq=False)
@@ -38,15 +42,26 @@ class Person:
         return f"{self.name} (no. {self.number})"
 
 
+class Paper(NamedTuple):
+    """A paper ballot. `choice` is None if it is spoilt."""
+
+    member: Person
+    choice: str | None
+    weight: int
+
+
 @dataclass(eq=False, repr=False)
 class Election:
     """An election, or a meeting's vote.
 
-    `kind` is plain, secret or trustees. `stage` is open, closed, published, final or annulled.
+    `kind` is plain, secret or trustees. `stage` is open, awaiting (its papers), closed, published,
+    final or annulled.
     `fixed` has, for each member whose vote was fixed at the opening, who casts it and its weight.
     `ballots` has the choice and the weight of each acknowledged ballot, by member.
     `announced` has the result as it was first published.
     With `has_electorate`, it is `fixed` for good, and `codes` stands for its own codes, by member.
+    With `paper_days` it takes papers, until so long after its end. `marks` has the weight of each
+    member who votes on paper. Counted papers, and the hands of a show of hands, are `ballots` too.
     """
 
     id: str
@@ -72,6 +87,12 @@ class Election:
     rekeyed: int = 0
     disputed: set = field(default_factory=set)
     notices: list = field(default_factory=list)
+    paper_days: int = 0
+    marks: dict = field(default_factory=dict)
+    late_marks: int = 0
+    is_restored: bool = False
+    is_roll_call: bool = False
+    is_by_hands: bool = False
 
     def __repr__(self):
         return self.id
@@ -94,7 +115,38 @@ class Election:
 
     def uncast(self, person):
         rights = self.rights(person) if self.stage == "open" else {}
-        return {of: weight for of, weight in rights.items() if of not in self.ballots}
+        return {of: weight for of, weight in rights.items() if self._is_unused(of)}
+
+    def _is_unused(self, member):
+        return member not in self.ballots and member not in self.marks
+
+    @property
+    def takes_marks(self):
+        return self.stage in {"open", "awaiting"}
+
+    def allows_mark(self, member):
+        return self.takes_marks and member in self.fixed and self._is_unused(member)
+
+    @property
+    def paper(self):
+        """The numbers that its result states."""
+        papers = len(self.marks.keys() & self.ballots.keys())
+        return {"ballots": papers, "late_marks": self.late_marks, "marks": len(self.marks)}
+
+    @property
+    def voted(self):
+        """The number of ballots. Nobody counts the heads of a show of hands by weight."""
+        return 0 if self.is_by_hands and self.weighted else len(self.ballots)
+
+    def end_voting(self, when):
+        """Only a meeting's vote without marks does not wait for papers that it allows."""
+        self.ends, self.stage = when, "awaiting"
+        if not self.paper_days or (self.meeting and not self.marks):
+            self.finish_paper([])
+
+    def finish_paper(self, papers):
+        self.ballots |= {each.member: (each.choice, each.weight) for each in papers}
+        self.stage = "closed" if self.is_sealed else "published"
 
     def allows_new_code(self, person):
         return person not in self.ballots
@@ -111,12 +163,21 @@ class Election:
 
     def count(self):
         """Return the votes for each choice, and the votes that are withheld."""
+        votes, withheld = self._open()
+        return {each: votes[each] for each in self.choices}, withheld
+
+    @property
+    def void(self):
+        """The votes on spoilt papers."""
+        return self._open()[0][None]
+
+    def _open(self):
         cast = [
             (choice, weight if self.weighted else 1) for choice, weight in self.ballots.values()
         ]
         sharing = Counter(weight for _, weight in cast)
         least = MIN_BALLOTS if self.is_sealed and not self.counts_every_ballot else 0
-        votes = dict.fromkeys(self.choices, 0)
+        votes = Counter()
         for choice, weight in cast:
             votes[choice] += weight if sharing[weight] >= least else 0
         return votes, sum(weight for _, weight in cast) - sum(votes.values())
@@ -139,6 +200,7 @@ class Meeting:
     """`proxies` has the holder of each member's proxy.
 
     `minutes` has their words in each form, as of the meeting's end and the `erased` people.
+    `guests` hold proxies, and are not among the club's people.
     """
 
     name: str
@@ -151,6 +213,9 @@ class Meeting:
     erased: set = field(default_factory=set)
     codes: dict = field(default_factory=dict)
     rekeyed: int = 0
+    takes_paper: bool = False
+    guests: list = field(default_factory=list)
+    deleted_roll_calls: int = 0
 
     def __repr__(self):
         return self.name
@@ -184,7 +249,8 @@ class Meeting:
         return {
             of: (by, of.weight)
             for of, by in casters.items()
-            if self.rights(of) and self.rights(by) and excluded not in {of, by}
+            if self.rights(of) and (self.rights(by) or by in self.guests)
+            if excluded not in {of, by}
         }
 
 
@@ -201,6 +267,7 @@ class Club:
     past_meetings: list = field(default_factory=list)
     mailed: set = field(default_factory=set)
     has_electorates: bool = False
+    has_offline_votes: bool = False
     replaced: set = field(default_factory=set)
 
     @property
@@ -268,7 +335,8 @@ class Club:
         return all(each.new_codes + needed <= MAX_NEW_CODES for each in self.freezes)
 
     def allows_erasure(self, person):
-        takes_part = any(each.rights(person) or person in each.ballots for each in self.open)
+        running = [each for each in self.elections if each.takes_marks]
+        takes_part = any(each.rights(person) or person in each.ballots for each in running)
         is_needed = self.freezes or (self.meeting and self.meeting.involves(person))
         return not takes_part and not (person.code and is_needed)
 
@@ -278,14 +346,17 @@ class Club:
         return election.stage in finished and not in_meeting
 
     def pass_time(self, now):
-        for each in self.open:
-            if each.ends <= now:
-                each.stage = "closed" if each.is_sealed else "published"
+        for each in self.elections:
+            if each.stage == "open" and each.ends <= now:
+                each.end_voting(each.ends)
+            if each.stage == "awaiting" and each.ends + timedelta(days=each.paper_days) <= now:
+                each.finish_paper([])
 
     def restore(self, now):
         """Continue from a backup. Later ballots are lost, so open sealed elections are annulled."""
-        for each in self.open:
-            each.stage = "annulled" if each.is_sealed else each.stage
+        for each in self.elections:
+            each.stage = "annulled" if each.is_sealed and each.takes_marks else each.stage
+            each.is_restored = True
         if self.meeting:
             self.meeting.has_key = False
         self.pass_time(now)

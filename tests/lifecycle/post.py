@@ -6,9 +6,18 @@ import re
 from email import message_from_bytes, policy
 from urllib.parse import parse_qsl, urlsplit
 
+from lifecycle.model import GUESTS
 from lifecycle.results import words_of
 from lifecycle.voters import Voter
+from quorate_common.commands import command_output
+from quorate_office.jobs.paper import follow_up
+from quorate_office.mail import Mailer
 from support.mail_server import text_of
+
+
+def _said_by(link):
+    parts = urlsplit(link)
+    return dict(parse_qsl(f"{parts.query}&{parts.fragment}"))
 
 
 class Post:
@@ -18,6 +27,7 @@ class Post:
         self._world, self.server = world, server
         self.voters = {}
         self._closed, self._delivered, self._copies = {""}, set(), 0
+        self._guests, self._marked, self._notices = {}, set(), set()
 
     def allow_copies(self, mails):
         """A sender that was killed cannot know whether its last mails have left."""
@@ -32,6 +42,8 @@ class Post:
 
     def voter(self, person, occasion=None):
         """Return the browser with a person's valid code, if they have it, and this invitation."""
+        if person.group == GUESTS:
+            return self._guests[person.id]
         issue = self._world.code_of(person, occasion)
         own = (it for it in self.voters.values() if (it.owner, it.issue) == (person.id, issue))
         return next((it for it in own if occasion is None or occasion.name in it.links), None)
@@ -39,6 +51,32 @@ class Post:
     def voter_in(self, person, election):
         """Like `voter`. A lasting code needs no invitation to this election or meeting's vote."""
         return self.voter(person, election.meeting or election if election.has_electorate else None)
+
+    def hand_to_guest(self, guest, meeting, link):
+        said = _said_by(link)
+        self._guests[guest.id] = voter = Voter(self._world, said["code"], guest, guest.code)
+        voter.links[meeting.name] = said
+
+    def expect_notice(self, election, member, *, allowed):
+        """Only those who are marked for paper may get a mail that says so."""
+        if allowed:
+            self._marked.add((election.id, member.id))
+
+    def has_notice(self, election, member):
+        """Do what the desk does every ten seconds, and return whether that mail has come."""
+        self.deliver()
+        if (election.id, member.id) not in self._notices:
+            here = self._world.installation
+            mailer = Mailer(here.folder, run_command=command_output)
+            follow_up(here.client, here.folder, lambda: mailer)
+            self.deliver()
+        return (election.id, member.id) in self._notices
+
+    def _read_notice(self, address, name, title):
+        people = self._world.club.people
+        readers = {(title, it.id) for it in people if (it.name, it.email) == (name, address)}
+        assert readers & self._marked, f"{name} is told of a mark in {title}, and has none"
+        self._notices |= readers
 
     def _addressees(self):
         """Somebody who leaves keeps their place in an electorate."""
@@ -56,6 +94,10 @@ class Post:
                 continue
             self._delivered.add(mail["Message-ID"])
             text, subject = text_of(mail), str(mail["Subject"])
+            if notice := re.fullmatch("(.*) votes on paper: (.*)", subject):
+                self._read_notice(address, *notice.groups())
+            if notice or subject.startswith("Count the paper ballots"):
+                continue
             readers = [
                 it
                 for it in self._addressees()
@@ -83,8 +125,7 @@ class Post:
 
     def _hand_over(self, person, occasion, link, *texts):
         assert occasion.rights(person), f"{person} is invited to {occasion}, and may not vote"
-        parts = urlsplit(link)
-        said = dict(parse_qsl(f"{parts.query}&{parts.fragment}"))
+        parts, said = urlsplit(link), _said_by(link)
         if occasion is self._world.club.meeting:
             leads_there = (parts.path, said.get("meeting")) == ("/", occasion.name)
         elif occasion.is_sealed:  # the fingerprint names it, which `Voter` compares

@@ -5,14 +5,18 @@ import html
 import io
 import json
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from difflib import ndiff
+from operator import eq
 
+from lifecycle.model import MOTION
 from support.mail_server import text_of
 
 _OUTCOME = re.compile(
     r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected|[Cc]hosen: ([A-Z]\w+)"
 )
+_REMARK = re.compile(r"\((?:[^()]|\([^()]*\))*\)")
+_PAPERS = re.compile(r"(\d+) ballots? (?:was|were) on paper|Papers entered: (\d+)")
 _WORD = re.compile(r"\w+")
 _HIDDEN = re.compile(r"<(head|style|script)\b.*?</\1>|<[^>]+>|[\u2068\u2069]", re.DOTALL)
 
@@ -53,7 +57,11 @@ def _check_json(election, text, form):
     )
     for each in document.get("outcomes", ()):  # the simplest elections have none
         check_text(election, each["sentence"], form, has_votes=False)
-    assert document["voted"] == len(election.ballots), f"{form} has {document['voted']} ballots"
+    assert document["voted"] == election.voted, f"{form} has {document['voted']} ballots"
+    found = document["result"].get("paper"), question.get("void", 0)
+    void = election.void + election.count()[1] * (election.choices == MOTION)
+    due = election.paper if election.paper_days else None, void
+    assert found == due, f"{form} has the papers and void votes {found} in {election}, not {due}"
     if election.has_electorate and not election.meeting:
         check_corrections(election, document.get("corrections", {}), form)
 
@@ -74,8 +82,17 @@ def _check_csv(election, text, form):
     )
 
 
+def _check_way(election, text, form):
+    """Check what a text says of paper ballots and of a show of hands."""
+    papers = {int("".join(each)) for each in _PAPERS.findall(text)}
+    due = {election.paper["ballots"]}
+    assert papers == due if election.marks else papers <= due, f"{form} has {papers} papers: {text}"
+    assert not election.is_by_hands or "show of hands" in text.lower(), f"{form} hides the hands"
+
+
 def _check_page(election, page, form):
     check_text(election, text := words_of(page), form)
+    _check_way(election, text, form)
     for voted in re.findall(r"(\d+) of \d+ voters voted", text):
         assert int(voted) == len(election.ballots), f"{form} has {voted} ballots in {election}"
 
@@ -147,10 +164,44 @@ def check_same_minutes(first, now, erased, form):
 def check_minutes(world, meeting, votes):
     world.installation.run("meeting", "audit", meeting.name)
     for page in _minutes(world, meeting).values():
-        body = page.partition('<section class="auditors"')[0]
-        parts, text = re.split(r'(?=<li><bdi>|<h3 id="vote-)', body), words_of(page)
+        text = words_of(page)
         for vote in votes:
-            own = "".join(each for each in parts if f"<bdi>{vote.id}</bdi>" in each)
-            check_text(vote, words_of(own), "the minutes")
-        for each in filter(meeting.rights, {*meeting.present, *meeting.proxies}):
+            check_text(vote, own := words_of(_part_on(vote, page)), "the minutes")
+            _check_way(vote, own, "the minutes")
+            is_copy = vote.name.endswith("-hands")
+            assert ("Annulled" in own) == is_copy, f"the minutes say of {vote}: {own}"
+        for each in [
+            *filter(meeting.rights, {*meeting.present, *meeting.proxies}),
+            *meeting.guests,
+        ]:
             assert each.name in text, f"the minutes lack {each}"
+    check_roll_calls(world, meeting, votes, has_names=True)
+
+
+def _part_on(vote, minutes):
+    body = minutes.partition('<section class="auditors"')[0]
+    parts = re.split(r'(?=<li><bdi>|<h3 id="vote-)', body)
+    return "".join(each for each in parts if f"<bdi>{vote.id}</bdi>" in each)
+
+
+def check_roll_calls(world, meeting, votes, *, has_names):
+    """Check that exactly the roll calls that are kept list everybody under their answer.
+
+    Names are compared as the meeting ends. Afterwards `check_same_minutes` guards them.
+    """
+    for page in _minutes(world, meeting).values() if votes and world.club.has_offline_votes else ():
+        for vote in votes:
+            lines = re.findall(r'<p class="answers">(.*?)</p>', _part_on(vote, page))
+            pairs = (_REMARK.sub("", words_of(it)).partition(":") for it in lines)
+            listed = {
+                answer.strip(): [each.strip() for each in names.split(",")]
+                for answer, _, names in pairs
+            }
+            due = defaultdict(list)
+            for of in vote.fixed if vote.is_roll_call and not vote.is_deleted else ():
+                due[vote.ballots.get(of, ["Did not vote"])[0] or "Spoilt"].append(of)
+            sizes = ({key: len(it) for key, it in each.items()} for each in (listed, due))
+            assert eq(*sizes), f"the minutes of {vote} list {listed}, and not {dict(due)}"
+            for answer, people in due.items() if has_names else ():
+                lacking = {it.name for it in people if it.code} - set(listed[answer])
+                assert not lacking, f"the minutes of {vote} lack {lacking} under {answer}: {listed}"

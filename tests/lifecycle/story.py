@@ -16,6 +16,8 @@ from lifecycle.world import World
 MISHAPS = ("none", "refused", "repeated", "killed", "raced")
 ELECTORATES = 100_000
 """From this number of `found` on, elections and meetings have their own electorates."""
+OFFLINE_VOTES = 200_000
+"""From this one on, they also have paper ballots, shows of hands, roll calls and guests."""
 
 
 class Step(NamedTuple):
@@ -85,10 +87,10 @@ class Story:
 
     def __init__(self):
         self.offered, self.taken, self.lines, self.failure = 0, [], [], None
-        self._world = World()
+        self.world = World()
 
     def close(self):
-        self._world.close()
+        self.world.close()
 
     def play(self, steps):
         """Take further steps. Return the failure, if there is one."""
@@ -102,12 +104,13 @@ class Story:
 
     def take(self, step):
         self.offered += 1
-        world, choose = self._world, Choices(step.number)
+        world, choose = self.world, Choices(step.number)
         self.taken.append(step)
         if self.offered == 1:
             world.start(lambda line: self.lines.append(f"    {line}"))
             world.is_shared = choose.chance("shared store", 1 / 3)
             world.club.has_electorates = step.number >= ELECTORATES
+            world.club.has_offline_votes = step.number >= OFFLINE_VOTES
         is_at_desk = choose.chance("at the desk")
         world.officer = Desk(world) if is_at_desk else CommandLine(world)
         mishap = step.mishap or _mishap(choose)

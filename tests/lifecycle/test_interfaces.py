@@ -12,12 +12,12 @@ from datetime import timedelta
 import pytest
 
 from lifecycle.choices import Choices
-from lifecycle.model import GROUPS, MOTION, Election, Meeting, Person
+from lifecycle.model import GROUPS, GUESTS, MOTION, PAPER_DAYS, Election, Meeting, Paper, Person
 from lifecycle.officers.command_line import CommandLine
 from lifecycle.officers.desk import Desk
 from lifecycle.steps.elections import bring_to_result
 from lifecycle.steps.mail import catch_up, invite
-from lifecycle.steps.meetings import end_meeting
+from lifecycle.steps.meetings import end_meeting, note_hands, welcome_guest
 from lifecycle.steps.members import admit, correct, import_people
 from lifecycle.world import World
 
@@ -42,6 +42,22 @@ REASONS = {
     "too many proxies": ("as many proxies as the meeting allows",) * 2,
     "chain": ("both give a proxy and hold one",) * 2,
     "has a proxy": ("has given a proxy already",) * 2,
+    "no paper": ("takes no paper ballots",) * 2,
+    "voted online": ("NO PAPER: .* has voted online", "No paper: has voted online"),
+    "is marked": ("NO PAPER: .* was marked already", "Marked on "),
+    "no ballot": ("NO PAPER: .* has no ballot", "Has no ballot in this vote"),
+    "still open": ("online voting, which is still open", "Online voting is not over"),
+    "few online": ("[Oo]nly 1 voted online",) * 2,
+    "too many papers": ("makes 2 papers of 1 for 1 marks", "make 2 papers of 1 for 1 marks"),
+    "paper missing": ("arks without a paper: 1",) * 2,
+    "paper is over": ("takes no more paper ballots", "The paper ballots are finished"),
+    "awaits paper": ("waits for (its )?paper ballots",) * 2,
+    "too many hands": ("adds up to 18, and those entitled had only 17",) * 2,
+    "no hands": ("[Aa]ll totals are 0",) * 2,
+    "secret hands": ("secret vote cannot be a show of hands",) * 2,
+    "named hands": ("roll call cannot be a show of hands",) * 2,
+    "hands annul": ("annuls the open vote and its ballots", "show of hands annuls its ballots"),
+    "guest is member": ("is a member, so",) * 2,
 }
 """The words of each refusal and warning: at the command line, and at the desk."""
 STANDING = {"code exposed", "frozen", "withholds", "may withhold", "unmasks"}
@@ -79,12 +95,15 @@ class Scene:
     def is_refused(self, reason, action, *arguments, **options):
         self.does(action, *arguments, told=[reason] * bool(reason), allowed=False, **options)
 
-    def draft(self, name, kind, *, weighted=False, groups=GROUPS[:1], meeting=None):
+    def draft(self, name, kind, *, weighted=False, meeting=None, paper_days=0):
+        groups = GROUPS[:1]
         ends = (self.world.now + timedelta(days=7)).replace(minute=0, second=0, microsecond=0)
         election = Election(name, name, kind, MOTION, groups, weighted, False, ends, meeting)
+        election.has_electorate = self.club.has_electorates
+        election.paper_days = paper_days
         if meeting:
             election.fixed = meeting.entitled(None)
-        elif election.is_sealed:
+        elif election.is_sealed or election.has_electorate:
             election.fixed = {it: (it, it.weight) for it in self.club.members if it.group in groups}
         return election
 
@@ -93,9 +112,21 @@ class Scene:
         self.club.elections.append(election)
         return election
 
+    def add_vote(self, vote):
+        self.officer.add_vote(vote, None)
+        agenda = self.world.installation.client.get_meeting(vote.meeting.name).votes
+        [vote.name] = [each.name for each in agenda if each.draft.title == vote.id]
+        return vote
+
+    def mark(self, election, people):
+        for each in people:
+            self.world.post.expect_notice(election, each, allowed=True)
+            self.does(self.officer.mark, election, each)
+            election.marks[each] = each.weight
+
     def vote(self, election, people):
         for each in people:
-            [cast] = self.world.post.voter(each).fill_in(election, "Yes")
+            [cast] = self.world.post.voter_in(each, election).fill_in(election, "Yes")
             assert cast()
             election.ballots[each] = "Yes", each.weight
 
@@ -198,8 +229,95 @@ def meetings(scene):
     end_meeting(scene.world, CHOOSE)
 
 
+def paper(scene):
+    officer, (ada, bert, cleo, dina, emil, fay, _) = scene.officer, scene.people
+    scene.club.has_electorates = scene.club.has_offline_votes = True
+    invite(scene.world, CHOOSE, online := scene.announce("budget", "plain"))
+    scene.is_refused("no paper", officer.mark, online, ada)
+    election = scene.announce("dues", "secret", weighted=True, paper_days=PAPER_DAYS)
+    invite(scene.world, CHOOSE, election)
+    scene.vote(election, [ada])
+    scene.is_refused("voted online", officer.mark, election, ada)
+    scene.mark(election, [bert, dina, emil, fay])
+    scene.is_refused("is marked", officer.mark, election, bert)
+    papers = [Paper(bert, None, 1), *(Paper(each, "No", 5) for each in (dina, emil, fay))]
+    scene.is_refused("still open", officer.count_papers, election, papers, as_totals=True)
+    scene.does(officer.close, election, told=["few online"])
+    election.end_voting(scene.world.now)
+    scene.check()
+    for action in (officer.open_ballots, officer.delete):
+        scene.is_refused("awaits paper" if type(officer) is CommandLine else None, action, election)
+    twice = papers[:1] * 2
+    scene.is_refused("too many papers", officer.count_papers, election, twice, as_totals=True)
+    scene.mark(election, [cleo])
+    election.late_marks += 1
+    Desk(scene.world).type_papers(election, papers, as_totals=False)
+    believed = [*papers, Paper(cleo, "No", 1)]
+    options = {"told": ["paper missing", "few online"], "allowed": False}
+    scene.does(officer.finish_paper, election, believed, **options)
+    scene.does(officer.finish_paper, election, papers, told=["few online"])
+    election.finish_paper(papers)
+    scene.check()
+    scene.is_refused("paper is over", officer.count_papers, election, twice, as_totals=True)
+    bring_to_result(scene.world, CHOOSE, election)
+
+
+def hands_and_guests(scene):
+    world, officer, (ada, bert, *present, _) = scene.world, scene.officer, scene.people
+    scene.club.has_electorates = scene.club.has_offline_votes = True
+    officer.create_meeting(meeting := Meeting("agm", GROUPS[:1], weighted=True, takes_paper=True))
+    scene.club.meeting = meeting
+    invite(world, CHOOSE, meeting)
+    false_guest = Person("false", bert.name, "", bert.name, GUESTS, 0)
+    scene.is_refused("guest is member", officer.give_proxy, meeting, ada, false_guest)
+    guest = welcome_guest(world, meeting, ada, "Gil Guest")
+    scene.does(officer.check_in, meeting, [guest, *present], present=True)
+    meeting.present |= {guest, *present}
+    terms = {"weighted": True, "meeting": meeting, "paper_days": 1}
+    named = scene.draft("named", "plain", **terms)
+    named.is_roll_call = True
+    totals = {"Yes": 11, "No": 5, "Abstain": 1}
+    scene.is_refused("named hands", officer.enter_hands, scene.add_vote(named), totals)
+    secret = scene.add_vote(scene.draft("secret", "secret", **terms))
+    scene.is_refused("secret hands", officer.enter_hands, secret, totals)
+    shown = scene.add_vote(scene.draft("shown", "plain", **terms))
+
+    scene.does(officer.open_vote, named)
+    scene.club.elections.append(named)
+    scene.vote(named, present[:3])
+    scene.is_refused("no ballot", officer.mark, named, bert)
+    scene.mark(named, [ada])
+    scene.does(officer.close_vote, named)
+    named.end_voting(world.now)
+    reason = "awaits paper" if type(officer) is CommandLine else None  # the desk has no button
+    scene.is_refused(reason, officer.open_vote, shown)
+    scene.is_refused("awaits paper", officer.enter_hands, shown, totals)
+    scene.is_refused("awaits paper", officer.end_meeting, meeting)
+    scene.does(officer.count_papers, named, papers := [Paper(ada, "No", 1)], as_totals=False)
+    named.finish_paper(papers)
+    scene.check()
+
+    scene.does(officer.open_vote, shown)
+    scene.club.elections.append(shown)
+    scene.vote(shown, present[:1])
+    for reason, wrong in (
+        ("too many hands", totals | {"No": 6}),
+        ("no hands", dict.fromkeys(MOTION, 0)),
+    ):
+        warned = ["hands annul"] * (type(officer) is Desk)
+        scene.does(officer.enter_hands, shown, wrong, told=[reason, *warned], allowed=False)
+    scene.does(officer.enter_hands, shown, totals, told=["hands annul"])
+    choices = ("Abstain", "Yes", "Yes", "Yes", "No")
+    voters = zip([ada, *present], choices, strict=True)
+    note_hands(world, shown, {each: (choice, each.weight) for each, choice in voters})
+    scene.check()
+    end_meeting(world, CHOOSE)
+
+
 @pytest.mark.parametrize("interface", [CommandLine, Desk])
-@pytest.mark.parametrize("scenario", [members, frozen_roll, elections, meetings])
+@pytest.mark.parametrize(
+    "scenario", [members, frozen_roll, elections, meetings, paper, hands_and_guests]
+)
 def test_both_interfaces_do_refuse_and_warn_alike(scenario, interface):
     with closing(World()) as world:
         world.start(lambda _: None)

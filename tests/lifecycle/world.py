@@ -144,6 +144,13 @@ class World(ExitStack):
         [electorate] = [it.id for it in client.list_electorates() if it.name == occasion.name]
         return next(iter(client.list_entries(electorate, names=[login])), None)
 
+    def look_up_guest(self, meeting, guest):
+        client = self.installation.client
+        electorate = client.get_meeting(meeting.name).terms.meeting_id
+        guests = client.list_entries(electorate, guests=True)
+        [entry] = [each for each in guests if each.display_name == guest.name]
+        self.entries[guest.id] = {"number": entry.number}
+
     def definition(self, election):
         """Return a sealed election's public definition."""
         if election.id not in self._definitions:
@@ -177,6 +184,8 @@ class World(ExitStack):
             if each.is_sealed:
                 state = self.sealed_stage(each)
                 state = _SEALED_STAGES.get(state, state)
+            if listed[each.name].paper.awaited:
+                state = "AWAITING"
             if state != due:
                 return f"{each} goes from {state} to {due}"
             if (
@@ -297,6 +306,11 @@ class World(ExitStack):
                     it["delete_time"],
                 )
                 for it in here.ask("election", "list")
+            ],
+            "marks and papers": [
+                str(here.client.get_election(it.name, as_officer=True).paper)
+                for it in self.club.elections
+                if it.paper_days and it.takes_marks
             ],
             "meetings": [
                 (it.terms, it.state, it.present, it.proxies, [vote.draft for vote in it.votes])

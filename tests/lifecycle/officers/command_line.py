@@ -3,12 +3,14 @@
 import json
 import secrets
 import shutil
+from collections import Counter
 
-from lifecycle.installation import quorate
-from lifecycle.model import LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
+from lifecycle.installation import RefusedError, quorate
+from lifecycle.model import GUESTS, LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
 
 CODES = "--codes=letters.csv"
 TRUSTEES = ("first", "second")
+TELLERS = ("Tess Teller", "Tom Tally")
 QUESTION = "Who shall it be?"
 ACCESS = {"codes": "election", "audience": "members"}
 
@@ -20,6 +22,12 @@ def _toml(**settings):
 def _details(person):
     options = ("email", "member-number", "group", "weight")
     return [f"--{name}={value}" for name, value in zip(options, person.line[1:], strict=True)]
+
+
+def _confirmation(election, papers):
+    missing = max(0, len(election.marks) - len(papers))
+    tellers = (f"--teller={each}" for each in TELLERS)
+    return [*tellers, f"--missing={missing}", *["--compared"] * election.is_restored, "--yes"]
 
 
 class CommandLine:
@@ -120,6 +128,8 @@ class CommandLine:
         if election.has_electorate:
             terms |= ACCESS | {"latecomers": LATECOMERS}
             terms |= {"officers_see_voters": True} if election.officers_see_voters else {}
+        if election.paper_days:
+            terms["paper"] = f"{election.paper_days}d"
         question = (
             {"method": "motion"} if election.choices == MOTION else {"choices": election.choices}
         )
@@ -216,6 +226,45 @@ class CommandLine:
     def post_notice(self, election, text):
         self._type("election", "notice", election.name, text, "--yes")
 
+    # Paper
+
+    def mark(self, election, member):
+        self._type("paper", "mark", election.name, self._login(member))
+
+    def count_papers(self, election, papers, *, as_totals):
+        """Enter the papers, and finish. After a kill, only the second half may be left."""
+        if as_totals and not election.is_roll_call:
+            totals = Counter((each.choice or "spoilt", each.weight) for each in papers)
+            given = [f"--total={choice}={n}@{weight}" for (choice, weight), n in totals.items()]
+        else:
+            given = [self._write_sheet(election, papers)]
+        words = "paper", "enter", election.name, *given, *_confirmation(election, papers)
+
+        try:
+            self._type(
+                *words, again=lambda: self.count_papers(election, papers, as_totals=as_totals)
+            )
+        except RefusedError as refusal:
+            if "`quorate paper finish` completes it" not in str(refusal):
+                raise
+            self._type("paper", "finish", election.name, "--yes")
+
+    def _write_sheet(self, election, papers):
+        rows = [
+            f"{self._login(each.member) if election.is_roll_call else each.weight},"
+            + (each.choice or "spoilt")
+            for each in papers
+        ]
+        question = election.id.removeprefix("Repeat: ") if election.meeting else QUESTION
+        heading = f"{'member' if election.is_roll_call else 'weight'},{question}"
+        file = self.world.drawer / "papers.csv"
+        file.write_text("\n".join([heading, *rows]))
+        return file
+
+    def finish_paper(self, election, papers):
+        """Confirm the papers that were typed at the desk, or that there are none."""
+        self._type("paper", "finish", election.name, *_confirmation(election, papers))
+
     # Meetings
 
     def create_meeting(self, meeting):
@@ -227,6 +276,7 @@ class CommandLine:
                 weighted=meeting.weighted,
                 max_proxies=MAX_PROXIES,
                 **ACCESS if self.world.club.has_electorates else {},
+                **{"paper": True} if meeting.takes_paper else {},
             )
         )
         self._type("meeting", "create", file)
@@ -238,7 +288,14 @@ class CommandLine:
         self._type("meeting", "check-in" if present else "check-out", meeting.name, *numbers)
 
     def give_proxy(self, meeting, member, holder):
-        self._type("meeting", "proxy", meeting.name, member.number, f"--to={holder.number}")
+        options = [f"--to={holder.number}", *["--guest"] * self._is_new_guest(holder)]
+        self._type("meeting", "proxy", meeting.name, member.number, *options)
+
+    def _is_new_guest(self, holder):
+        return holder.group == GUESTS and not self.world.knows(holder)
+
+    def show_link(self, meeting, guest):
+        return self.world.installation.ask("meeting", "link", meeting.name, guest.name)["link"]
 
     def revoke_proxy(self, meeting, member):
         self._type("meeting", "revoke-proxy", meeting.name, member.number)
@@ -250,6 +307,7 @@ class CommandLine:
         ] * vote.counts_every_ballot
         if vote.weighted != vote.meeting.weighted:
             options.append("--weighted" if vote.weighted else "--one-vote-each")
+        options += ["--roll-call"] * vote.is_roll_call
         if excluded:
             options.append(f"--exclude={excluded.number}")
         self._type(
@@ -263,6 +321,11 @@ class CommandLine:
 
     def open_vote(self, vote):
         self._type("meeting", "open", vote.meeting.name, vote.name)
+
+    def enter_hands(self, vote, totals):
+        flags = dict(zip(MOTION, ("--for", "--against", "--abstain"), strict=True))
+        given = (f"{flags.get(it, f'--total={it}')}={total}" for it, total in totals.items())
+        self._type("meeting", "hands", vote.meeting.name, vote.name, *given, "--yes")
 
     def repeat_vote(self, vote):
         self._type("meeting", "repeat", vote.meeting.name, vote.name)

@@ -3,14 +3,17 @@
 Trustees' files, sending one mail again and fresh codes for everybody are left to the command line.
 """
 
+import html
+import re
+from collections import Counter
 from functools import partial
 
 from lifecycle.installation import RefusedError, until
 from lifecycle.model import LATECOMERS, MAX_PROXIES, MOTION
-from lifecycle.officers.command_line import QUESTION, CommandLine
+from lifecycle.officers.command_line import QUESTION, TELLERS, CommandLine
 from support.pages.scriptless_officer import DeskPage
 
-_REFUSALS = ("That was not done", "The import was interrupted")
+_REFUSALS = ("That was not done", "The import was interrupted", 'class="notice answer bad"')
 _BROWSER_INSISTS = ("/roll/begin", "/voter/reissue")
 """Forms whose box to confirm only the browser checks."""
 _PREVIEW = {"repeatable": False}
@@ -23,6 +26,8 @@ def _tick(is_ticked):
 def _access(election):
     """The form preselects codes for this election, and members only."""
     chosen = {"officers_see_voters": _tick(election.officers_see_voters)}
+    if election.paper_days:
+        chosen |= {"paper": "yes", "paper_days": str(election.paper_days)}
     if election.has_electorate:
         return chosen | {"latecomers": str(LATECOMERS)}
     return chosen | {"codes": [], "audience": "public", "latecomers": ""}
@@ -137,6 +142,8 @@ class Desk(CommandLine):
         self._send("/voter/save", _details(person), if_asked={"namesake": "yes"})
 
     def edit(self, person, edited, *, replace_code):
+        is_moved = person.email not in {"", edited.email}
+        replace_code |= is_moved and self.world.club.has_electorates  # as the command does unasked
         self._open("/voter", name=self._login(person))
         self._send("/voter/save", _details(edited), if_asked={"replace-code": _tick(replace_code)})
         self._await_mail(self.world.club.occasions * replace_code)
@@ -265,10 +272,44 @@ class Desk(CommandLine):
     def post_notice(self, election, text):
         self._manage(election, "notice", notice=text)
 
+    # Paper
+
+    def mark(self, election, member):
+        self._open("/paper", name=election.name, q=member.name)
+        self._send("/paper/mark", button={"member": self._login(member)})
+
+    def count_papers(self, election, papers, *, as_totals):
+        self.type_papers(election, papers, as_totals=as_totals)
+        self.finish_paper(election, papers)
+
+    def type_papers(self, election, papers, *, as_totals):
+        if as_totals and not election.is_roll_call:
+            fields = {it: f"total{at}" for at, it in enumerate(election.choices)} | {None: "spoilt"}
+            for weight in sorted({each.weight for each in papers}):
+                totals = Counter(fields[it.choice] for it in papers if it.weight == weight)
+                self._open("/paper/count", name=election.name, totals="yes")
+                given = {name: str(total) for name, total in totals.items()}
+                self._send("/paper/totals", given, if_asked={"share": str(weight)})
+            return
+        keys = {it: str(at) for at, it in enumerate(election.choices, 1)} | {None: "/"}
+        for each in papers:
+            self._open("/paper/count", name=election.name)
+            asked = {"share": str(each.weight)}
+            asked["member"] = str(self.world.entry(each.member)["number"])
+            self._send("/paper/add", {"answer0": keys[each.choice]}, if_asked=asked)
+
+    def finish_paper(self, election, papers):
+        asked = dict(zip(("teller1", "teller2"), TELLERS, strict=True))
+        asked["missing"] = _tick(len(papers) < len(election.marks))
+        asked["compared"] = _tick(election.is_restored)
+        self._open("/paper/summary", name=election.name)
+        self._send("/paper/finish", if_asked=asked)
+
     # Meetings
 
     def create_meeting(self, meeting):
         given = {"title": meeting.name, "max_proxies": str(MAX_PROXIES)}
+        given["paper"] = _tick(meeting.takes_paper)
         rule = {"weighted": "yes" if meeting.weighted else "no"}
         older = {} if self.world.club.has_electorates else {"codes": [], "audience": []}
         self._open("/meeting/settings")
@@ -287,7 +328,14 @@ class Desk(CommandLine):
 
     def give_proxy(self, meeting, member, holder):
         self._open("/meeting/proxies", name=meeting.name)
-        self._send("/meeting/proxy", {"member": member.number, "holder": holder.number})
+        given = {"member": member.number, "holder": holder.number}
+        self._send("/meeting/proxy", given, if_asked={"guest": _tick(self._is_new_guest(holder))})
+
+    def show_link(self, meeting, guest):
+        self._open("/meeting/door", name=meeting.name, q=guest.name)
+        number = self.world.entry(guest)["number"]
+        self._send("/meeting/code", button={"member": number}, then=_PREVIEW)
+        return html.unescape(re.search(r"https://[^<\s]+code=[^<\s]+", self._html)[0])
 
     def revoke_proxy(self, meeting, member):
         self._open("/meeting/proxies", name=meeting.name)
@@ -298,6 +346,7 @@ class Desk(CommandLine):
         self._open("/meeting/vote", name=vote.meeting.name, kind=kind)
         given = _question(vote, vote.id) | {
             "secret": _tick(vote.is_sealed),
+            "roll_call": _tick(vote.is_roll_call),
             "excluded": excluded.number if excluded else "",
         }
         asked = self._rare_weights(vote)
@@ -311,6 +360,14 @@ class Desk(CommandLine):
     def open_vote(self, vote):
         self._open("/meeting", name=vote.meeting.name)
         self._send("/meeting/open", vote=vote.name)
+
+    def enter_hands(self, vote, totals):
+        measure = "weights" if vote.weighted else "heads"
+        given = {f"{measure}{at}": str(total) for at, total in enumerate(totals.values())}
+        self._open("/meeting/hands", name=vote.meeting.name, vote=vote.name)
+        self._send("/meeting/hands", given, then=_PREVIEW)
+        [checked] = [own for _, _, own in self._page.buttons if "checked" in own]
+        self._send("/meeting/hands", button=checked)
 
     def repeat_vote(self, vote):
         self._open("/meeting", name=vote.meeting.name)

@@ -10,6 +10,7 @@ _DONE_ONCE = {
     *("close", "extend", "open_ballots", "publish", "confirm", "annul", "delete", "resume"),
     *("admit", "dispute"),
     *("check_in", "give_proxy", "revoke_proxy", "open_vote", "close_vote", "end_meeting"),
+    *("mark", "count_papers", "finish_paper", "enter_hands"),
 }
 """The others are meant to make one more of something each time."""
 
@@ -35,4 +36,5 @@ class Pair:
         )
         if all(refusals):
             raise refusals[0]
+        assert name != "mark" or any(refusals), "both officers hand out a paper"
         return None

@@ -4,7 +4,7 @@ A step takes the `World` and its `Choices`. It acts through `world.officer` or a
 changes the model to match. It raises NothingToDoError before it does anything, or not at all.
 """
 
-from lifecycle.steps import elections, mail, meetings, members, races, recovery
+from lifecycle.steps import elections, mail, meetings, members, paper, races, recovery
 
 FREQUENCIES = {
     members.import_list: 5,
@@ -35,4 +35,5 @@ FREQUENCIES = {
     recovery.back_up: 1,
     recovery.restore: 1,
 }
-STEPS = {each.__name__: each for each in (members.found, *FREQUENCIES, recovery.wind_up)}
+_NEVER_DRAWN = members.found, paper.mark, paper.lose_desk, recovery.wind_up
+STEPS = {each.__name__: each for each in (*FREQUENCIES, *_NEVER_DRAWN)}

@@ -4,12 +4,14 @@ from datetime import timedelta
 
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import until
-from lifecycle.model import CANDIDATES, GROUPS, MIN_BALLOTS, MOTION, Election
+from lifecycle.model import CANDIDATES, GROUPS, GUESTS, MIN_BALLOTS, MOTION, PAPER_DAYS, Election
 from lifecycle.officers.command_line import CommandLine
 from lifecycle.results import check_mail
 from lifecycle.steps.mail import invite
+from lifecycle.steps.paper import count_papers, mark_some
 
 MAX_OPEN = 3
+_ENDED = "awaiting", "closed", "published"
 
 
 def groups(world, choose):
@@ -23,6 +25,10 @@ def draft(world, choose, kind, **terms):
     if world.club.has_electorates:
         sees = kind == "secret" and "meeting" not in terms and choose.chance("sees voters", 0.7)
         terms |= {"has_electorate": True, "officers_see_voters": sees}
+    if world.club.has_offline_votes:
+        meeting = terms.get("meeting")
+        takes_paper = meeting.takes_paper if meeting else choose.chance("paper", 0.8)
+        terms["paper_days"] = (1 if meeting else PAPER_DAYS) * takes_paper
     return Election(
         id=title, name=title, kind=kind, choices=choices, counts_every_ballot=every, **terms
     )
@@ -31,6 +37,7 @@ def draft(world, choose, kind, **terms):
 def describe(election):
     way = "by weight" if election.weighted else "one vote each"
     way += ", every ballot counts" * election.counts_every_ballot
+    way += ", with paper" * bool(election.paper_days) + ", a roll call" * election.is_roll_call
     return f"{election}: {election.kind}, for {' and '.join(election.groups)}, {way}"
 
 
@@ -78,7 +85,9 @@ def begin_voting(world, choose, election):
 def turn_out(world, choose, election, share):
     """Let a share of all members try to vote, entitled or not. Some try in two tabs."""
     cast = []
-    for person in world.club.people:
+    if election.paper_days and choose.chance("somebody asks for paper", 0.8):
+        mark_some(world, choose, election, 0.15)
+    for person in [*world.club.people, *(election.meeting.guests if election.meeting else ())]:
         own, voter = (
             choose.about(f"{election.id}/{person.id}"),
             world.post.voter_in(person, election),
@@ -95,7 +104,8 @@ def turn_out(world, choose, election, share):
             f"{person} has {len(due)} ballots in {election}, and cast {counted}"
         )
         election.ballots |= {member: (choice, weight) for member, weight in due.items()}
-        cast += [f"{choice} x{weight}" for weight in due.values()]
+        by_guest = " by a guest" * (person.group == GUESTS)
+        cast += [f"{choice} x{weight}{by_guest}" for weight in due.values()]
         if second_tab:
             assert not any(each() for each in second_tab), f"{person} votes twice in {election}"
             assert sum(each() for each in ballots) == counted, (
@@ -119,7 +129,7 @@ def vote(world, choose):
 
 
 def extend(world, choose):
-    election = choose.one("which", _own(world, "open") or _own(world, "closed", "published"))
+    election = choose.one("which", _own(world, "open") or _own(world, *_ENDED))
     ends = max(election.ends, world.now).replace(
         hour=20, minute=0, second=0, microsecond=0
     ) + timedelta(days=100)
@@ -129,7 +139,8 @@ def extend(world, choose):
         if election.has_electorate:
             world.officer.mail(election, "extension")
             told = [person for person, _ in world.post.deliver()]
-            due = filter(world.post.reaches, filter(election.rights, world.club.people))
+            online = (it for it in world.club.people if it not in election.marks)
+            due = filter(world.post.reaches, filter(election.rights, online))
             assert sorted(told, key=id) == sorted(due, key=id), f"{told} hear of more time"
 
 
@@ -152,15 +163,19 @@ def _close(world, choose, election):
         CommandLine(world).close_vote(election)
     else:
         world.officer.close_vote(election)
-    election.stage = "closed" if election.is_sealed and not election.meeting else "published"
+    election.end_voting(world.now)
+    if election.meeting and election.stage == "closed":
+        election.stage = "published"
     assert not any(each() for each in ballots), f"{election} takes a ballot after its end"
     world.settle()
 
 
+def uncounted(world):
+    return [it for it in world.club.elections if it.stage in {"open", "awaiting", "closed"}]
+
+
 def count(world, choose):
-    election = choose.one(
-        "which", [it for it in world.club.elections if it.stage in {"open", "closed"}]
-    )
+    election = choose.one("which", uncounted(world))
     bring_to_result(world, choose, election)
     if not election.meeting and choose.chance("mail the result", 0.4):
         world.officer.mail(election, "results")
@@ -170,13 +185,17 @@ def count(world, choose):
 def bring_to_result(world, choose, election):
     if election.stage == "open":
         _close(world, choose, election)
+    if election.stage == "awaiting":
+        count_papers(world, choose, election)
+        if not (election.meeting and election.is_sealed):  # the desk opens that by itself
+            world.settle()
     if election.stage == "closed":
         if election.meeting:
             world.officer.close_vote(election)
         elif election.kind == "secret":
             world.officer.open_ballots(election)
         else:
-            if any(election.count()[0].values()):
+            if any(election.count()[0].values()) or election.void:
                 world.officer.carry_to_trustees(election)
             until(lambda: world.sealed_stage(election) == "COUNTED", f"{election} is counted")
             world.officer.publish(election)
@@ -188,7 +207,7 @@ def bring_to_result(world, choose, election):
 
 
 def confirm(world, choose):
-    sealed = [each for each in _own(world, "closed", "published") if each.is_sealed]
+    sealed = [each for each in _own(world, *_ENDED) if each.is_sealed]
     election = choose.one("which", sealed)
     world.say(f"{election}")
     if world.attempt(world.officer.confirm, election, allowed=election.stage == "published"):
@@ -196,11 +215,11 @@ def confirm(world, choose):
 
 
 def annul(world, choose):
-    election = choose.one("which", _own(world, "open", "closed", "final"))
+    election = choose.one("which", _own(world, "open", "awaiting", "closed", "final"))
     world.say(f"{election}")
     if world.attempt(world.officer.annul, election, allowed=election.stage != "final"):
         election.stage = "annulled"
-        if not election.ballots and not election.is_sealed:
+        if not (election.ballots or election.marks or election.is_sealed):
             world.club.elections.remove(election)
 
 

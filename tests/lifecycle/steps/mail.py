@@ -56,7 +56,8 @@ def remind(world, choose):
     election.is_reminded = True
     is_hidden = election.is_sealed and not election.officers_see_voters
     is_due = election.rights if is_hidden else election.uncast
-    due = [each for each in world.club.people if is_due(each) and world.post.reaches(each)]
+    online = (each for each in world.club.people if each not in election.marks)
+    due = [each for each in online if is_due(each) and world.post.reaches(each)]
     reminded = [person for person, _ in world.post.deliver()]
     assert sorted(reminded, key=id) == sorted(due, key=id), (
         f"{reminded} are reminded, and not {due}"

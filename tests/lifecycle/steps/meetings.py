@@ -1,13 +1,16 @@
-"""General meetings, with attendance, proxies and votes that are moved on the spot."""
+"""General meetings, with attendance, proxies, guests and votes that are moved on the spot."""
 
 from dataclasses import replace
 from datetime import timedelta
 
 from lifecycle.choices import NothingToDoError
-from lifecycle.model import Meeting
+from lifecycle.model import GUESTS, Meeting, Person
 from lifecycle.results import check_minutes
 from lifecycle.steps.elections import bring_to_result, describe, draft, groups, turn_out
 from lifecycle.steps.mail import invite
+
+_WAYS = "phones", "roll call", "hands", "hands instead"
+"""How a vote that is not secret is taken."""
 
 
 def _meeting(world):
@@ -23,6 +26,7 @@ def call_meeting(world, choose):
         raise NothingToDoError
     weighted = club.has_weights(attending) and choose.chance("weighted", 0.7)
     meeting = Meeting(f"agm{choose.key:0>5}", attending, weighted)
+    meeting.takes_paper = club.has_offline_votes and choose.chance("paper", 0.8)
     world.say(
         f"{meeting} for {' and '.join(attending)}, {'by weight' if weighted else 'one vote each'}"
     )
@@ -32,6 +36,21 @@ def call_meeting(world, choose):
     order = choose.shuffled("absent", _meeting(world)[1])
     _give_proxy(world, meeting, order[0], order[-1])
     _move(world, choose, meeting, order[2:], present=True)
+    if club.has_offline_votes and choose.chance("a guest", 0.7):
+        welcome_guest(world, meeting, order[1], f"Gus Guest{choose.key}")
+        _move(world, choose, meeting, meeting.guests, present=True)
+
+
+def welcome_guest(world, meeting, member, name):
+    """Give a proxy to somebody who is no member, and hand them their link."""
+    guest = Person(f"{meeting}/{name}", name, "", name, GUESTS, 0, next(world.serial))
+    world.say(f"{member} gives the guest {name} a proxy")
+    world.officer.give_proxy(meeting, member, guest)
+    meeting.guests.append(guest)
+    meeting.proxies[member] = guest
+    world.look_up_guest(meeting, guest)
+    world.post.hand_to_guest(guest, meeting, world.officer.show_link(meeting, guest))
+    return guest
 
 
 def _move(world, choose, meeting, people, *, present):
@@ -49,7 +68,7 @@ def _move(world, choose, meeting, people, *, present):
 
 def come_and_go(world, choose):
     meeting, members = _meeting(world)
-    order = choose.shuffled("who", members)
+    order = choose.shuffled("who", members + meeting.guests)
     coming = [each for each in order if each not in meeting.present][:1]
     going = [each for each in order if each in meeting.present][: choose.one("go", range(3))]
     world.say(f"come: {coming}; go: {going}")
@@ -74,6 +93,7 @@ def proxy(world, choose):
         del meeting.proxies[member]
         return
     member, *others = choose.shuffled("who", members)
+    others += meeting.guests
     holders = [it for it in others if it in meeting.proxies.values() and choose.chance("popular")]
     _give_proxy(world, meeting, member, (holders or others)[0])
     if member in meeting.present and choose.chance("leaves", 0.8):
@@ -96,6 +116,9 @@ def put_to_vote(world, choose):
         world, choose, kind, groups=meeting.groups, weighted=weighted, ends=ends, meeting=meeting
     )
     vote.counts_every_ballot &= has_weights
+    is_open = world.club.has_offline_votes and not vote.is_sealed
+    way = choose.one("way", _WAYS) if is_open else "phones"
+    vote.is_roll_call = way == "roll call"
     excluded = choose.one("excluded", members) if choose.chance("excludes", 0.25) else None
     vote.fixed = meeting.entitled(excluded)
     world.say(describe(vote) + f", without {excluded}" * bool(excluded))
@@ -103,10 +126,56 @@ def put_to_vote(world, choose):
     agenda = world.installation.client.get_meeting(meeting.name).votes
     [vote.name] = [each.name for each in agenda if each.draft.title == vote.id]
     allowed = vote.can_open and (meeting.has_key or not vote.is_sealed)
-    if world.attempt(world.officer.open_vote, vote, allowed=allowed):
-        _hold(world, choose, vote)
-        if vote.has_result and choose.chance("once more", 0.2):
-            _repeat(world, choose.about("repeat"), vote)
+    if way == "hands" and allowed:
+        _show_hands(world, choose, vote)
+    elif world.attempt(world.officer.open_vote, vote, allowed=allowed):
+        if way == "hands instead":
+            vote = _hands_instead(world, choose, vote)
+        else:
+            _hold(world, choose, vote)
+    if vote.has_result and choose.chance("once more", 0.2):
+        _repeat(world, choose.about("repeat"), vote)
+
+
+def _hands_instead(world, choose, vote):
+    """The network fails during a vote. Return the one that has the totals."""
+    world.club.elections.append(vote)
+    if choose.chance("some have voted", 0.7):
+        turn_out(world, choose, vote, 0.4)
+    return _show_hands(world, choose, vote)
+
+
+def _show_hands(world, choose, vote):
+    raised = {
+        of: (own.one("choice", vote.choices), weight)
+        for of, (_, weight) in vote.fixed.items()
+        if (own := choose.about(f"hand/{of.id}")).chance("raised", 0.8)
+    } or {of: (vote.choices[0], weight) for of, (_, weight) in vote.fixed.items()}
+    totals, _ = replace(vote, ballots=raised).count()
+    if choose.chance("too many hands", 0.4):
+        entitled = sum(weight if vote.weighted else 1 for _, weight in vote.fixed.values())
+        first, excess = vote.choices[0], entitled + 1 - sum(totals.values())
+        world.say("the chair enters one hand too many")
+        too_many = totals | {first: totals[first] + excess}
+        world.attempt(world.officer.enter_hands, vote, too_many, allowed=False)
+    world.say(f"hands in {vote}: {totals}")
+    world.officer.enter_hands(vote, totals)
+    if vote.ballots or vote.marks:
+        world.say("its ballots are annulled")
+    return note_hands(world, vote, raised)
+
+
+def note_hands(world, vote, raised):
+    """Note a show of hands in the model, and return the vote that has it."""
+    held = replace(vote, stage="published", ballots=raised, marks={}, announced={})
+    held.paper_days, held.is_by_hands = 0, True
+    if vote.ballots or vote.marks:
+        held.name, vote.id, vote.stage = f"{vote.name}-hands", f"{vote.id} (annulled)", "annulled"
+    elif vote in world.club.elections:
+        world.club.elections.remove(vote)
+    world.club.elections.append(held)
+    world.settle()
+    return held
 
 
 def _hold(world, choose, vote):
@@ -120,9 +189,9 @@ def _hold(world, choose, vote):
 def _repeat(world, choose, vote):
     world.officer.repeat_vote(vote)
     name = world.installation.client.get_meeting(vote.meeting.name).current.name
-    again = replace(
-        vote, id=f"Repeat: {vote.id}", name=name, stage="open", ballots={}, announced={}
-    )
+    anew = {"ballots": {}, "announced": {}, "marks": {}, "is_by_hands": False}
+    anew |= {"paper_days": int(vote.meeting.takes_paper), "is_restored": False}
+    again = replace(vote, id=f"Repeat: {vote.id}", name=name, stage="open", **anew)
     _hold(world, choose, again)
 
 

@@ -7,7 +7,7 @@ from itertools import product
 
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import RefusedError
-from lifecycle.model import GROUPS, Person
+from lifecycle.model import GROUPS, GUESTS, Person
 from lifecycle.steps.corrections import replace_code
 from lifecycle.steps.mail import catch_up
 
@@ -108,7 +108,8 @@ def somebody(world, choose):
     """Return a member. In a meeting, it is often one with a proxy."""
     club = world.club
     pairs = club.meeting.proxies.items() if club.meeting and choose.chance("proxy") else ()
-    return choose.one("who", [each for pair in pairs for each in pair] or club.members)
+    involved = [each for pair in pairs for each in pair if each.group != GUESTS]
+    return choose.one("who", involved or club.members)
 
 
 def _changes_rights(person, edited):

@@ -3,9 +3,10 @@
 import shutil
 from copy import deepcopy
 
-from lifecycle.steps.elections import bring_to_result
+from lifecycle.steps.elections import bring_to_result, uncounted
 from lifecycle.steps.mail import catch_up
 from lifecycle.steps.meetings import end_meeting
+from lifecycle.steps.paper import mark_again
 
 
 def back_up(world, _choose):
@@ -47,12 +48,12 @@ def restore(world, choose):
         for each in advanced:
             each.stage, each.announced = later[each.id].stage, later[each.id].announced
     catch_up(world, choose)
+    mark_again(world, later)
 
 
 def wind_up(world, choose):
     """Count all that is left, so that every acknowledged ballot is looked for."""
     if world.club.meeting:
         end_meeting(world, choose)
-    for each in world.club.elections:
-        if each.stage in {"open", "closed"}:
-            bring_to_result(world, choose, each)
+    for each in uncounted(world):
+        bring_to_result(world, choose, each)
