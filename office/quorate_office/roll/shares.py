@@ -161,9 +161,10 @@ class ShareColumn:
         """Return one of the cells as a whole weight. Raises LocalError."""
         shown, reading = excerpt(cell), self._reading(cell, unit)
         if reading is None and self._cells[cell]:
+            for_lists = ", or import with --decimal-mark" * (len(self._cells) > 1)
             raise local_error(
                 f"the share {shown} may have decimals or thousands; write thousands without a "
-                "mark and decimals with a fourth digit, or import with --decimal-mark",
+                f"mark and decimals with a fourth digit{for_lists}",
                 code="share-ambiguous",
                 share=shown,
             )

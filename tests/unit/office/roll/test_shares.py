@@ -147,3 +147,9 @@ def test_an_owners_lines_are_added_up_on_request_and_a_couple_stays_two():
 )
 def test_lines_that_cannot_be_added_up_are_refused(line, error):
     assert errors(read(OWNERS + line, picks_unit=True, sums_weights=True)[0]) == [error]
+
+
+def test_a_typed_share_is_not_sent_to_an_option_of_the_import():
+    with pytest.raises(LocalError, match=r"decimals with a fourth digit$"):
+        parse_share("1,250", WeightUnit("0.01"))
+    assert parse_share("1,2500", WeightUnit("0.01")) == 125
