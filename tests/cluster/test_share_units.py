@@ -20,6 +20,11 @@ MOTION = '[[questions]]\ntext = "Sell?"\nmethod = "motion"\nmajority = { by = "b
 ELECTION = f'{RULES}close_by_hand = true\nends = 2090-01-01T00:00:00Z\npaper = "2d"\n'
 PLAIN = f'name = "plain"\ntitle = "Plain"\nsealed = false\n{ELECTION}'
 SEALED = f'name = "sealed"\nkey_holder = "officer"\nsmall = "accept"\nmin_class = 1\n{ELECTION}'
+HELD_UP = (
+    "roll add Eli --weight 1 --codes letters.csv",
+    "election announce plain --yes",
+    "meeting begin agm",
+)
 
 
 def test_the_unit_stays_with_the_list_and_changes_only_for_everybody(tmp_path, monkeypatch):
@@ -76,7 +81,7 @@ def test_the_unit_stays_with_the_list_and_changes_only_for_everybody(tmp_path, m
             patch.setattr(units, "spread_unit", interrupt)
             with pytest.raises(LocalError, match="interrupted"):
                 importing.apply_import(client, letters, preview)
-        assert "not finished" in roll("add", "Eli", "--weight", "1", status=INVALID)
+        assert all("not finished" in user.run(*it.split(), status=INVALID).stderr for it in HELD_UP)
         imported(f"{FINER}Dee;12,5")
         assert weights() == {"Ann": 199750, "Ben": 299995, "Cyn": 500250, "Dee": 12500}
         assert stated_units() == ("0.001", True)

@@ -25,6 +25,7 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, note_announced, stored_ids
 from quorate_office.roll.electorates.upkeep import drop_unannounced
+from quorate_office.roll.units import settled_unit, share_settings
 from quorate_office.sealed.election_files import save_election
 from quorate_office.weighting import count_weights, state_weighting, with_list_unit
 from quorate_proto.signing.electorate import ID_BYTES
@@ -143,6 +144,10 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
 
     A draft with an electorate needs `codes`, whose store gets the secret. Raises LocalError.
     """
+    if share_settings(codes).is_changing:
+        draft = draft_or_empty(client, name)
+        if draft.name and definition_of(draft).uses_weights:
+            settled_unit(codes)
     if codes is not None and _has_electorate(client, name, seen):
         with intents.changing(client, codes):
             drop_unannounced(client, codes)

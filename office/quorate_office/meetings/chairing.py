@@ -11,6 +11,7 @@ from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
+from quorate_office.roll.units import settled_unit
 from quorate_office.sealed.key_records import record_abandoned
 
 
@@ -22,9 +23,13 @@ class Ending(NamedTuple):
 
 
 def begin_meeting(client: Client, name: str, letters: CodeList | None = None) -> bool:
-    """Let members check in. Return whether they could not before. Raises MeetingRefused."""
+    """Let members check in. Return whether they could not before.
+
+    Raises MeetingRefused and LocalError.
+    """
     follow_members(client, letters, meeting := client.get_meeting(name))
     if is_new := meeting.state != MeetingState.OPEN:
+        settled_unit(letters)
         require(client.begin_meeting(name))
     end_stale_proxies(client, name)
     return is_new

@@ -180,9 +180,15 @@ def drafts(
 
 
 def _codes_for(found: Draft, given: Path | None) -> CodeList | None:
-    """Return the code list, unless a draft has no electorate and so needs none."""
-    is_needed = not found.name or definition_of(found).has_electorate(sealed=False)
-    return load_codes(given) if is_needed else None
+    """Return the code list, unless a draft has no electorate and so needs none.
+
+    A draft that uses weights gets it if it can be read, to see that their unit is settled.
+    """
+    if not found.name or definition_of(found).has_electorate(sealed=False):
+        return load_codes(given)
+    with suppress(LocalError):
+        return load_codes(given) if definition_of(found).uses_weights else None
+    return None
 
 
 def _list(settings: Settings) -> None:
