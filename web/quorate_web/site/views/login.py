@@ -158,6 +158,11 @@ def allow_login_attempt(ctx: RequestContext, name: str) -> bool:
     return not voter or ctx.allows(LOGINS_PER_NAME, voter)
 
 
+def forgive_login(ctx: RequestContext, name: str) -> None:
+    """Take back what a right code and its challenge have cost a name: each switch is a login."""
+    ctx.allows(LOGINS_PER_NAME, name, cost=-2)
+
+
 def _lookup_key(filled: FormFields) -> bytes:
     """Return the lookup key that a script has sent, or that of the code; empty if malformed."""
     with suppress(ValueError):

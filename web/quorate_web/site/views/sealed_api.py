@@ -52,7 +52,7 @@ from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
 from quorate_web.site.views import login as views_login
 from quorate_web.site.views.elections import list_mine
-from quorate_web.site.views.login import allow_login_attempt, electorate_field
+from quorate_web.site.views.login import allow_login_attempt, electorate_field, forgive_login
 
 CACHE_S = 5.0
 MAX_CACHED_ELECTIONS = 20
@@ -368,6 +368,7 @@ async def log_in(ctx: RequestContext) -> Response:
         )
     except (Unauthenticated, ValueError):
         return JSONResponse({"entry": None})
+    forgive_login(ctx, name)
     return JSONResponse({"entry": await roll_entry(ctx, login.token)})
 
 
