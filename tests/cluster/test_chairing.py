@@ -180,6 +180,25 @@ def test_hands_are_entered_after_the_end_with_the_attendance_of_their_time(owner
     assert "Adopted" in owners.run(f"hands 1 --for 5 --yes --held {held.isoformat()}")
 
 
+def test_hands_get_no_other_outcome_than_the_chair_was_shown(owners, monkeypatch):
+    def check_out(*_, **__):
+        assert owners.client.set_attendance(owners.name, owners.letter("Ada").number, present=False)
+
+    owners.run("add Paint? --one-vote-each --majority 'more than 1/2' --majority-of present")
+    held = datetime.now(UTC)
+    with monkeypatch.context() as patch:
+        patch.setattr("quorate_cli.commands.meeting.hands.confirm", check_out)
+        assert "look at it again" in owners.run("hands 1 --for 2 --against 1", 3)
+
+    line = f"hands 1 --for 2 --against 1 --held {held.isoformat()}"
+    owners.run("proxy Flo --to Bob")
+    assert "have changed since" not in owners.run(line, 2)
+    for share in ("100", SHARES["Flo"]):
+        assert main(["roll", "edit", "Flo", "--weight", share, "--codes", "letters.csv"]) == 0
+    entered = owners.run(f"{line} --yes")
+    assert ("have changed since" in entered, "Rejected" in entered) == (True, True)
+
+
 def test_the_chair_shows_a_motion_and_sees_who_is_missing_and_who_voted_how(owners):
     desk = owners.desk
     owners.run("add 'Mend the roof?'")
@@ -220,6 +239,7 @@ def test_a_vote_with_only_marks_closes_and_waits_for_its_papers(owners):
     assert "Eve (proxy: Ada) Voting on paper Cyd" in desk.text
     assert "Enter the paper ballots" in desk.press("Close the vote")
     assert "Open the vote" not in desk.text
+    assert "Paper 1 of 1" in owners.follow("Enter the paper ballots")
     assert "The paper ballots are being counted." in owners.projector()
     assert owners.run("close --json")["outcome"] == "AWAITS_PAPER"
     assert "waits for paper" in owners.run("show")

@@ -34,11 +34,12 @@ from quorate_counting.shares import WeightUnit
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.meetings import guards, votes
 from quorate_office.meetings.codes import follow_members
+from quorate_office.meetings.minutes import count_changes
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.shares import parse_share
-from quorate_proto.signing.encoding import MAX_JSON_INT
+from quorate_proto.signing.encoding import MAX_JSON_INT, to_base64
 from quorate_record.meetings import MAX_MEETING_VOTES
 from quorate_record.offline_votes import Hands, measures_of
 
@@ -53,12 +54,14 @@ class HandsPlan:
         vote: the vote that was named, or the copy that it has got.
         presence: who was entitled when it was held.
         held_us: when that was; 0 for now.
+        has_changed: the members or their weights have changed since. Today's count.
     """
 
     meeting: Meeting
     vote: MeetingVote
     presence: Presence
     held_us: int = 0
+    has_changed: bool = False
 
     @property
     def definition(self) -> Definition:
@@ -144,7 +147,21 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
     now_us = validation.timestamp(client.cluster_clock(), "now").ToMicroseconds()
     held_us = _check_time(found, held_us, now_us)
     presence = client.get_entitled(meeting, vote.name, held_us=held_us or now_us).presence
-    return HandsPlan(found, vote, presence, held_us)
+    return HandsPlan(found, vote, presence, held_us, _has_changed(client, found, held_us))
+
+
+def _has_changed(client: Client, meeting: Meeting, held_us: int) -> bool:
+    if not held_us:
+        return False
+    electorate = meeting.terms.meeting_id if meeting.terms.has_electorate else b""
+    own, held = to_base64(electorate), validation.from_microseconds(held_us)
+    early = {
+        row.object.get("seq")
+        for row in client.read_audit_log().actions
+        if row.what == "roll" and row.object.get("electorate", "") == own and row.at <= held
+    }
+    changes = count_changes(client, electorate, early)
+    return bool(changes.added or changes.removed or changes.reweighted)
 
 
 def _is_entered(vote: MeetingVote) -> bool:
@@ -213,6 +230,12 @@ def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:
     )
 
 
+def verdict_of(preview: Publication) -> tuple[object, ...]:
+    """Return what the chair confirms of a preview."""
+    [result] = preview.results
+    return result.decision, result.elected, result.runoff
+
+
 def _check_totals(plan: HandsPlan, hands: Hands) -> None:
     voting = plan.presence.voting
     if problem := hands.why_unfit(plan.definition):
@@ -250,18 +273,23 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     *,
     held_us: int = 0,
     seen: str | None = None,
+    shown: Publication | None = None,
     gettext: Translate = untranslated,
     letters: CodeList | None = None,
 ) -> Entered:
     """Enter a show of hands, after annulling its vote if that is open.
 
-    `seen` and `letters` are as in `votes.open_vote`. Raises MeetingRefused and LocalError.
+    `seen` and `letters` are as in `votes.open_vote`. The outcome must be that of the preview
+    `shown`. Raises MeetingRefused and LocalError.
     """
     follow_members(client, letters, client.get_meeting(meeting))
     plan = plan_hands(client, meeting, which, held_us=held_us)
     vote, expected = plan.vote, preview_hands(plan, hands)
     if seen not in {None, vote.draft.digest.hex()}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
+    if shown and verdict_of(shown) != verdict_of(expected):
+        text = "the attendance has changed, and with it the outcome; look at it again"
+        raise MeetingRefused(ActionOutcome.ATTENDANCE_DIFFERS, Message(text, code="hands-changed"))
     if plan.annuls:
         votes.annul_vote(client, folder, vote.name, gettext("Replaced by a show of hands."))
     found = client.get_meeting(meeting)

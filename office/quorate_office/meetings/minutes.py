@@ -160,15 +160,20 @@ def read_minutes(
 
 
 def _corrections(client: Client, meeting: Meeting, log: AuditLog) -> Corrections:
-    """Count the changes of a meeting's electorate. Cards and guests do not count."""
+    """Count the changes of a meeting's electorate."""
     if not meeting.terms.has_electorate:
         return Corrections()
     own = to_base64(meeting.terms.meeting_id)
     begin = "meeting-begin", own
     before = takewhile(lambda row: (row.what, row.object.get("meeting")) != begin, log.actions)
     early = {it.object.get("seq") for it in before if it.object.get("electorate") == own}
+    return count_changes(client, meeting.terms.meeting_id, early)
+
+
+def count_changes(client: Client, electorate: bytes, early: Collection[object]) -> Corrections:
+    """Count new codes, and other changes outside the batches `early`, but no cards or guests."""
     counts, struck, guests = Counter[type](), set[int](), set[int]()
-    for batch in map(json.loads, client.get_roll_log(electorate=meeting.terms.meeting_id)):
+    for batch in map(json.loads, client.get_roll_log(electorate=electorate)):
         for act in (parse_change(to_json(each)) for each in batch["acts"]):
             if isinstance(act, Add) and act.group == GUEST:
                 guests.add(act.number)

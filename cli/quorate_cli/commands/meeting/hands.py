@@ -90,6 +90,7 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             totals,
             held_us=held_us,
             seen=plan.vote.draft.digest.hex(),
+            shown=preview,
             letters=readable_codes(codes),
         )
         vote, outcome = entered.vote, "DONE" if entered.is_new else "UNCHANGED"
@@ -113,6 +114,11 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
 def _warnings(plan: HandsPlan, *, is_tied: bool) -> Iterator[str]:
     if plan.annuls and (ballots := plan.vote.ballots + plan.vote.paper_marks):
         yield f"this annuls the open vote and its ballots ({ballots}); the minutes show both votes"
+    if plan.has_changed:
+        yield (
+            "the members or their weights have changed since that time; the quorum and the "
+            "majorities are reckoned with today's"
+        )
     if is_tied and plan.question.ties == "lot":
         yield "the computer will draw lots to break the tie"
 

@@ -21,6 +21,7 @@ from quorate_office.meetings.hands import (
     plan_hands,
     preview_hands,
     read_total,
+    verdict_of,
 )
 from quorate_office.meetings.overview import describe_vote
 from quorate_office.meetings.refusals import MeetingRefused
@@ -121,8 +122,7 @@ def _read_hands(ctx: DeskContext, plan: HandsPlan) -> Hands:
 
 def _fingerprint(ctx: DeskContext, plan: HandsPlan, hands: Hands, preview: Publication) -> str:
     """Return a hash of what the chair confirms. It differs if the outcome or the wording does."""
-    [result], held = preview.results, form_value(ctx.filled, "held")
-    seen = (hands, held, plan.vote.draft.digest, result.decision, result.elected, result.runoff)
+    seen = (hands, form_value(ctx.filled, "held"), plan.vote.draft.digest, verdict_of(preview))
     return sha256(repr(seen).encode()).hexdigest()
 
 

@@ -13,6 +13,7 @@ TEXTS = {
     ),
     "hands-time-missing": lazy("The meeting has ended. Enter when the show of hands was held."),
     "hands-time-outside": lazy("Enter a time during the meeting, and not in the future."),
+    "hands-changed": lazy("The attendance has changed, and with it the outcome. Look at it again."),
     "hands-none": lazy("All totals are 0. Enter how many voted for each choice."),
     "hands-too-many": lazy(
         "That is %(total)s votes, and only %(most)s members were entitled. Check the numbers and "
