@@ -321,6 +321,10 @@ def test_the_form_saves_only_what_this_officer_changed(owners, chromium):
         assert "First line.\nSecond line." in text
         assert "From another desk." in text
         assert "Tim" not in text
+        page.emulate_media(media="print")
+        assert "Save as a file" not in page.inner_text("body")
+        page.emulate_media(media="screen")
+        assert "Ended early" not in desk.open("/election?name=agm-1").inner_text("main")
         assert desk.complaints == []
         desk.context.close()
 

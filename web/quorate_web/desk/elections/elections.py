@@ -145,7 +145,7 @@ async def _missing(ctx: DeskContext, status: ElectionStatus) -> list[Member]:
 async def _auditors_link(ctx: DeskContext, status: ElectionStatus, site: str) -> str:
     """Return the link that reads an election for members only, or an empty string."""
     election = status.details.election
-    if not (election.members_only and site) or ctx.is_refresh:
+    if not (election.members_only and site) or election.meeting or ctx.is_refresh:
         return ""
     token = to_base64(await ctx.client.get_read_token(election.name))
     return f"{site}/result?{urlencode({'name': election.name})}#t={token}"
