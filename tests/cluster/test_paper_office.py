@@ -259,6 +259,15 @@ def test_tellers_hear_that_the_election_has_closed_without_their_papers(client):
     assert not poll.store.query("SELECT 1 FROM paper_entries")
 
 
+def test_a_restore_to_before_the_first_mark_asks_for_the_comparison(client, officer, monkeypatch):
+    club.announce(client, "early")
+    client.close_election("early")
+    for module in ("paper.poll", "paper_tellers"):
+        monkeypatch.setattr(f"quorate_office.{module}.cluster_id", lambda _: "restored")
+    assert "--compared" in officer.type("paper", "finish", "early", "--yes", exit_code=3)
+    officer.type("paper", "finish", "early", "--yes", "--compared")
+
+
 def test_without_marks_nothing_is_asked(client, officer):
     club.announce(client, "none")
     club.mark_and_close(client, "none")

@@ -19,6 +19,7 @@ from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
 from quorate_office.election_toml import Table, read_attachment, write_attachments
 from quorate_office.elections.refusals import EndPassedError, Refused
+from quorate_office.paper_tellers import register_paper
 from quorate_office.roll import intents
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.directory import Directory
@@ -191,6 +192,8 @@ def _announce_with_electorate(
     )
     if act.outcome == ActionOutcome.DONE:
         note_announced(codes, electorate_id)
+        if definition.paper_s:
+            register_paper(client, codes, client.get_election(draft.name))
     else:
         drop_unannounced(client, codes)
     return act
