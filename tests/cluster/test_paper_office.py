@@ -3,6 +3,7 @@
 import json
 import re
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -13,7 +14,7 @@ from quorate_office.jobs.paper import follow_up
 from quorate_office.mail import Kind, Mailer, Request
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
-from quorate_office.paper import Poll, counting, marking, sheet
+from quorate_office.paper import Poll, counting, marking, notices, sheet
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import Refused
 from quorate_record.trustees import keystore
@@ -249,13 +250,30 @@ def test_a_late_mark_and_a_restore_make_the_tellers_look_again(client, officer, 
     assert counts(client, "late")[0] == {"roof": [1, 1, 0]}
 
 
-def test_tellers_hear_that_the_election_has_closed_without_their_papers(client):
+def test_the_officer_hears_of_the_deadline_before_and_after(client, officer, server, monkeypatch):
+    def mails():
+        for _ in range(2):
+            follow_up(client, HERE, lambda: Mailer(HERE))
+        return [it for it in subjects(server, "vote@example.org") if it.endswith("overdue")]
+
     club.announce(client, "overdue")
     poll = club.mark_and_close(client, "overdue", ADA)
     counting.add(poll, b"1", [Papers(YES)])
-    client.finish_paper("overdue", marks=1, papers=0)  # as the deadline does
-    with pytest.raises(Refused, match="only 0 of the 1 papers"):
-        counting.send(poll.again(), expected=1)
+    assert len(mails()) == 1
+    day_before = poll.deadline.timestamp() - 86_400
+    monkeypatch.setattr(notices, "time", SimpleNamespace(time=lambda: day_before))
+    assert mails()[1:] == ["Count the paper ballots now, or they are lost: overdue"]
+    assert not counting.may_lack_marks(poll.again())
+    with officer_at_desk(HERE.absolute()) as her:
+        assert "Mark only envelopes that have come in time" in her.open("/paper?name=overdue")
+        her.open("/paper/summary?name=overdue")
+        client.finish_paper("overdue", marks=1, papers=0)  # as the deadline does
+        signed = {"teller1": "Tia", "teller2": "Tom", "sure": "yes"}
+        assert "only 0 of the 1 papers" in her.press("Confirm and finish", signed)
+        for page in ("/election", "/paper/count"):
+            assert "Marks: 1. Papers counted: 0. The other" in her.open(f"{page}?name=overdue")
+    assert "only 0 of the 1 papers" in officer.type("paper", "finish", "overdue", exit_code=3)
+    assert mails()[2:] == ["Paper ballots were not counted in time: overdue"]
     assert not poll.store.query("SELECT 1 FROM paper_entries")
 
 
@@ -266,6 +284,25 @@ def test_a_restore_to_before_the_first_mark_asks_for_the_comparison(client, offi
         monkeypatch.setattr(f"quorate_office.{module}.cluster_id", lambda _: "restored")
     assert "--compared" in officer.type("paper", "finish", "early", "--yes", exit_code=3)
     officer.type("paper", "finish", "early", "--yes", "--compared")
+
+
+def test_shares_heads_marks_and_a_restore_show_where_officers_look(client, officer):
+    both = 'majority = { more_than = "1/2", of = "yes+no", by = "both" }'
+    club.announce(
+        client, "both", club.MOTION + both, "sealed = false\nweight_unit = '0.01'\nweighted = true"
+    )
+    assert club.vote_online(client, "both", BEN, [[1]])
+    poll = club.mark_and_close(client, "both", ADA)
+    assert "with 0.02 of 0.20 shares" in officer.type("election", "watch", "both")
+    assert re.search(f"{ADA} .* on paper", officer.type("election", "voters", "both"))
+    with officer_at_desk(HERE.absolute()) as her:
+        poll.store.query("UPDATE paper_counts SET cluster = 'former' WHERE name = 'both'")
+        assert "Marks may be lost" in her.open("/paper?name=both")
+        officer.type("paper", "enter", "both", "--total", "Yes=1", *TELLERS, "--yes", "--compared")
+        club.result_of(client, poll.name)
+        page = her.open("/election?name=both")
+        assert "Votes by heads" in page
+        assert "Papers counted" not in page
 
 
 def test_without_marks_nothing_is_asked(client, officer):

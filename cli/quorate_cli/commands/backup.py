@@ -148,6 +148,7 @@ def restore(  # noqa: PLR0913  one argument per option
     cluster.toml and ca.pem, and keep their keys. Changes made after the backup are lost. A sealed
     election whose voting had ended keeps its ballots and result, and waits for `quorate election
     resume`. One that was still open is annulled, by you if the backup is from before version 0.3.
+    So is one that waited for paper ballots.
 
     Example: quorate restore backups cluster2 --key backup.key --desk-folder desk2
 
@@ -322,6 +323,7 @@ def data_loss_lines(backup: Backup, newer: StateDifference | None) -> list[str]:
         message,
         *([again] if newer is None or newer.rights else []),
         "in running elections, repeat later corrections: codes that were replaced work again",
+        "where paper ballots are allowed, compare `quorate paper marks` with the return slips now",
         "the nodes' settings are new: set yours again, such as course_login = false",
         "voters need the new cluster.toml and ca.pem, and keep their keys",
         "web servers need both files too, and take them without a restart",

@@ -59,7 +59,11 @@ def _follow(client: Client, codes: CodeList, subject: bytes, name: str, mailer: 
         poll = None
     if poll is not None and poll.subject == subject:
         if poll.is_awaited and counting.is_confirmed(poll):
-            counting.send(poll)
+            try:
+                counting.send(poll)
+            except QuorateError:  # the officer must hear of the deadline all the more
+                notices.send_due(poll.again(), mailer, to_officer=True)
+                raise
             return
         if poll.is_over:
             counting.clear(codes.store, subject, is_secret=bool(poll.sealed))

@@ -211,9 +211,6 @@ def summarize(poll: Poll, papers: Sequence[Papers] | None = None) -> Summary:
         raise poll.refusal()
     with poll.store.reading():
         count, entries = _count(poll), _entries(poll)
-        noted = poll.store.query(
-            "SELECT number FROM paper_notices WHERE subject = ? AND number", (poll.subject,)
-        )
     if papers is None:
         papers = _papers_of(entries)
     elif count.marks is not None:
@@ -227,7 +224,6 @@ def summarize(poll: Poll, papers: Sequence[Papers] | None = None) -> Summary:
         _check_against_marks(poll, papers)
     stack = tuple(merged(papers))
     numbers = [(each.number, each.counted) for each in poll.marks]
-    is_lost = not {number for (number,) in noted} <= {each.number for each in poll.marks}
     return Summary(
         stack=stack,
         entries=tuple(reversed(entries)),
@@ -235,10 +231,20 @@ def summarize(poll: Poll, papers: Sequence[Papers] | None = None) -> Summary:
         totals=tuple(_totals(at, each, stack) for at, each in enumerate(poll.definition.questions)),
         warnings=tuple(_warnings(poll, stack)),
         seen=f"{count.revision}-{sha256(repr(numbers).encode()).hexdigest()[:16]}",
-        needs_comparison=is_lost or count.cluster not in {"", poll.cluster_id()},
+        needs_comparison=may_lack_marks(poll),
         is_confirmed=count.marks is not None,
         tellers=tuple((count.tellers or _last_tellers(poll)).splitlines()),
     )
+
+
+def may_lack_marks(poll: Poll) -> bool:
+    """Return whether the cluster was restored or recovered, or lacks a mark that it has had."""
+    sql = "SELECT number FROM paper_notices WHERE subject = ? AND number > 0"
+    lacking = {number for (number,) in poll.store.query(sql, (poll.subject,))}
+    lacking -= {each.number for each in poll.marks}
+    if lacking:  # it may be newer than `poll`
+        lacking -= {each.number for each in poll.client.list_paper_marks(poll.name)}
+    return bool(lacking) or _count(poll).cluster not in {"", poll.cluster_id()}
 
 
 def answers_of(papers: Papers) -> list[Given]:
@@ -401,10 +407,10 @@ def _split(poll: Poll, stack: Sequence[Papers]) -> Iterator[tuple[int, bytes]]:
             before, part, size = before + sum(each.ballots for each in part), [], 0
 
 
-def send(poll: Poll, *, expected: int = 0) -> Finished:
+def send(poll: Poll) -> Finished:
     """Send what is confirmed, and let the count begin. Repeat it after NotDone and Unknown.
 
-    Raises LocalError if not all of it is counted, or fewer papers than the tellers `expected`.
+    Raises LocalError if not all of it is counted, or the deadline has come first.
     """
     with poll.store.reading():
         count = _count(poll)
@@ -422,7 +428,7 @@ def send(poll: Poll, *, expected: int = 0) -> Finished:
     now = poll.again()
     if now.is_over:
         clear(now.store, now.subject, is_secret=bool(now.sealed))
-        return _final_numbers(now, max(count.papers, expected), is_new=poll.is_awaited)
+        return _final_numbers(now, is_new=poll.is_awaited)
     if not now.is_awaited:
         raise now.refusal()
     if outcome in _MAY_PASS:
@@ -459,8 +465,14 @@ def _send_outbox(poll: Poll, outbox: Sequence[tuple[int, bytes]]) -> tuple[str, 
     return "", ""
 
 
-def _final_numbers(poll: Poll, expected: int, *, is_new: bool) -> Finished:
-    paper = poll.election.paper
+def expected_papers(poll: Poll) -> int:
+    """Return the number of papers that the tellers have confirmed, or else that of the marks."""
+    count = _count(poll)
+    return poll.election.paper.marks if count.marks is None else count.papers
+
+
+def _final_numbers(poll: Poll, *, is_new: bool) -> Finished:
+    paper, expected = poll.election.paper, expected_papers(poll)
     if poll.election.annulled_because:
         raise poll.refusal()
     if paper.ballots < expected:

@@ -1,4 +1,4 @@
-"""The mail to a member who was marked, and to the officer when the papers are awaited.
+"""The mail to a member who was marked, and those that keep the officer from missing the deadline.
 
 A false mark takes a member's vote, so they must hear of it. A mail is claimed in the store before
 it is sent. If it fails, or its sender dies, it is tried again after RETRY_S.
@@ -15,14 +15,16 @@ from quorate_office.mail import Mailer
 from quorate_office.mail.ledger import TRANSIENT
 from quorate_office.mail.message import Mail, one_line
 from quorate_office.organisation import Organisation
-from quorate_office.paper import marking
+from quorate_office.paper import counting, marking
 from quorate_office.paper.poll import Poll
 from quorate_office.relay.turn_mail import compose_note
 from quorate_office.store.locks import retrying
 
 RETRY_S = 300
 MAX_ATTEMPTS = 12
-_OFFICER = 0
+LAST_CALL_S = 2 * 86_400
+"""How long before the deadline the officer is reminded; at most half of the time for papers."""
+_AWAITED, _LAST_CALL, _MISSED = 0, -1, -2  # the officer's mails, in place of a mark's number
 
 
 def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
@@ -31,17 +33,17 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
     Without a mail account, none is ever sent. Raises LocalError if the store fails.
     """
     marks = {each.number: each for each in poll.marks}
-    wanted = {*marks, *[_OFFICER] * (to_officer and poll.is_awaited and not poll.election.meeting)}
+    wanted = {*marks, *(_officers_mails(poll) if to_officer else ())}
     marking.note_marks(poll, wanted - _noted(poll).keys())
     pending = {number: at for number, at in _noted(poll).items() if at is not None}
     due = [number for number in wanted & pending.keys() if pending[number] <= time.time()]
-    members = [marks[number].member for number in due if number != _OFFICER]
+    members = [marks[number].member for number in due if number in marks]
     people = {each.member: each for each in marking.by_members(poll, members)}
     organisation = mailer.organisation
     for number in due:
         mail = None
-        if number == _OFFICER:
-            mail = _to_officer(poll, organisation)
+        if number not in marks:
+            mail = _to_officer(poll, organisation, number)
         elif (person := people.get(marks[number].member)) and person.email:
             mail = _to_member(poll, organisation, person, marks[number].at_us)
         if not retrying(partial(_claim, poll, number, pending[number])):
@@ -56,6 +58,17 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
         sql = "UPDATE paper_notices SET due = NULL WHERE subject = ? AND number = ?"
         retrying(partial(poll.store.query, sql, (poll.subject, number)))
     return sum(at is not None for number, at in _noted(poll).items() if number in wanted)
+
+
+def _officers_mails(poll: Poll) -> list[int]:
+    if poll.is_over:
+        return [_MISSED] * (poll.election.paper.ballots < counting.expected_papers(poll))
+    if not poll.is_awaited:
+        return []
+    left_s = poll.deadline.timestamp() - time.time()
+    if left_s < min(LAST_CALL_S, (poll.deadline - poll.ends).total_seconds() / 2):
+        return [_LAST_CALL]
+    return [] if poll.election.meeting else [_AWAITED]
 
 
 def _noted(poll: Poll) -> dict[int, float | None]:
@@ -89,10 +102,11 @@ def _to_member(poll: Poll, organisation: Organisation, person: marking.Person, a
     return mail._replace(to=person.email)
 
 
-def _to_officer(poll: Poll, organisation: Organisation) -> Mail:
+def _to_officer(poll: Poll, organisation: Organisation, kind: int) -> Mail:
     gettext, title = translations(organisation.language).gettext, one_line(poll.title)
-    deadline = _time(organisation, poll.election.paper.deadline.ToMicroseconds())
-    values = {"title": title, "when": deadline}
+    paper = poll.election.paper
+    values = {"title": title, "when": _time(organisation, paper.deadline.ToMicroseconds())}
+    values |= {"marks": str(paper.marks), "papers": str(paper.ballots)}
     texts = [
         gettext("Online voting in “%(title)s” has ended. The count waits for the paper ballots."),
         gettext(
@@ -100,9 +114,22 @@ def _to_officer(poll: Poll, organisation: Organisation) -> Mail:
             "that, the election is counted without them. If there are none, finish it now."
         ),
     ]
-    subject = gettext("Count the paper ballots: %(title)s") % values
+    subject = gettext("Count the paper ballots: %(title)s")
+    if kind == _LAST_CALL:
+        subject = gettext("Count the paper ballots now, or they are lost: %(title)s")
+    elif kind == _MISSED:
+        subject = gettext("Paper ballots were not counted in time: %(title)s")
+        texts = [
+            gettext("Marks: %(marks)s. Papers counted: %(papers)s."),
+            gettext(
+                "The other papers were missing, or were not confirmed before the deadline. The "
+                "result states their number. If they could change it, annul the vote and hold it "
+                "again."
+            ),
+        ]
     button = gettext("Open the desk"), AccountStore(poll.store.folder).current().public_url
-    return compose_note(organisation, subject, title, [each % values for each in texts], button)
+    texts = [each % values for each in texts]
+    return compose_note(organisation, subject % values, title, texts, button)
 
 
 def _time(organisation: Organisation, at_us: int) -> str:

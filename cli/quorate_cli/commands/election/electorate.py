@@ -36,6 +36,8 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
         is_meeting = electorate.is_meeting and electorate.name == election
         voted = None if is_meeting else electorate.voted(election)
         entries, missing = list(electorate.entries()), electorate.missing()
+        has_paper = not electorate.is_meeting and client.get_election(election).HasField("paper")
+        marked = {it.member for it in (client.list_paper_marks(election) if has_paper else ())}
     unit = weight_unit(electorate.codes) if any(it.weight > 1 for it in entries) else WeightUnit()
     rows = [
         {
@@ -45,24 +47,28 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
             "voted": None if voted is None else each.name in voted,
             "disputed": election in each.disputed_in,
         }
+        | ({"on_paper": each.number in marked} if has_paper else {})
         for each in entries
     ]
     if settings.json:
         console.print_json({"voters": rows, "missing": [each.login_id for each in missing]})
         return
-    words: dict[object, str] = {True: "yes", False: "no", None: ""}
+    words: dict[object, str] = {True: "yes", False: "no", None: "", "paper": "on paper"}
     table = [
         (
             *(str(row[key]) for key in ("display_name", "login_id")),
             unit.format(entry.weight or 1),
-            "disputed" if row["disputed"] else words[row["voted"]],
+            "disputed"
+            if row["disputed"]
+            else words["paper" if entry.number in marked else row["voted"]],
         )
         for row, entry in zip(rows, entries, strict=True)
     ]
     table += [(each.display_name, each.login_id, "", "not admitted") for each in missing]
     console.print_table(("name", "login id", "share" if unit else "weight", "voted"), table)
     if voted is not None:
-        console.print_line(f"{len(voted):,} of {len(entries):,} have voted")
+        also = ", or are marked for paper" * bool(marked)
+        console.print_line(f"{len(voted):,} of {len(entries):,} have voted{also}")
     elif not is_meeting:
         console.print_note("note: in this secret ballot, officers do not see who has voted")
 

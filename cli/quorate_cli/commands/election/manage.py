@@ -139,7 +139,7 @@ def close(
         lines = [f"closed: {name}"]
         with suppress(QuorateError):  # it is closed all the same
             if (election := client.get_election(name)).paper.awaited:
-                lines.append(f"Its {awaited_paper.describe(election)}")
+                lines.append(f"next: {awaited_paper.describe(election)}")
                 document["paper_deadline"] = format_iso(election.paper.deadline.ToDatetime(UTC))
     console.print_result(document, *lines, as_json=settings.json)
 

@@ -54,8 +54,8 @@ _VOTED = {True: "yes", False: "no", None: "deleted"}
 class ElectionView:
     """The latest update of an election, with a running countdown."""
 
-    def __init__(self, seen: WatchElectionResponse) -> None:
-        self.election = seen.election
+    def __init__(self, seen: WatchElectionResponse, unit: str = "") -> None:
+        self.election, self._unit = seen.election, unit
         self._cluster_time = seen.cluster_time.ToDatetime(UTC)
         self._seen_at = time.monotonic()
 
@@ -90,7 +90,8 @@ class ElectionView:
             return [f"reason: {election.annulled_because}"]
         if election.HasField("turnout"):
             weighted = election.turnout.eligible_weight > 0
-            details.append(f"{format_turnout(election.turnout, weighted=weighted)} have voted")
+            turnout = format_turnout(election.turnout, weighted=weighted, unit=self._unit)
+            details.append(f"{turnout} have voted")
         if election.paper.awaited:
             deadline = format_time(election.paper.deadline.ToDatetime(UTC))
             details.append(f"waits for paper ballots until {deadline}")
@@ -281,10 +282,12 @@ def watch(settings: Settings, name: NameArgument, *, officer: OfficerOption = Fa
 
     Example: quorate election watch lunch
     """
-    annulled = False
+    annulled, unit = False, None
     with settings.client() as client, watch_screen() as screen:
         for seen in client.watch_election(name, as_officer=officer):
-            view = ElectionView(seen)
+            if unit is None and seen.election.turnout.eligible_weight and not settings.json:
+                unit = client.get_election_details(name, as_officer=officer).definition.weight_unit
+            view = ElectionView(seen, unit or "")
             if settings.json:
                 console.print_text(json.dumps(view.as_json()) + "\n")
             else:

@@ -192,7 +192,7 @@ async def finish(ctx: DeskContext) -> Response:
         except Refused as refusal:  # a second click, or another desk, has confirmed it
             if refusal.outcome != "ALREADY_CONFIRMED":
                 raise
-        counting.send(poll, expected=typed.read_count(form_value(ctx.filled, "papers")))
+        counting.send(poll)
         return poll
 
     try:

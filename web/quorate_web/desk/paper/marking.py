@@ -7,7 +7,7 @@ from typing import NamedTuple
 from starlette.responses import Response
 
 from quorate_client import LocalError, NotDone, Unknown
-from quorate_office.paper import Poll, marking
+from quorate_office.paper import Poll, counting, marking
 from quorate_office.paper.marking import Marked, Person
 from quorate_web.desk.meetings.scanner import allow_camera
 from quorate_web.desk.paper.paper_request import poll_name, show, with_poll
@@ -41,11 +41,13 @@ async def page(ctx: DeskContext) -> Response:
     """Show the search, the members who match it, and the answer to the last mark."""
     wanted = ctx.query("q").strip()[:MAX_SEARCH_CHARS]
 
-    def read(poll: Poll) -> tuple[Poll, list[Person], dict[int, int]]:
+    def read(poll: Poll) -> tuple[Poll, list[Person], dict[int, int], bool]:
         found = marking.search(poll, wanted) if wanted and poll.is_marking else []
-        return poll, found, {each.number: each.at_us for each in poll.marks} if found else {}
+        marked = {each.number: each.at_us for each in poll.marks} if found else {}
+        is_first = poll.is_marking and not (wanted or ctx.query("answer"))
+        return poll, found, marked, is_first and counting.may_lack_marks(poll)
 
-    poll, found, marked = await with_poll(ctx, read)
+    poll, found, marked, may_lack_marks = await with_poll(ctx, read)
     if not (poll.is_marking or poll.is_over):
         return redirect("/paper/print", name=poll.name)
     response = show(
@@ -56,6 +58,7 @@ async def page(ctx: DeskContext) -> Response:
         found=found[: marking.MAX_FOUND],
         has_more=len(found) > marking.MAX_FOUND,
         marked=marked,
+        may_lack_marks=may_lack_marks,
         wanted=wanted,
     )
     return allow_camera(response)
