@@ -118,7 +118,7 @@ def test_every_reader_accepts_a_real_vote_with_paper(chromium, tmp_path, monkeyp
             expect(page.locator("tr").nth(1).locator("td")).to_have_text(["0.03", "1"])
             assert barriers(page, "booth/verify-paper", "phone") == []
             verdict = page.evaluate(VERDICT, [list(record), NUMBERS["eve"]])
-            assert verdict.startswith("You are marked for paper, but no paper was entered")
+            assert verdict.startswith("You are marked for paper. Not all papers were entered")
 
 
 def test_a_trustee_sees_the_paper_and_the_warning_before_opening(chromium):

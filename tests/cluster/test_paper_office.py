@@ -17,6 +17,7 @@ from quorate_office.organisation import Organisation
 from quorate_office.paper import Poll, counting, marking, notices, sheet
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import Refused
+from quorate_record.offline_votes import SALT_BYTES, PaperStack
 from quorate_record.trustees import keystore
 from support import paper_club as club
 from support.cli_user import Desk
@@ -284,6 +285,15 @@ def test_a_restore_to_before_the_first_mark_asks_for_the_comparison(client, offi
         monkeypatch.setattr(f"quorate_office.{module}.cluster_id", lambda _: "restored")
     assert "--compared" in officer.type("paper", "finish", "early", "--yes", exit_code=3)
     officer.type("paper", "finish", "early", "--yes", "--compared")
+
+
+def test_a_count_that_the_deadline_cuts_in_half_is_reported(client, officer):
+    club.announce(client, "half")
+    poll = club.mark_and_close(client, "half", ADA, BEN)
+    counting.confirm(poll, counting.summarize(poll, [Papers(YES, 2)]), tellers=["Tia", "Tom"])
+    client.count_papers("half", PaperStack((Papers(YES),), bytes(SALT_BYTES)), before=0)
+    client.finish_paper("half", marks=2, papers=1)
+    assert "only 1 of the 2 papers" in officer.type("paper", "finish", "half", exit_code=3)
 
 
 def test_shares_heads_marks_and_a_restore_show_where_officers_look(client, officer):

@@ -177,7 +177,7 @@ def describe_mark(record: Record, number: int) -> str:
     if has_voted(record, number):
         paper = " A paper was entered under it. Papers are shuffled, so yours cannot be traced."
     elif record.board is not None:
-        paper = " No paper was entered under it."
+        paper = " No paper was entered under it. Papers go to marks at random, so yours may count."
     marked = f"Number {number} is marked for a paper ballot, so only paper counts for it."
     return f"{marked}{paper} {_IF_UNASKED}"
 

@@ -106,6 +106,7 @@ def test_a_voter_learns_what_became_of_their_mark():
     _, record = audited(honest_record("paper by post"))
     assert "A paper was entered under it." in describe_mark(record, 1)
     assert "No paper was entered under it." in describe_mark(record, 6)
+    assert "so yours may count" in describe_mark(record, 6)
     assert describe_mark(record, 3) == ""
 
 
