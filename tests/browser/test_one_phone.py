@@ -277,8 +277,11 @@ def test_a_couple_takes_turns_in_the_booth_and_neither_sees_the_other_vote(
         press(page, "Cast my ballot")
         expect(page.locator("h1")).to_have_text("Your ballot is cast")
     assert club.site.cast("chair") == 2
+    statuses = set[int]()
+    page.on("response", lambda response: statuses.add(response.status))
     for member in ("Mia", "Tom") * 6:  # more than a name may try to log in at once
         switch(page, member)
+    assert 429 not in statuses  # the site's second server would hide it
     switch(page, "Mia")
     expect(page.locator("main")).to_contain_text("this page hides how you voted")
     expect(page.get_by_text("Save my ballot file")).to_have_count(0)
