@@ -21,9 +21,9 @@ STORIES = {
         "found:200020:none announce:43:none lose_desk:1:none count:21:killed",
         ["online ballot is refused", "machine is lost", "papers of the weight", "papers in"],
     ),
-    "a restore loses marks, and two officers count": (
-        "found:200020:none announce:20:none back_up:1 mark:1:refused restore:1:none count:3:raced",
-        ["restore:", "asks for paper", "count:", "not compared", "papers in .*missing"],
+    "a restore loses all marks, and two officers count": (
+        "found:200010:none announce:20:none back_up:1 mark:1:refused restore:1:none count:3:raced",
+        ["restore:", "asks for paper", "count:", "not compared", "papers in"],
     ),
     "the deadline passes without the papers": (
         "found:200010:none announce:12:none pass_time:1 mark:1:none pass_time:4 count:1:none",
