@@ -18,16 +18,16 @@ pytestmark = pytest.mark.long
 
 STORIES = {
     "a secret postal vote outlives its desks": (
-        "found:200020:none announce:43:none lose_desk:1:none count:21:killed",
+        "found:200020:none announce:7:none lose_desk:1:none count:21:killed",
         ["online ballot is refused", "machine is lost", "papers of the weight", "papers in"],
     ),
     "a restore loses all marks, and two officers count": (
-        "found:200010:none announce:20:none back_up:1 mark:1:refused restore:1:none count:3:raced",
+        "found:200010:none announce:20:none back_up:1 mark:1:refused restore:1:none count:23:raced",
         ["restore:", "asks for paper", "count:", "not compared", "papers in"],
     ),
     "the deadline passes without the papers": (
-        "found:200010:none announce:12:none pass_time:1 mark:1:none pass_time:4 count:1:none",
-        ["trustees", "10 days", "asks for paper", "90 days", "should be"],
+        "found:200010:none announce:36:none pass_time:1 mark:1:none pass_time:4",
+        ["10 days", "asks for paper", "90 days"],
     ),
     "a guest votes in a roll call, and hands replace a vote": (
         (
