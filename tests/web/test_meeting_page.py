@@ -65,6 +65,7 @@ def test_a_holder_without_scripts_casts_the_same_answer_for_all(council: Council
     vote = meeting.open()
     page = meeting.enter(holder)
     assert f"is cast for: Yourself {away[0].name} {away[1].name}" in page.text
+    assert page.form("/meeting/cast").fields["card"] == ["0"], "a released form is one ballot"
     assert holder.press(page, "Cast for all").status == 422
     rest = holder.press(page, f"Cast for {away[0].name}", {"q0": "1"})
     assert f"is cast for: Yourself {away[1].name}" in rest.text

@@ -520,4 +520,6 @@ ROUTES = [
     Route(_EVENTS_PATH, events, methods=["GET", "POST"]),
     Route("/meeting/attendance", attendance, methods=["POST"]),
     Route("/meeting/cast", cast, methods=["POST"]),
+    # Programs take each form for the address above as one ballot.
+    Route("/meeting/cast-all", cast, methods=["POST"]),
 ]
