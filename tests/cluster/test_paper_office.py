@@ -2,6 +2,7 @@
 
 import json
 import re
+import subprocess
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -172,7 +173,9 @@ def test_tellers_type_a_secret_ballot_at_the_desk(client, officer, folder):  # n
         assert "two different tellers" in her.press("Confirm and finish", signed)
         her.press("Confirm and finish", signed | {"teller2": "Tom"}, times=2)
         assert "/election" in her.url
-    assert not any(b'"vote"' in each.read_bytes() for each in folder.glob("office.sqlite*"))
+    # Another process reads: closing these files here would drop this one's locks on the store.
+    search = ["grep", "--quiet", '"vote"', *folder.glob("office.sqlite*")]
+    assert subprocess.run(search, check=False).returncode == 1
     officer.type("election", "open", "post", "--yes")
     found, paper = counts(client, "post")
     assert (found["board"], found["trip"]) == ([1, 1, 1], [6, 4])
