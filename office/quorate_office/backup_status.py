@@ -19,12 +19,43 @@ def max_age(interval: timedelta) -> timedelta:
 
 
 @dataclass(frozen=True, slots=True)
+class OffSiteStatus:
+    """The newest backup that was verified on another machine. `last` is None if there is none.
+
+    `problem` says why the last attempt to copy one failed. It is empty if that worked.
+    """
+
+    last: datetime | None = None
+    interval: timedelta = timedelta()
+    age: timedelta = timedelta()
+    problem: str = ""
+
+    @classmethod
+    def of(cls, node: NodeStatus) -> Self | None:
+        """Return what a node was told, or None if no off-site target is set up."""
+        if not node.last_backup.HasField("off_site"):
+            return None
+        copy = node.last_backup.off_site
+        if not copy.HasField("time"):
+            return cls(problem=copy.problem)
+        last = copy.time.ToDatetime(UTC)
+        age = node.clock.ToDatetime(UTC) - last
+        return cls(last, copy.interval.ToTimedelta(), age, copy.problem)
+
+    @property
+    def is_current(self) -> bool:
+        """Whether a recent backup is there, and copying works."""
+        return self.last is not None and not self.problem and self.age <= max_age(self.interval)
+
+
+@dataclass(frozen=True, slots=True)
 class BackupStatus:
     """When the last verified backup was made. `last` is None if no node knows of one."""
 
     last: datetime | None = None
     interval: timedelta = timedelta()
     age: timedelta = timedelta()
+    off_site: OffSiteStatus | None = None
 
     @classmethod
     def of(cls, nodes: Iterable[NodeStatus]) -> Self:
@@ -34,6 +65,7 @@ class BackupStatus:
                 node.last_backup.time.ToDatetime(UTC),
                 node.last_backup.interval.ToTimedelta(),
                 node.clock.ToDatetime(UTC) - node.last_backup.time.ToDatetime(UTC),
+                OffSiteStatus.of(node),
             )
             for node in nodes
             if node.HasField("last_backup")

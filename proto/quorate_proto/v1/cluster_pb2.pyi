@@ -75,6 +75,7 @@ class NodeStatus(_message.Message):
     PURGE_PENDING_FIELD_NUMBER: _builtins.int
     BACKUP_RECIPIENT_FIELD_NUMBER: _builtins.int
     LAST_BACKUP_FIELD_NUMBER: _builtins.int
+    DISK_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     client_endpoint: _builtins.str
     """host:port where voters reach it"""
@@ -138,6 +139,10 @@ class NodeStatus(_message.Message):
     def last_backup(self) -> Global___LastBackup:
         """* unset: it knows of no scheduled backup"""
 
+    @_builtins.property
+    def disk(self) -> Global___DiskSpace:
+        """* of its data folder; unset: an older node"""
+
     def __init__(
         self,
         *,
@@ -170,10 +175,11 @@ class NodeStatus(_message.Message):
         purge_pending: _builtins.bool = ...,
         backup_recipient: _builtins.str = ...,
         last_backup: Global___LastBackup | None = ...,
+        disk: Global___DiskSpace | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "certificates", b"certificates", "clock", b"clock", "clock_offset", b"clock_offset", "forgotten", b"forgotten", "last_backup", b"last_backup", "receipt_key_exported", b"receipt_key_exported"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "certificates", b"certificates", "clock", b"clock", "clock_offset", b"clock_offset", "disk", b"disk", "forgotten", b"forgotten", "last_backup", b"last_backup", "receipt_key_exported", b"receipt_key_exported"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "forgotten", b"forgotten", "format", b"format", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "term", b"term", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "disk", b"disk", "forgotten", b"forgotten", "format", b"format", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "term", b"term", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType__forgotten: _TypeAlias = _typing.Literal["forgotten"]  # noqa: Y015
     _WhichOneofArgType__forgotten: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten"]  # noqa: Y015
@@ -187,11 +193,35 @@ class NodeStatus(_message.Message):
 Global___NodeStatus: _TypeAlias = NodeStatus  # noqa: Y015
 
 @_typing.final
+class DiskSpace(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    FREE_BYTES_FIELD_NUMBER: _builtins.int
+    TOTAL_BYTES_FIELD_NUMBER: _builtins.int
+    free_bytes: _builtins.int
+    """that the node may still use"""
+    total_bytes: _builtins.int
+    def __init__(
+        self,
+        *,
+        free_bytes: _builtins.int = ...,
+        total_bytes: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["free_bytes", b"free_bytes", "total_bytes", b"total_bytes"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___DiskSpace: _TypeAlias = DiskSpace  # noqa: Y015
+
+@_typing.final
 class LastBackup(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     TIME_FIELD_NUMBER: _builtins.int
     INTERVAL_FIELD_NUMBER: _builtins.int
+    OFF_SITE_FIELD_NUMBER: _builtins.int
     @_builtins.property
     def time(self) -> _timestamp_pb2.Timestamp:
         """when it was verified, by this node's clock"""
@@ -200,19 +230,58 @@ class LastBackup(_message.Message):
     def interval(self) -> _duration_pb2.Duration:
         """between scheduled backups"""
 
+    @_builtins.property
+    def off_site(self) -> Global___OffSiteCopy:
+        """unset: no off-site target is set up"""
+
     def __init__(
         self,
         *,
         time: _timestamp_pb2.Timestamp | None = ...,
         interval: _duration_pb2.Duration | None = ...,
+        off_site: Global___OffSiteCopy | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "time", b"time"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "off_site", b"off_site", "time", b"time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "time", b"time"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "off_site", b"off_site", "time", b"time"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___LastBackup: _TypeAlias = LastBackup  # noqa: Y015
+
+@_typing.final
+class OffSiteCopy(_message.Message):
+    """The state of the backups' copy on another machine."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    TIME_FIELD_NUMBER: _builtins.int
+    INTERVAL_FIELD_NUMBER: _builtins.int
+    PROBLEM_FIELD_NUMBER: _builtins.int
+    problem: _builtins.str
+    """why the last attempt failed, without credentials; empty: it worked"""
+    @_builtins.property
+    def time(self) -> _timestamp_pb2.Timestamp:
+        """of the newest backup that was verified there; unset: none yet"""
+
+    @_builtins.property
+    def interval(self) -> _duration_pb2.Duration:
+        """within which the next copy is due"""
+
+    def __init__(
+        self,
+        *,
+        time: _timestamp_pb2.Timestamp | None = ...,
+        interval: _duration_pb2.Duration | None = ...,
+        problem: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "time", b"time"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "problem", b"problem", "time", b"time"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___OffSiteCopy: _TypeAlias = OffSiteCopy  # noqa: Y015
 
 @_typing.final
 class NodeCertificates(_message.Message):
