@@ -252,6 +252,7 @@ def restore(  # noqa: PLR0913 - one argument per option
     key: Path | None = None,
     desk_folder: Path | None = None,
     registrar: Path | None = None,
+    planned: bool = False,  # noqa: ARG001
 ) -> Restored:
     """Create the cluster of `plan` in `directory` from a backup, or the newest in a folder.
 
