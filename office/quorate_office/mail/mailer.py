@@ -486,6 +486,10 @@ class Mailer:
                 found += queue.mark_bounced(token, state, each.reason, time.time())
         return found
 
+    def check_login(self, timeout_s: float) -> None:
+        """Log in to the account's server, and send nothing. Raises OSError too."""
+        SmtpTransport(self.organisation.mail, self._login()).check(timeout_s)
+
     def check_mailbox(self) -> None:
         """Raise LocalError unless the account's IMAP folder can be opened."""
         with MailQueue.open(self._folder) as queue, self._noting_failure(queue):

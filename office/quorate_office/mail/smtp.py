@@ -46,6 +46,7 @@ class SmtpTransport:
         self._login = login
         self._ca = account.ca
         self._smtp: smtplib.SMTP | None = None
+        self._timeout_s: float = CONNECT_TIMEOUT_S
         self._mails = 0
         self._was_reached = False
         self._body_sent = False
@@ -67,6 +68,16 @@ class SmtpTransport:
         except BaseException:
             self._drop()  # QUIT might be read as a part of the body
             raise
+
+    def check(self, timeout_s: float) -> None:
+        """Connect, log in and leave. Raises LocalError if refused, and OSError if not reached."""
+        self._timeout_s = timeout_s
+        try:
+            self._open()
+        except _NegativeReplyError as negative:
+            raise LocalError(negative.attempt.reply) from None
+        finally:
+            self.close()
 
     def close(self) -> None:
         """End the session, if there is one."""
@@ -122,10 +133,10 @@ class SmtpTransport:
             if scheme == "smtps":
                 context = tls_context(self._ca)
                 self._smtp = smtplib.SMTP_SSL(
-                    host, port, name, timeout=CONNECT_TIMEOUT_S, context=context
+                    host, port, name, timeout=self._timeout_s, context=context
                 )
             else:
-                self._smtp = smtplib.SMTP(host, port, name, timeout=CONNECT_TIMEOUT_S)
+                self._smtp = smtplib.SMTP(host, port, name, timeout=self._timeout_s)
         except smtplib.SMTPConnectError as error:
             self._was_reached = True
             self._expect(Step.SESSION, (error.smtp_code, error.smtp_error))
