@@ -14,6 +14,7 @@ from quorate_cli.output.times import format_time
 from quorate_client import LocalError, Profile
 from quorate_client.profile import OFFICER_ROLES
 from quorate_operations.pki.ca_rotation import STEPS, RotationStep, rotate_ca
+from quorate_operations.pki.due import DUE_WITHIN, renew_due
 from quorate_operations.pki.inventory import (
     CA_ROLE,
     RENEWAL_WINDOW,
@@ -85,7 +86,8 @@ def renew(  # noqa: PLR0913  one argument per option
         bool,
         typer.Option(
             "--if-due",
-            help="Do nothing unless a node's or an officer's certificate expires within six weeks.",
+            help=f"Renew only what expires within {DUE_WITHIN.days} days or has expired, the CA "
+            "included. Keys stay, and so do revocations. No node has to run.",
         ),
     ] = False,
     also: AlsoOption = None,
@@ -106,17 +108,21 @@ def renew(  # noqa: PLR0913  one argument per option
     if authority and if_due:
         raise typer.BadParameter("cannot be used with --ca", param_hint="--if-due")
     now = datetime.now(UTC)
-    if if_due and not _is_due(CertificateStore.of(directory, also or ()), now):
-        line = "no certificate expires within six weeks: nothing was changed"
-        console.print_result({"renewed": []}, line, as_json=as_json)
-        return
     if authority:
         step = rotate_ca(directory, now, stopped=stopped, also=also or ())
         document = step_json(step)
         console.print_result(document, *step_lines(step, directory), as_json=as_json)
         change = step.change
     else:
-        renewal = renew_certificates(directory, names or (), now, also=also or ())
+        renewal = (
+            renew_due(directory, now, names=names or (), also=also or ())
+            if if_due
+            else renew_certificates(directory, names or (), now, also=also or ())
+        )
+        if renewal is None:
+            line = f"no certificate expires within {DUE_WITHIN.days} days: nothing was changed"
+            console.print_result({"renewed": []}, line, as_json=as_json)
+            return
         document = renewal_json(renewal)
         console.print_result(document, *renewal_lines(renewal), as_json=as_json)
         console.warn(*renewal_warnings(renewal, directory))
@@ -234,10 +240,6 @@ def revoke(
         _warn(done.change.elsewhere)
 
 
-def _is_due(store: CertificateStore, now: datetime) -> bool:
-    return any(it.role != CA_ROLE and it.needs_renewal(now) for it in list_certificates(store))
-
-
 def _warn(elsewhere: tuple[str, ...]) -> None:
     if elsewhere:
         names = ", ".join(elsewhere)
@@ -318,8 +320,7 @@ def officer_expiry_warnings(profile: Profile) -> Iterator[str]:
 
 def renewal_lines(renewal: Renewal) -> Iterator[str]:
     """Yield the renewed names and the remaining steps."""
-    names = ", ".join(dict.fromkeys(name for name, _ in renewal.renewed))
-    yield f"renewed until {renewal.end:%Y-%m-%d}: {names}"
+    yield from renewal.summary()
     if renewal.end == renewal.authority_end:
         yield "no certificate outlives the CA, which expires then; for a new one: renew --ca"
     yield from change_lines(renewal.change)

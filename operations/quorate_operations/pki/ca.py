@@ -68,6 +68,11 @@ class CertificateAuthority:
         """The CA's own certificate and key."""
         return _identity(self._certificate, self._key)
 
+    @property
+    def certificate(self) -> x509.Certificate:
+        """The CA's own certificate."""
+        return self._certificate
+
     def issue_node(self, name: str, *hosts: str) -> Identity:
         """Issue a server and client certificate for the node `name` at `hosts`."""
         addresses = {host: parse_ip(host) for host in hosts}
@@ -91,6 +96,15 @@ class CertificateAuthority:
         uses = extensions.get_extension_for_class(x509.ExtendedKeyUsage).value
         [common_name] = old.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
         return self._leaf(str(common_name.value), list(names), list(uses))
+
+    def extend(self, old: x509.Certificate) -> x509.Certificate:
+        """Issue a certificate that differs from `old` only in its end and its serial number."""
+        return self._copy(old, min(self._now + LEAF_LIFETIME, self._end))
+
+    def extended(self) -> "CertificateAuthority":
+        """Return this CA with the same key and name, and a whole lifetime ahead of it."""
+        certificate = self._copy(self._certificate, self._now + CA_LIFETIME)
+        return CertificateAuthority(self._cluster_id, self._now, _identity(certificate, self._key))
 
     def cross_sign(self, other: "CertificateAuthority") -> bytes:
         """Return a cross-certificate (PEM) for another CA of this cluster.
@@ -136,6 +150,20 @@ class CertificateAuthority:
             .add_extension(self._authority_key_id, critical=False)
             .sign(self._key, hashes.SHA256())
         )
+
+    def _copy(self, old: x509.Certificate, end: dt.datetime) -> x509.Certificate:
+        builder = x509.CertificateBuilder(
+            issuer_name=self._name,
+            subject_name=old.subject,
+            public_key=old.public_key(),
+            serial_number=x509.random_serial_number(),
+        )
+        for each in old.extensions:
+            is_issuer = isinstance(each.value, x509.AuthorityKeyIdentifier)
+            value = self._authority_key_id if is_issuer else each.value
+            builder = builder.add_extension(value, each.critical)
+        builder = builder.not_valid_before(old.not_valid_before_utc).not_valid_after(end)
+        return builder.sign(self._key, hashes.SHA256())
 
     def _leaf(
         self,

@@ -56,7 +56,7 @@ from quorate_proto.v1.cluster_pb2 import NodeCertificates, NodeStatus
 from quorate_record.formats.definition import Definition
 
 RENEWAL_WINDOW = dt.timedelta(days=42)  # nodes start to warn at the same time
-CA_ROLE = "CA"
+CA_NAME, CA_ROLE = "the cluster's CA", "CA"
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +88,7 @@ class CertificateInfo:
 def list_certificates(store: CertificateStore) -> list[CertificateInfo]:
     """Return the certificates of the CAs, nodes and officers. Raises LocalError."""
     file = store.directory / CA_CERTIFICATE
-    cas = [Credential("the cluster's CA", CA_ROLE, ca, (file,)) for ca in read_certificates(file)]
+    cas = [Credential(CA_NAME, CA_ROLE, ca, (file,)) for ca in read_certificates(file)]
     revoked = revoked_serials(store)
     return [
         CertificateInfo(

@@ -18,7 +18,7 @@ from quorate_counting.display import visible
 from quorate_operations.cluster_folder import file_errors, replace_files
 from quorate_operations.hostnames import validate_host, validate_node_name
 from quorate_operations.pki.ca import LEAF_LIFETIME, MAX_COMMON_NAME_BYTES, Identity
-from quorate_operations.pki.inventory import open_for_signing
+from quorate_operations.pki.inventory import CA_ROLE, open_for_signing
 from quorate_operations.pki.revoke import active_credentials, record_replaced
 from quorate_operations.pki.store import (
     CA_CERTIFICATE,
@@ -47,6 +47,13 @@ class Renewal:
     change: FileChanges
     reinstated: tuple[tuple[str, str], ...]
     """The renewed owners whose previous certificate was revoked."""
+
+    def summary(self) -> Iterator[str]:
+        """Yield who was renewed, and until when."""
+        if any(role == CA_ROLE for _, role in self.renewed):
+            yield f"the CA is valid until {self.authority_end:%Y-%m-%d}, with the same key"
+        if names := dict.fromkeys(name for name, role in self.renewed if role != CA_ROLE):
+            yield f"renewed until {self.end:%Y-%m-%d}: {', '.join(names)}"
 
 
 def renew(

@@ -1,0 +1,126 @@
+"""Unattended renewal of the certificates that expire soon or have expired.
+
+Rule 1: every key stays. Signatures of sealed elections and copies of a key therefore stay usable,
+and each file is valid by itself, so an interruption breaks nothing. The next run does the rest.
+Rule 2: only an unrevoked certificate of a trusted CA is renewed, and no removed member's.
+Rule 3: the CA's own certificate is renewed in the same way. Its key identifies the cluster, so
+the earlier `ca.pem` works beside the new one until it expires.
+Rule 4: a renewed certificate keeps its start. If the clock was ahead, the certificate is still
+valid once the clock is corrected. If the clock is behind, nothing is due.
+"""
+
+import datetime as dt
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from cryptography import x509
+
+from quorate_common.files.staging import NewContent
+from quorate_operations.cluster_folder import replace_files
+from quorate_operations.pki.ca import LEAF_LIFETIME, CertificateAuthority
+from quorate_operations.pki.inventory import CA_NAME, CA_ROLE, open_for_signing
+from quorate_operations.pki.issue import Renewal
+from quorate_operations.pki.revoke import active_credentials, record_replaced
+from quorate_operations.pki.store import (
+    CA_CERTIFICATE,
+    NODE_ROLE,
+    CertificateStore,
+    Credential,
+    FileChanges,
+    load_ca_keys,
+    read_certificates,
+    revoked_serials,
+    to_pem,
+)
+from quorate_proto.signing.x509 import ca_fingerprint, has_issued
+
+DUE_WITHIN = dt.timedelta(days=90)
+"""Well before the first warning, so that a check once a month is enough."""
+
+Copies = dict[Path, x509.Certificate]
+
+
+def renew_due(
+    directory: Path, now: dt.datetime, *, names: Sequence[str] = (), also: Sequence[Path] = ()
+) -> Renewal | None:
+    """Renew the certificates that are due, or only the due ones of `names`.
+
+    Returns None if none is due. It has then only read certificates, and needed no `ca.key`. No node
+    has to run. Raises LocalError; the call can then be repeated.
+    """
+    store = CertificateStore.of(directory, also)
+    if not _due_credentials(store, names, now) and not _due_cas(store, now):
+        return None
+    with open_for_signing(directory, also) as store:
+        ca_keys = load_ca_keys(store, now)
+        authority = ca_keys.current.authority
+        if _is_due(ca_keys.current.certificate, now):
+            authority = authority.extended()
+        files = list(_ca_files(store, authority.certificate, now))
+        renewed = [(CA_NAME, CA_ROLE)] if files else []
+        former: list[x509.Certificate] = []
+        for credential, copies in _due_credentials(store, names, now).items():
+            chain = ca_keys.cross_certificate if credential.role == NODE_ROLE else b""
+            files += _certificate_files(authority, copies, chain)
+            former += copies.values()
+            renewed.append((credential.name, credential.role))
+        if not files:
+            return None
+        # The clock may be wrong, so no replaced certificate is dropped as expired.
+        start = authority.certificate.not_valid_before_utc
+        replace_files([record_replaced(directory, former, start), *files])
+    ca_end = authority.certificate.not_valid_after_utc
+    end = min(now + LEAF_LIFETIME, ca_end)
+    return Renewal(tuple(renewed), end, ca_end, FileChanges.of(store, files), reinstated=())
+
+
+def _is_due(certificate: x509.Certificate, now: dt.datetime) -> bool:
+    return certificate.not_valid_after_utc - now <= DUE_WITHIN
+
+
+def _due_credentials(
+    store: CertificateStore, names: Sequence[str], now: dt.datetime
+) -> dict[Credential, Copies]:
+    """Return each credential of which a copy is due, with all copies that rule 2 allows."""
+    trusted, revoked = read_certificates(store.directory / CA_CERTIFICATE), revoked_serials(store)
+    chosen = store.select(names) if names else store.credentials
+    due: dict[Credential, Copies] = {}
+    for credential in active_credentials(store):
+        copies = {
+            file: certificate
+            for file in credential.files
+            if (certificate := read_certificates(file)[0]).serial_number not in revoked
+            and any(has_issued(authority, certificate) for authority in trusted)
+        }
+        if credential in chosen and any(_is_due(each, now) for each in copies.values()):
+            due[credential] = copies
+    return due
+
+
+def _certificate_files(
+    authority: CertificateAuthority, copies: Copies, chain: bytes
+) -> Iterator[NewContent]:
+    """Yield a new certificate for each copy. Copies with the same key get the same one."""
+    by_key: dict[bytes, bytes] = {}
+    for file, old in copies.items():
+        key = x509.SubjectKeyIdentifier.from_public_key(old.public_key()).digest
+        if key not in by_key:
+            by_key[key] = to_pem([authority.extend(old)])
+        yield NewContent(file, by_key[key] + chain)
+
+
+def _due_cas(store: CertificateStore, now: dt.datetime) -> dict[Path, list[x509.Certificate]]:
+    """Return the copies of `ca.pem` that hold a due certificate, with all their certificates."""
+    files = (folder / CA_CERTIFICATE for folder in (*store.clients, *store.nodes))
+    held = {file: read_certificates(file) for file in files if file.exists()}
+    return {file: cas for file, cas in held.items() if any(_is_due(each, now) for each in cas)}
+
+
+def _ca_files(
+    store: CertificateStore, new: x509.Certificate, now: dt.datetime
+) -> Iterator[NewContent]:
+    """Yield the due copies of `ca.pem` with the signing CA's `new` certificate. Other CAs stay."""
+    for file, old in _due_cas(store, now).items():
+        cas = [new if ca_fingerprint(each) == ca_fingerprint(new) else each for each in old]
+        if cas != old:
+            yield NewContent(file, to_pem(cas))
