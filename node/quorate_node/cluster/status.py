@@ -1,5 +1,6 @@
 """This node's own status and readiness."""
 
+import shutil
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
 from time import monotonic
@@ -180,4 +181,12 @@ class StatusReporter:
             last_backup=self.last_backup(),
             digest=b"" if made is None else made[1],
             certificates=self.certificates(),
+            disk=self._disk_space(),
         )
+
+    def _disk_space(self) -> pb.DiskSpace | None:
+        try:
+            usage = shutil.disk_usage(self._config.data_dir)
+        except OSError:
+            return None
+        return pb.DiskSpace(free_bytes=usage.free, total_bytes=usage.total)

@@ -19,6 +19,7 @@ from typing import Any
 
 from quorate_common.address import parse_address
 from quorate_common.files.writing import LOST_AND_FOUND
+from quorate_office.disk_space import FULL_DISK_BYTES, LOW_DISK_BYTES
 from quorate_operations.cluster_folder import DATA, FORMER, NODES, SECRET
 from quorate_operations.doctor.model import (
     Finding,
@@ -130,8 +131,7 @@ def _owner(path: Path) -> int | None:
 
 
 # The same thresholds as the alerts in deploy/prometheus.
-LOW_DISK_BYTES, SLOW_SYNC_S = 1_000_000_000, 0.1
-FULL_DISK_BYTES = 100_000_000
+SLOW_SYNC_S = 0.1
 MAX_DESCRIPTOR_USE = 0.8
 _MIN_DESCRIPTOR_LIMIT = 4096  # a node gives a quarter of them to voters, and allows 1000
 _UNLIMITED = 2**62
