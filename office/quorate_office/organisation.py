@@ -24,6 +24,7 @@ from quorate_common.messages import Message
 from quorate_office.accounts.store import AccountStore
 from quorate_office.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_white
 from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE
+from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
 from quorate_office.mail_account import MailAccount, SettingError, check_line, checking
 from quorate_office.store.database import Store
@@ -80,7 +81,7 @@ class Organisation:
             raise SettingError("colour", Message(problem, code="setting-colour"))
         if self.site:
             with checking("site"):
-                parse_root_url(self.site)
+                parse_root_url(self.site, allow_lan=True)
         try:
             _ = self.zone
         except (KeyError, ValueError, OSError):
@@ -104,8 +105,12 @@ class Organisation:
             raise LocalError(f"{path}: {error.field}: {error}") from None
 
     def with_hosted_site(self, folder: Path) -> "Organisation":
-        """Fill in a missing `site` with that of the folder's hosted desk. Raises LocalError."""
-        return self if self.site else replace(self, site=AccountStore(folder).current().site_url)
+        """Return the settings with the `site` that links lead to now. Raises LocalError.
+
+        That is the one on a hall's network, or else this one, or else the hosted desk's.
+        """
+        site = lan_url(folder) or self.site or AccountStore(folder).current().site_url
+        return replace(self, site=site)
 
     def save(self, folder: Path) -> None:
         """Replace all settings. To change some, use `change_settings`. Raises LocalError."""
@@ -142,7 +147,8 @@ class Organisation:
         if not self.site:
             problem = "the address of the voting site is not set"
             raise SettingError("site", Message(problem, code="setting-no-site"))
-        return Mailing(self.name, self.contact, (parse_root_url(self.site),), self.zone, ballot)
+        site = parse_root_url(self.site, allow_lan=True)
+        return Mailing(self.name, self.contact, (site,), self.zone, ballot)
 
 
 def change_settings(
@@ -165,6 +171,9 @@ def change_settings(
 
     def changed() -> Organisation:
         new = change(Organisation.load(folder))
+        if new.site:
+            with checking("site"):
+                parse_root_url(new.site)  # a hall's plain address is never stored
         return replace(new, logo=name) if name else new
 
     changed()  # a refusal makes no store

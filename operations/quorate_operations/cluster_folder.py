@@ -23,6 +23,8 @@ from quorate_common.files.staging import NewContent, replace_together, staging_f
 
 PROFILE = "cluster.toml"
 WEB_SETTINGS = "web.toml"
+LAN_SETTINGS = "web-lan.toml"
+"""The settings of the web server for a hall. Each `quorate start --lan` writes them anew."""
 DESK_LINK = "desk.link"
 """Holds the link to the desk while `quorate start` runs it. The link is a secret."""
 NODES = "nodes"
@@ -68,9 +70,9 @@ def read_node_settings(folder: Path, *, missing: str = "no such file") -> dict[s
         raise invalid_settings(folder) from error
 
 
-def read_web_settings(directory: Path) -> dict[str, Any]:
+def read_web_settings(directory: Path, name: str = WEB_SETTINGS) -> dict[str, Any]:
     """Parse the `web.toml` in a cluster's folder. Raises LocalError."""
-    file = directory / WEB_SETTINGS
+    file = directory / name
     missing = 'no such file; create it with the line: cluster = "cluster.toml"'
     try:
         return parse_toml(read_file(file, missing=missing))

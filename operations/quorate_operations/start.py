@@ -8,25 +8,28 @@ command line or a log.
 
 import asyncio
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 from pathlib import Path
 
 from quorate_client import LocalError, NotDone, QuorateError, event_loop
 from quorate_common.address import is_local_url, parse_address
+from quorate_office.lan import LAN_URL_FILE, lan_url
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.schedule import Schedule
 from quorate_operations.backups.scheduler import BackupMade, Scheduler
-from quorate_operations.cluster_folder import BACKUP_RECIPIENT, DESK_LINK
-from quorate_operations.processes.process_table import Desk, Service
+from quorate_operations.cluster_folder import BACKUP_RECIPIENT, DESK_LINK, LAN_SETTINGS
+from quorate_operations.lan import LanOptions, LanSite, has_address, plan_site
+from quorate_operations.processes.process_table import Desk, Service, WebServer
 from quorate_operations.processes.spawn import wait_first
 from quorate_operations.supervisor import run_up, stop_leftovers
-from quorate_operations.supervisor.events import BackupFailed, Event, Opened, Ready, Unfit
+from quorate_operations.supervisor.events import BackupFailed, Event, Notice, Opened, Ready, Unfit
 from quorate_operations.supervisor.preflight import LockHeld, check_owner, file_lock
 from quorate_operations.workspace import Workspace
 
 POLL_S = 0.2
+ADDRESS_POLL_S = 2.0
 FIRST_START_TIMEOUT_S = 120.0
 """How long a second `start` waits for the first one's desk."""
 BROWSER_PAGE = "open-desk.html"
@@ -37,11 +40,17 @@ Report = Callable[[Event | Opened], None]
 
 
 def start(
-    workspace: Workspace, report: Report, *, port: int | None = None, public_url: str | None = None
+    workspace: Workspace,
+    report: Report,
+    *,
+    port: int | None = None,
+    public_url: str | None = None,
+    lan: LanOptions | None = None,
 ) -> None:
     """Make or reopen a workspace, and run it until SIGINT, SIGTERM or SIGHUP.
 
     For `port` and `public_url` see `Workspace.ensure_cluster` and `Workspace.set_public_url`.
+    With `lan`, this run also serves the site on the local network.
     Raises LocalError and NotDone, as `run_up` does.
     """
     workspace.make_folder()
@@ -52,21 +61,58 @@ def start(
         while not _take_lock(stack, workspace):
             if link := _read_link(link_file):
                 workspace.ensure_cluster(port)
-                if public_url not in {None, workspace.site_url()}:
+                if public_url not in {None, workspace.site_url()} or not _serves(workspace, lan):
                     raise LocalError("Quorate is already running; stop it to change its address")
                 report(_opened(workspace, link, already_running=True))
                 return
             if time.monotonic() > deadline:
                 raise NotDone(f"another `quorate start` runs in {workspace.folder} and has no desk")
             time.sleep(POLL_S)
-        _forget_link(workspace)
-        stack.callback(_forget_link, workspace)
+        _forget_run(workspace)
+        stack.callback(_forget_run, workspace)
+        former_address, former_url = workspace.last_lan_site()
+        site = None if lan is None else plan_site(lan, former_address)
         workspace.ensure_cluster(port)
         stop_leftovers(workspace.cluster)
         workspace.check_ports()
         if public_url is not None:
             workspace.set_public_url(public_url)
-        event_loop.run(_run(workspace, report))
+        servers = workspace.web_servers()
+        if site is not None:
+            servers.append(workspace.add_lan_server(site))
+        notes = tuple(_lan_notes(workspace, site, former_url))
+        event_loop.run(_run(workspace, report, servers, notes))
+
+
+def _serves(workspace: Workspace, lan: LanOptions | None) -> bool:
+    """Return whether the running `start` does all that a second one asks for a hall."""
+    if lan is None:
+        return True
+    address, url = workspace.last_lan_site()[0], lan_url(workspace.folder)
+    if not url or lan.address not in {None, address}:
+        return False
+    return lan.tls is None or url == plan_site(replace(lan, address=address)).url(workspace.port)
+
+
+def _lan_notes(workspace: Workspace, site: LanSite | None, former_url: str) -> Iterator[str]:
+    if site is None:
+        if former_url:
+            yield f"Phones cannot open {former_url} this time. For that, start with --lan."
+        return
+    if former_url not in {"", site.url(workspace.port)}:
+        yield (
+            f"The address has changed: last time it was {former_url}. Links in earlier letters "
+            "and e-mails no longer work, but their codes do. Show members the new QR code."
+        )
+    if not is_local_url(usual := workspace.site_url()):
+        yield f"{usual} is served too, but until you stop, new links lead to the local network."
+    if site.host != site.address:
+        yield f"Phones must find {site.host} at {site.address}: set that in the router or in DNS."
+    if site.others:
+        yield (
+            f"This computer is also at {', '.join(map(str, site.others))}. If the phones are on "
+            "that network, start with --lan-address ADDRESS."
+        )
 
 
 def _take_lock(stack: ExitStack, workspace: Workspace) -> bool:
@@ -77,8 +123,9 @@ def _take_lock(stack: ExitStack, workspace: Workspace) -> bool:
     return True
 
 
-def _forget_link(workspace: Workspace) -> None:
-    for file in (workspace.cluster / DESK_LINK, workspace.folder / BROWSER_PAGE):
+def _forget_run(workspace: Workspace) -> None:
+    folder = workspace.folder
+    for file in (workspace.cluster / DESK_LINK, folder / BROWSER_PAGE, folder / LAN_URL_FILE):
         with suppress(OSError):
             file.unlink()
 
@@ -91,12 +138,14 @@ def _read_link(file: Path) -> str:
 
 
 def _opened(workspace: Workspace, link: str, *, already_running: bool) -> Opened:
-    site = workspace.site_url()
-    return Opened(link, site, is_local_url(site), str(workspace.folder), already_running)
+    lan = lan_url(workspace.folder)
+    site = lan or workspace.site_url()
+    return Opened(link, site, is_local_url(site), str(workspace.folder), already_running, bool(lan))
 
 
-async def _run(workspace: Workspace, report: Report) -> None:
-    servers = workspace.web_servers()
+async def _run(
+    workspace: Workspace, report: Report, servers: Sequence[WebServer], notes: tuple[str, ...]
+) -> None:
     services: list[Service] = [
         *servers,
         Desk(workspace.cluster, workspace.folder, workspace.site_url()),
@@ -104,9 +153,24 @@ async def _run(workspace: Workspace, report: Report) -> None:
     watcher = _Watcher(report, {service.name for service in services})
     await wait_first(
         run_up(workspace.cluster, watcher, restart=True, services=services),
-        watcher.report_desk(workspace, servers[0].listen),
+        watcher.report_desk(workspace, servers, notes),
         watcher.make_backups(workspace),
+        *(_watch_address(each, report) for each in servers if each.settings == LAN_SETTINGS),
     )
+
+
+async def _watch_address(server: WebServer, report: Report) -> None:
+    """Report when this machine loses the hall's address, and gets it back, until cancelled."""
+    address, had_it = parse_address(server.listen)[0], True
+    lost = (
+        f"This computer has lost the address {address}, so phones cannot vote. Join the network "
+        "again. If that does not bring the address back, press Ctrl-C and start again."
+    )
+    while True:
+        await asyncio.sleep(ADDRESS_POLL_S)
+        if has_address(address) != had_it:
+            had_it = not had_it
+            report(Notice(f"Phones can reach {address} again." if had_it else lost))
 
 
 class _Watcher:
@@ -142,7 +206,9 @@ class _Watcher:
             report
         )
 
-    async def report_desk(self, workspace: Workspace, listen: str) -> None:
+    async def report_desk(
+        self, workspace: Workspace, servers: Sequence[WebServer], notes: tuple[str, ...]
+    ) -> None:
         """Report each new link, until cancelled. Raises LocalError if there never will be one."""
         reported, opened = "", _opened(workspace, "", already_running=False)
         while True:
@@ -150,8 +216,9 @@ class _Watcher:
             if self._unfit is not None and not reported:
                 raise LocalError(self._unfit.why)
             link = _read_link(workspace.cluster / DESK_LINK)
-            if self._ready.is_set() and link not in {"", reported} and await _accepts(listen):
-                self._report(replace(opened, link=link))
+            is_new = self._ready.is_set() and link not in {"", reported}
+            if is_new and all([await _accepts(each.listen) for each in servers]):
+                self._report(replace(opened, link=link, notes=notes))
                 reported = link
 
 

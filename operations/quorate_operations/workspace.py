@@ -3,6 +3,8 @@
 Rule 1: ports are chosen once, when the cluster is made. Mailed links hold the voting site's
 address, so a port that is taken later is reported and never replaced.
 Rule 2: a new cluster takes one block of consecutive ports, away from those of `quorate init`.
+Rule 3: a hall's phones get a web server of their own, with its own settings. So `--lan` changes
+nothing that a later start, a backup or a move would read.
 """
 
 import errno
@@ -15,15 +17,17 @@ from urllib.parse import urlsplit
 
 from quorate_client import LocalError, Profile
 from quorate_client.files.io import write_file
-from quorate_common.address import is_local_url, parse_address
+from quorate_common.address import format_address, is_local_url, parse_address
 from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.staging import PRIVATE_FOLDER
+from quorate_office.lan import LAN_URL_FILE
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.organisation import FILE_NAME as ORGANISATION
 from quorate_office.organisation import Organisation, change_settings
 from quorate_operations.backups.desk import DESK, REGISTRAR, SITE_SETTINGS
 from quorate_operations.backups.folder import DEFAULT_NAME
 from quorate_operations.cluster_folder import (
+    LAN_SETTINGS,
     NODES,
     PROFILE,
     WEB_SETTINGS,
@@ -33,6 +37,7 @@ from quorate_operations.cluster_folder import (
     to_toml,
 )
 from quorate_operations.hostnames import LOOPBACK
+from quorate_operations.lan import LanSite
 from quorate_operations.processes.process_table import WebServer, web_servers
 from quorate_operations.provision import Plan, plan_cluster, provision
 from quorate_operations.provision.layout import local_web_settings
@@ -44,6 +49,8 @@ NODE_COUNT = 3
 PORT_COUNT = 1 + 4 * NODE_COUNT
 SITE_PORTS = range(7900, 9900, 20)
 """The first port of each block that is tried."""
+_REACH = {"behind_proxy", "certificate", "cookie_domain", "entrances", "key", "trusted_proxies"}
+"""The settings in `web.toml` that hold only for the site's usual address."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +86,7 @@ class Workspace:
         """
         if not (self.cluster / PROFILE).exists():
             provision(self.cluster, _plan_on_free_ports(site_port))
-        elif site_port not in {None, parse_address(self.web_servers()[0].listen)[1]}:
+        elif site_port not in {None, self.port}:
             raise LocalError(
                 f"the voting site is at {self.site_url()}, and invitations may hold that address; "
                 f"leave out --port, or change `listen` and `site_urls` in {self._web_settings}"
@@ -116,6 +123,33 @@ class Workspace:
             write_file(self._web_settings, to_toml(_made_public(settings, url)), mode=None)
         if organisation.site:
             change_settings(self.folder, lambda stored: replace(stored, site=url))
+
+    def last_lan_site(self) -> tuple[str, str]:
+        """Return the IP address and the URL of the last start for a hall, or empty texts."""
+        try:
+            settings = read_web_settings(self.cluster, LAN_SETTINGS)
+            return parse_address(str(settings["listen"]))[0], _site_urls(settings)[0]
+        except (LocalError, LookupError, ValueError):
+            return "", ""
+
+    @property
+    def port(self) -> int:
+        """The voting site's port. Raises LocalError."""
+        return parse_address(self.web_servers()[0].listen)[1]
+
+    def add_lan_server(self, site: LanSite) -> WebServer:
+        """Write the settings and the address of a hall's site (rule 3). Raises LocalError."""
+        listen, url = format_address(site.address, self.port), site.url(self.port)
+        if _is_taken(listen):
+            raise LocalError(f"another program uses {listen}; stop it and start again")
+        usual = read_web_settings(self.cluster)
+        settings = {name: value for name, value in usual.items() if name not in _REACH}
+        settings |= {"listen": listen, "site_urls": [url], "plain_lan": site.tls is None}
+        if site.tls is not None:
+            settings |= {"certificate": str(site.tls[0]), "key": str(site.tls[1])}
+        write_file(self.cluster / LAN_SETTINGS, to_toml(settings))
+        write_file(self.folder / LAN_URL_FILE, f"{url}\n".encode())
+        return WebServer(self.cluster, listen, self.folder, LAN_SETTINGS)
 
     def check_ports(self) -> None:
         """Raise LocalError if other programs have the site's port, or those of most nodes."""

@@ -2,6 +2,7 @@
 
 import os
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 from threading import Thread
 from typing import Annotated
@@ -9,11 +10,19 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands.cluster import to_json
-from quorate_cli.options.common import CLUSTER_VARIABLE, Settings, file_argument, with_settings
+from quorate_cli.options.common import (
+    CLUSTER_VARIABLE,
+    Settings,
+    file_argument,
+    file_option,
+    with_settings,
+)
 from quorate_cli.output.console import TolerantConsole
 from quorate_client import LocalError, Profile
 from quorate_common.address import MAX_PORT
 from quorate_common.browser import open_privately
+from quorate_office.qr_code import qr_lines
+from quorate_operations.lan import LanOptions
 from quorate_operations.start import BROWSER_PAGE
 from quorate_operations.start import start as run_start
 from quorate_operations.supervisor.events import Event, Leading, Opened, Ready, Started, Stopping
@@ -21,6 +30,11 @@ from quorate_operations.workspace import HOME_FOLDER, PORT_COUNT, Workspace, par
 
 _ROUTINE = (Started, Ready, Leading, Stopping)
 """Events that tell an officer nothing."""
+_PLAIN_HTTP = (
+    "The connection is not encrypted (HTTP). Anybody on this network can read and change",
+    "members' codes and choices, and vote with a code that they have read.",
+    "Secret votes need HTTPS: add --certificate and --key. See docs/operations/hall.md.",
+)
 
 
 class _Printer:
@@ -38,8 +52,8 @@ class _Printer:
             self._console.write_raw(to_json(event))
         else:
             self._console.print_line(event.line, event.style)
-            for line in _details(event) if isinstance(event, Opened) else ():
-                self._console.print_line(line, "")
+            for line, style in _details(event) if isinstance(event, Opened) else ():
+                self._console.print_line(line, style)
         if isinstance(event, Opened) and self._browser:
             self._browser = False
             # A browser's command may not return, and the supervisor must go on.
@@ -49,7 +63,11 @@ class _Printer:
             ).start()
 
 
-def _details(event: Opened) -> list[str]:
+def _details(event: Opened) -> Iterator[tuple[str, str]]:
+    """Yield the lines about a running Quorate, each with its style."""
+    desk = event.link.partition("#")[0]
+    if event.lan and sys.stdout.encoding.lower().startswith("utf"):
+        yield from ((line, "#000000 on #ffffff") for line in qr_lines(event.site))
     lines = [
         "",
         f"  Your desk, for you alone:  {event.link}",
@@ -57,16 +75,23 @@ def _details(event: Opened) -> list[str]:
         f"  Your files:                {event.folder}",
         "",
     ]
+    if event.lan:
+        lines += [f"Phones on this network can vote. Your desk prints the QR code: {desk}hall", ""]
     if event.local_only:
         lines += [
             "Only this computer can open the voting site. That is enough for a trial.",
             "To let members vote from their own devices, open your desk and then this page:",
-            f"  {event.link.partition('#')[0]}going-public",
+            f"  {desk}going-public",
             "",
         ]
+    yield from ((line, "") for line in lines)
+    is_plain = event.lan and event.site.startswith("http://")
+    if warnings := [*(_PLAIN_HTTP if is_plain else ()), *event.notes]:
+        yield from ((line, "yellow") for line in (*warnings, ""))
     if event.already_running:
-        return [*lines, "To stop it, press Ctrl-C where you started it."]
-    return [*lines, "Keep this window open while people vote. Ctrl-C stops; nothing is lost."]
+        yield "To stop it, press Ctrl-C where you started it.", ""
+    else:
+        yield "Keep this window open while people vote. Ctrl-C stops; nothing is lost.", ""
 
 
 def _public_url(text: str | None) -> str | None:
@@ -77,7 +102,7 @@ def _public_url(text: str | None) -> str | None:
 
 
 @with_settings
-def start(
+def start(  # noqa: PLR0913, PLR0917 - one for each option
     settings: Settings,
     folder: Annotated[
         Path | None,
@@ -108,6 +133,42 @@ def start(
             "machine. It is remembered. See docs/operations/going-public.md.",
         ),
     ] = None,
+    lan: Annotated[
+        bool,
+        typer.Option(
+            "--lan",
+            help="This time, also serve the voting site to phones on the local network. Without "
+            "--certificate it is not encrypted. See docs/operations/hall.md.",
+        ),
+    ] = False,
+    lan_address: Annotated[
+        str | None,
+        typer.Option(
+            "--lan-address",
+            metavar="IP",
+            help="Like --lan, at this IPv4 address of this computer. Default: that of its Wi-Fi "
+            "or cable.",
+        ),
+    ] = None,
+    certificate: Annotated[
+        Path | None,
+        file_option(
+            "--certificate",
+            "With --lan: serve HTTPS with this certificate and its intermediates, in PEM. Secret "
+            "votes need it.",
+        ),
+    ] = None,
+    key: Annotated[
+        Path | None, file_option("--key", "The certificate's private key, in PEM.")
+    ] = None,
+    lan_name: Annotated[
+        str | None,
+        typer.Option(
+            "--lan-name",
+            metavar="NAME",
+            help="The name under which phones open the site. Default: the certificate's first.",
+        ),
+    ] = None,
     browser: Annotated[
         bool, typer.Option("--browser/--no-browser", help="Open the desk in your browser.")
     ] = True,
@@ -124,8 +185,14 @@ def start(
         raise typer.BadParameter("start runs a cluster from its folder: leave out --endpoints")
     if folder is not None and settings.cluster is not None:
         raise typer.BadParameter("give FOLDER or --cluster, not both")
+    tls = (certificate, key) if certificate and key else None
+    hall = LanOptions(lan_address, tls, lan_name) if lan or lan_address is not None else None
+    if (certificate or key or lan_name) and not (hall and tls):
+        raise typer.BadParameter("for HTTPS in a hall, give all of --lan, --certificate and --key")
+    if hall and public_url:
+        raise typer.BadParameter("give --lan for a hall or --public-url for the internet, not both")
     if folder is None and (settings.cluster or os.environ.get(CLUSTER_VARIABLE)):
         folder = settings.folder()
         Profile.load(folder)  # these name a cluster that exists
     report = _Printer(as_json=settings.json, browser=browser)
-    run_start(Workspace.at(folder), report, port=port, public_url=public_url)
+    run_start(Workspace.at(folder), report, port=port, public_url=public_url, lan=hall)

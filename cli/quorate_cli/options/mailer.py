@@ -77,7 +77,7 @@ class MailOptions:
             bounces=self.bounces,
         )
         organisation = with_given(
-            stored,
+            stored.with_hosted_site(folder),
             name=self.organisation,
             site=self.url,
             contact=self.contact,
@@ -94,7 +94,7 @@ class MailOptions:
             password = ask_secret(f"mail password of {mail.user}: ")
         return Mailer(
             folder,
-            organisation.with_hosted_site(folder),
+            organisation,
             codes=self.codes_file,
             password=password,
             run_command=command_output,

@@ -38,7 +38,7 @@ def organisation_of(codes: Path | None, url: str | None) -> Organisation:
     """Return the stored settings, with the address of a voting site. `url` overrides it."""
     folder = officer_folder(codes)
     with as_option_error():
-        organisation = with_given(Organisation.load(folder), site=url).with_hosted_site(folder)
+        organisation = with_given(Organisation.load(folder).with_hosted_site(folder), site=url)
     if not organisation.site:
         raise typer.BadParameter("--url is missing: the address of the voting site")
     return organisation

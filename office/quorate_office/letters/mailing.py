@@ -17,6 +17,7 @@ from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
 from quorate_office.election_toml import read_election_file
+from quorate_office.lan import is_lan_address
 from quorate_office.letters.agenda import AgendaItem, read_agenda
 from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.cards import unended_meetings
@@ -192,8 +193,11 @@ class Mailing:
             return moment
 
 
-def parse_site_url(typed: str) -> str:
-    """Validate a voting site's URL, and end it with a slash. Raises LocalError."""
+def parse_site_url(typed: str, *, allow_lan: bool = False) -> str:
+    """Validate a voting site's URL, and end it with a slash. Raises LocalError.
+
+    `allow_lan` also accepts plain HTTP to an address on a local network.
+    """
     try:
         parts = urlsplit(typed)
         host, port = parts.hostname or "", parts.port
@@ -208,7 +212,8 @@ def parse_site_url(typed: str) -> str:
             code="address-invalid",
             address=typed,
         )
-    if parts.scheme != "https" and not (parts.scheme == "http" and host in LOCAL):
+    is_near = host in LOCAL or (allow_lan and is_lan_address(host))
+    if parts.scheme != "https" and not (parts.scheme == "http" and is_near):
         raise local_error(
             f"{typed}: must begin with https://, or the connection is not encrypted",
             code="address-not-https",
@@ -217,9 +222,9 @@ def parse_site_url(typed: str) -> str:
     return f"{typed.rstrip('/')}/".removesuffix(PATH)
 
 
-def parse_root_url(typed: str) -> str:
+def parse_root_url(typed: str, *, allow_lan: bool = False) -> str:
     """Like `parse_site_url`, but refuse a path: `quorate-web` serves only at a host's root."""
-    address = parse_site_url(typed)
+    address = parse_site_url(typed, allow_lan=allow_lan)
     if urlsplit(address).path != "/":
         raise local_error(
             f"{typed}: the voting site cannot be below a path; give it a host name of its own, "

@@ -11,6 +11,7 @@ from quorate_client.errors import local_error
 from quorate_common.address import is_local_url
 from quorate_common.messages import Message
 from quorate_common.sample_members import is_practice
+from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import (
     LetterElection,
     Mailing,
@@ -115,7 +116,9 @@ class Letters:
 
     def remember_sender(self, folder: Path) -> None:
         """Keep the sender, the contact and a public address, where the settings have none yet."""
-        site = "" if self.has_local_links else self.mailing.sites[0].rstrip("/")
+        site = self.mailing.sites[0].rstrip("/")
+        if self.has_local_links or site.startswith("http://") or site == lan_url(folder):
+            site = ""
 
         def learn(known: Organisation) -> Organisation:
             return replace(
@@ -146,7 +149,7 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
     check_line("organisation", order.organisation, MAX_NAME_CHARS)
     check_line("contact", order.contact)
     with checking("sites"):
-        sites = tuple(map(parse_root_url, order.sites))
+        sites = tuple(parse_root_url(site, allow_lan=True) for site in order.sites)
     only = {_as_listed(codes, name) for name in order.only} or None
     ballot, is_verified = order.election, True
     if isinstance(ballot, str):

@@ -29,6 +29,7 @@ from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
 from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
+from quorate_office.lan import require_https
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.guards import (
     lacks_quorum,
@@ -170,6 +171,8 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     if seen not in {None, vote.draft.digest.hex()}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     if is_new := is_unopened(vote):
+        if vote.draft.secret:
+            require_https(folder, found.terms.groups)
         follow_members(client, letters, found)
         _open(client, folder, found, vote)
     elif vote.state == VoteState.OPENING:

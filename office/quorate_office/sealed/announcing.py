@@ -26,6 +26,7 @@ from quorate_client.errors import local_error
 from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_definition
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_office.electorate import Progress, follow_roll, read_token_of
+from quorate_office.lan import require_https
 from quorate_office.roll import intents
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing
@@ -111,6 +112,7 @@ def _submit(
     accepts: Sequence[Accept],
     checked: Sequence[Signed],
 ) -> ActionResult:
+    _require_https(setup, definition.groups)
     if not definition.codes:
         return client.announce_sealed(definition, accepts, checked)
     if setups.is_announced(client, definition):
@@ -214,6 +216,7 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
     elif begun is not None and not setups.is_announced(client, begun):
         raise _changed_after_freeze(setup)
     setups.require_future_end(client, setup, written)
+    _require_https(setup, written.definition.groups)
     if setups.is_taken(client, written.name):
         raise local_error(
             f"there is an election named {written.name} already; choose another name",
@@ -248,7 +251,12 @@ def _check_freeze(client: Client, setup: SetupFolder) -> WrittenElection | None:
             + setups.hint(setup, f"quorate trustee new {setup.draft_file.name}")
         )
     setups.require_future_end(client, setup, written)
+    _require_https(setup, written.definition.groups)
     return written
+
+
+def _require_https(setup: SetupFolder, groups: Sequence[str]) -> None:
+    require_https((setup.codes_file or setup.file).parent, groups)
 
 
 def _current_draft(setup: SetupFolder) -> Draft:

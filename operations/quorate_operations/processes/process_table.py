@@ -21,7 +21,12 @@ from typing import Self
 
 from quorate_client import LocalError
 from quorate_common.address import format_address, parse_address
-from quorate_operations.cluster_folder import DESK_LINK, WEB_SETTINGS, read_web_settings
+from quorate_operations.cluster_folder import (
+    DESK_LINK,
+    LAN_SETTINGS,
+    WEB_SETTINGS,
+    read_web_settings,
+)
 
 _MODULE = "quorate_node"
 _WEB_MODULE = "quorate_web"
@@ -127,6 +132,7 @@ class WebServer:
     directory: Path
     listen: str
     desk_folder: Path | None = None
+    settings: str = WEB_SETTINGS
 
     @property
     def name(self) -> str:
@@ -136,12 +142,12 @@ class WebServer:
     @property
     def log(self) -> str:
         """The stem of its log file's name."""
-        return f"web-{parse_address(self.listen)[1]}"
+        return f"{Path(self.settings).stem}-{parse_address(self.listen)[1]}"
 
     @property
     def command(self) -> list[str]:
         """Its command line, which `parse_web_address` recognizes."""
-        config = self.directory.resolve() / WEB_SETTINGS
+        config = self.directory.resolve() / self.settings
         flags = [_CONFIG, str(config), "--listen", self.listen]
         if self.desk_folder is not None:
             flags += ["--desk-folder", str(self.desk_folder)]
@@ -192,7 +198,7 @@ def parse_web_address(arguments: Sequence[str], directory: Path) -> str | None:
 
     The cluster's supervised desk counts as a web server at `DESK`.
     """
-    config = str(directory.resolve() / WEB_SETTINGS)
+    configs = [str(directory.resolve() / name) for name in (WEB_SETTINGS, LAN_SETTINGS)]
     match arguments:
         case [*_, module, "--config", given, "--listen", listen] | [
             *_,
@@ -204,7 +210,7 @@ def parse_web_address(arguments: Sequence[str], directory: Path) -> str | None:
             "--desk-folder",
             _,
         ]:
-            return listen if (module, given) == (_WEB_MODULE, config) else None
+            return listen if module == _WEB_MODULE and given in configs else None
         case [*before, "--link-file", given] if _DESK_MODULE in before:
             return DESK if given == str(directory.resolve() / DESK_LINK) else None
         case _:

@@ -104,6 +104,18 @@ class BackupFailed:
 
 
 @dataclass(frozen=True, slots=True)
+class Notice:
+    """`quorate start` only: something that the officer should know or do. It keeps running."""
+
+    style: ClassVar[str] = "yellow"
+    text: str
+
+    @property
+    def line(self) -> str:
+        return self.text
+
+
+@dataclass(frozen=True, slots=True)
 class NodeRow:
     """A node's status when the cluster became ready."""
 
@@ -179,7 +191,10 @@ class Stopped:
 
 @dataclass(frozen=True, slots=True)
 class Opened:
-    """`quorate start` only: the desk and the site answer. A restarted desk has a new link."""
+    """`quorate start` only: the desk and the site answer. A restarted desk has a new link.
+
+    With `lan`, `site` is the address on the local network. `notes` are for the officer.
+    """
 
     style: ClassVar[str] = "green"
     link: str
@@ -187,6 +202,8 @@ class Opened:
     local_only: bool
     folder: str
     already_running: bool
+    lan: bool = False
+    notes: tuple[str, ...] = ()
 
     @property
     def line(self) -> str:
@@ -200,6 +217,7 @@ Event = (
     | Left
     | Unrecorded
     | BackupFailed
+    | Notice
     | Ready
     | Leading
     | Waiting

@@ -66,6 +66,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
         "/settings/shut-out": "shutting out",
         "/roll/progress?plan=gone": "import, lost",
         "/going-public": "going public",
+        "/hall": "hall",
         "/nothing": "no such page",
     }.items():
         window.open(path)

@@ -44,9 +44,9 @@ try {
   else await begin();
 } catch (error) {
   showStep(
-    title("browser.title"),
+    title(isSecureContext ? "browser.title" : "browser.insecure"),
     errorBox(() => errorMessage(error)),
-    paragraph("browser.else"),
+    isSecureContext && paragraph("browser.else"),
   );
 }
 

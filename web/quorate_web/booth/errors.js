@@ -8,7 +8,7 @@
 
 /** Every code with its sentence. */
 export const ERROR_MESSAGES = Object.freeze({
-  "browser-insecure": "This page works over https only (or on this very machine).",
+  "browser-insecure": "Secret votes need HTTPS, and this address has none. Another browser will not help. Tell the people who hold the vote.",
   "browser-old": "This browser can't seal a ballot: it takes Chrome 103, Firefox 115 or Safari 15.5.",
   "code-letters": "A code has no {letters}.",
   "code-length": "A code has 26 letters and digits, and this has {count}.",

@@ -28,6 +28,7 @@ from quorate_client import (
 from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
 from quorate_office import practice, sharing
+from quorate_office.lan import lan_url
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_web.desk.refusals import NO_MAJORITY, RETRYABLE, UNKNOWN, action_error, describe_error
@@ -143,7 +144,7 @@ class DeskContext(RequestContext):
         submits nothing. With `is_secret`, no copy of it is kept.
         """
         template, form = f"desk/{template}", secrets.token_hex(ID_BYTES)
-        served = self.desk.served_site
+        served, lan = self.desk.served_site, lan_url(self.desk.folder)
         needs_zone = bool(self.officer) and not self.desk.organisation.time_zone
         needs_zone &= self.may("/settings/zone", "POST")
         variables |= {
@@ -154,8 +155,9 @@ class DeskContext(RequestContext):
             "officer": self.officer,
             "sharing": sharing.status(self.desk.folder),
             "served_site": served,
-            "local_site": served if is_local_url(served) else "",
-            "invited_site": self.desk.organisation.site,
+            "lan_url": lan,
+            "local_site": served if is_local_url(served) and not lan else "",
+            "invited_site": lan or self.desk.organisation.site,
         }
         section = _SECTIONS.get(self.request.url.path.split("/")[1], "elections")
         variables = {"section": section} | variables

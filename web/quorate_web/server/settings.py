@@ -1,7 +1,8 @@
 """`web.toml`: the web server's settings.
 
 Rule 1. Without a certificate the server listens on loopback only, so that codes never cross the
-        network in plaintext. `behind_proxy` declares that a proxy provides TLS.
+        network in plaintext. `behind_proxy` declares that a proxy provides TLS, and
+        `plain_lan` accepts plaintext at one address of a local network.
 Rule 2. Relative paths start at the folder of `web.toml`.
 """
 
@@ -20,6 +21,7 @@ from quorate_common.logs import LogFormat
 from quorate_common.messages import describe_setting_error
 from quorate_office.colour import COLOUR_PATTERN, MIN_CONTRAST, USUAL_COLOUR, contrast_with_white
 from quorate_office.i18n import LANGUAGES
+from quorate_office.lan import is_lan_address
 from quorate_web.server.middleware.rate_limit import Rate
 
 Network = IPv4Network | IPv6Network
@@ -95,6 +97,8 @@ class Settings(BaseModel):
     """The certificate's private key, in PEM and without a passphrase."""
     behind_proxy: bool = False
     """Serve plain HTTP beyond loopback, because a reverse proxy terminates TLS."""
+    plain_lan: bool = False
+    """Serve plain HTTP at a private address, as `quorate start --lan` does. It exposes codes."""
     trusted_proxies: tuple[str, ...] = ()
     """Addresses or networks whose X-Forwarded-For and X-Forwarded-Proto headers are trusted."""
     site_urls: tuple[str, ...] = ()
@@ -213,7 +217,8 @@ class Settings(BaseModel):
     def _is_safe(self) -> Self:
         if (self.certificate is None) != (self.key is None):
             raise ValueError("certificate and key must be set together")
-        if self.certificate is None and not self.behind_proxy and not is_loopback(self.listen):
+        is_near = is_loopback(self.listen) or (self.plain_lan and is_lan_address(self.address[0]))
+        if self.certificate is None and not self.behind_proxy and not is_near:
             raise ValueError(
                 "listen: other machines need a certificate (certificate, key), or a proxy that has "
                 "one (behind_proxy = true)"

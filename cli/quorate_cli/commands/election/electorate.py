@@ -123,7 +123,8 @@ def link(settings: Settings, election: ElectionArgument, url: UrlOption = None) 
     if not site:
         raise LocalError("the address of the voting site is not set; give it with --url")
     with settings.client() as client:
-        found = export.read_link(parse_root_url(site), election, client.get_read_token(election))
+        root = parse_root_url(site, allow_lan=True)
+        found = export.read_link(root, election, client.get_read_token(election))
     if settings.json:
         console.print_json({"election": election, "link": found})
     else:

@@ -10,6 +10,7 @@ from quorate_client import LocalError
 from quorate_common.commands import command_output
 from quorate_office import practice
 from quorate_office.jobs.mail import BackgroundSender
+from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Batch, Kind, Mailer, State
 from quorate_office.organisation import Organisation
@@ -25,7 +26,7 @@ SAMPLE_SITE = "https://vote.example.org"
 
 def site_for(desk: DeskSite, organisation: Organisation, groups: Sequence[str]) -> str:
     """Return the voting site that links lead to, or "". A practice stays on this machine."""
-    sites = [organisation.site, desk.served_site]
+    sites = [lan_url(desk.folder) or organisation.site, desk.served_site]
     return next(filter(None, reversed(sites) if practice.is_practice(groups) else sites), "")
 
 

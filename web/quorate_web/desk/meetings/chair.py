@@ -20,12 +20,14 @@ from quorate_client import (
 from quorate_counting.decision import awaits_casting_vote
 from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
+from quorate_office.lan import lan_url
 from quorate_office.meetings import agenda, chairing, changes, secret, votes
 from quorate_office.meetings.hands import objection_to_hands
 from quorate_office.meetings.meeting_key import lacks_backup
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
+from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
 from quorate_web.desk.mail.mail_state import mail_state, site_for
 from quorate_web.desk.meetings.meeting_request import (
@@ -131,11 +133,12 @@ async def projector(ctx: DeskContext) -> Response:
 async def projector_page(ctx: DeskContext, name: str, *, read_only: bool = False) -> Response:
     """Respond with a meeting's projector page. A `read_only` one names nobody and starts no job."""
     meeting = await ctx.client.get_meeting(name)
-    vote = _on_screen(ctx, meeting)
+    vote, url = _on_screen(ctx, meeting), lan_url(ctx.desk.folder)
     return ctx.render_desk(
         "meetings/projector.html",
         counts={} if read_only else counts_of(ctx.desk).start(meeting),
         fingerprint=_fingerprint(meeting),
+        lan_picture=url and not meeting.current and qr_svg(url),
         meeting=meeting,
         read_only=read_only,
         shown=vote and await _item(ctx, meeting, vote),

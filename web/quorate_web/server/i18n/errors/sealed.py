@@ -5,6 +5,10 @@ from quorate_web.server.i18n import lazy
 TEXTS = {
     # Sealed elections
     "not-sealed": lazy("%(name)s is not a secret ballot."),
+    "secret-needs-https": lazy(
+        "Secret votes need HTTPS, and this hall's voting site has none. No phone could cast this "
+        "vote. Hold an ordinary vote, or start Quorate with a certificate of your own."
+    ),
     "no-eligible-voters": lazy(
         "No member is in the groups that may vote. Import your member list first."
     ),
