@@ -4,6 +4,7 @@ Rule 1: one `start` runs for a cluster. A second one reports the first one's des
 Rule 2: processes that a killed `start` left behind are stopped, never adopted.
 Rule 3: the desk's link holds its secret. It passes through a private file, and never through a
 command line or a log.
+Rule 4: certificates are renewed before anything connects, because they may have expired.
 """
 
 import asyncio
@@ -11,6 +12,7 @@ import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
 
 from quorate_client import LocalError, NotDone, QuorateError, event_loop
@@ -21,6 +23,8 @@ from quorate_operations.backups.schedule import Schedule
 from quorate_operations.backups.scheduler import BackupMade, Scheduler
 from quorate_operations.cluster_folder import BACKUP_RECIPIENT, DESK_LINK, LAN_SETTINGS
 from quorate_operations.lan import LanOptions, LanSite, has_address, plan_site
+from quorate_operations.moved import check_not_moved
+from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import Desk, Service, WebServer
 from quorate_operations.processes.spawn import wait_first
 from quorate_operations.supervisor import run_up, stop_leftovers
@@ -29,7 +33,8 @@ from quorate_operations.supervisor.preflight import LockHeld, check_owner, file_
 from quorate_operations.workspace import Workspace
 
 POLL_S = 0.2
-ADDRESS_POLL_S = 2.0
+WATCH_S = 2.0
+"""How often the date and the hall's address are checked."""
 FIRST_START_TIMEOUT_S = 120.0
 """How long a second `start` waits for the first one's desk."""
 BROWSER_PAGE = "open-desk.html"
@@ -53,6 +58,7 @@ def start(
     With `lan`, this run also serves the site on the local network.
     Raises LocalError and NotDone, as `run_up` does.
     """
+    check_not_moved(workspace.folder)
     workspace.make_folder()
     check_owner(workspace.cluster)
     link_file = workspace.cluster / DESK_LINK
@@ -74,6 +80,8 @@ def start(
         site = None if lan is None else plan_site(lan, former_address)
         workspace.ensure_cluster(port)
         stop_leftovers(workspace.cluster)
+        if renewed := _renew(workspace.cluster):
+            report(renewed)
         workspace.check_ports()
         if public_url is not None:
             workspace.set_public_url(public_url)
@@ -155,8 +163,28 @@ async def _run(
         run_up(workspace.cluster, watcher, restart=True, services=services),
         watcher.report_desk(workspace, servers, notes),
         watcher.make_backups(workspace),
+        _keep_renewing(workspace.cluster, report),
         *(_watch_address(each, report) for each in servers if each.settings == LAN_SETTINGS),
     )
+
+
+def _renew(cluster: Path) -> Notice | None:
+    """Renew the certificates that are due. A failure stops nothing: they may have months left."""
+    try:
+        renewal = renew_due(cluster, datetime.now(UTC))
+    except LocalError as error:
+        return Notice(f"Certificates could not be renewed: {error}")
+    return renewal and Notice(f"Certificates: {'; '.join(renewal.summary())}")
+
+
+async def _keep_renewing(cluster: Path, report: Report) -> None:
+    """Renew on each new day, until cancelled. Timers stand still while a laptop sleeps."""
+    while True:
+        day = datetime.now(UTC).date()
+        while datetime.now(UTC).date() == day:  # noqa: ASYNC110 - no event follows the wall clock
+            await asyncio.sleep(WATCH_S)
+        if renewed := await asyncio.to_thread(_renew, cluster):
+            report(renewed)
 
 
 async def _watch_address(server: WebServer, report: Report) -> None:
@@ -167,7 +195,7 @@ async def _watch_address(server: WebServer, report: Report) -> None:
         "again. If that does not bring the address back, press Ctrl-C and start again."
     )
     while True:
-        await asyncio.sleep(ADDRESS_POLL_S)
+        await asyncio.sleep(WATCH_S)
         if has_address(address) != had_it:
             had_it = not had_it
             report(Notice(f"Phones can reach {address} again." if had_it else lost))
