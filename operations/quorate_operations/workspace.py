@@ -16,7 +16,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from quorate_client import LocalError, Profile
-from quorate_client.files.io import write_file
+from quorate_client.files.io import read_file, write_file
 from quorate_common.address import format_address, is_local_url, parse_address
 from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.staging import PRIVATE_FOLDER
@@ -29,6 +29,7 @@ from quorate_operations.backups.folder import DEFAULT_NAME
 from quorate_operations.cluster_folder import (
     LAN_SETTINGS,
     NODES,
+    OFF_SITE,
     PROFILE,
     WEB_SETTINGS,
     file_errors,
@@ -96,6 +97,20 @@ class Workspace:
     def backups(self) -> Path:
         """The folder of the scheduled backups."""
         return self.folder / DEFAULT_NAME
+
+    def off_site(self) -> str:
+        """Return the off-site setting, which is secret, or "". Raises LocalError."""
+        file = self.cluster / OFF_SITE
+        return read_file(file).decode(errors="replace").strip() if file.exists() else ""
+
+    def set_off_site(self, value: str) -> None:
+        """Remember the off-site setting in a private file, or forget it. Raises LocalError."""
+        file = self.cluster / OFF_SITE
+        if value:
+            write_file(file, f"{value}\n".encode())
+        else:
+            with file_errors(file):
+                file.unlink(missing_ok=True)
 
     @property
     def _web_settings(self) -> Path:
