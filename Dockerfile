@@ -1,8 +1,9 @@
-# Quorate's image: the commands `quorate`, `quorate-node`, `quorate-web` and `caddy`, without build
-# tools.
+# Quorate's image: the commands `quorate`, `quorate-node`, `quorate-web`, `caddy` and `rclone`,
+# without build tools.
 #
 # BASE_IMAGE   A Debian-like image with Python 3.11 or newer. The default pins only the version; pin
 #              the digest as well with BASE_IMAGE=python:...@sha256:...
+#              If it lacks rclone or ssh-keyscan, which off-site backups need, apt installs them.
 # BUILD_IMAGE  The image in which the packages are installed. Only they reach the final image. It is
 #              BASE_IMAGE plus what you need to reach a package index (your CA, a pip.conf). Both
 #              images must have the same Python at the same path.
@@ -44,6 +45,13 @@ RUN cd /build/source && ../pip/bin/hatchling build -t wheel -d /build/dist \
 # The base without pip, documentation, and setuid or setgid bits. It has the volumes' mount points,
 # because a new volume inherits their owner.
 FROM ${BASE_IMAGE:-${DEFAULT_BASE_IMAGE}} AS base
+ARG BASE_IMAGE
+# Only a BASE_IMAGE of your own may go without rclone, since its machine may reach no mirror. `init`
+# then refuses an off-site target.
+RUN { command -v rclone && command -v ssh-keyscan; } >/dev/null \
+ || { apt-get -qq update && apt-get -qq install --no-install-recommends \
+        rclone openssh-client ca-certificates; } \
+ || { echo 'rclone cannot be installed, and off-site backups need it' >&2 && [ -n "$BASE_IMAGE" ]; }
 RUN stdlib=$(python3 -c 'import sysconfig; print(sysconfig.get_path("stdlib"))') \
  && rm -rf "$stdlib"/ensurepip "$stdlib"/idlelib "$stdlib"/lib2to3 "$stdlib"/tkinter \
         "$stdlib"/turtledemo "$stdlib"/test "$stdlib"/config-* "$stdlib"/site-packages/* \
