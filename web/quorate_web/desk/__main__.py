@@ -1,6 +1,7 @@
 """The desk's process: `quorate desk` starts it."""
 
 import argparse
+import asyncio
 import json
 import logging
 import os
@@ -20,7 +21,7 @@ from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.state import DeskSite, local_zone
-from quorate_web.server.cluster import TIMEOUT_S, ClusterClient
+from quorate_web.server.cluster import TIMEOUT_S, ClusterClient, reload_profile
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
 
@@ -53,13 +54,14 @@ def main(arguments: list[str] | None = None) -> int:
     else:  # the output goes to a log, which holds no secret
         write_file(args.link_file, link.encode())
     settings = Settings(cluster=args.cluster, organisation="Quorate", time_zone=local_zone())
+    client = ClusterClient(profile, timeout_s=TIMEOUT_S)
     desk = DeskSite(
         settings=settings,
-        client=ClusterClient(profile, timeout_s=TIMEOUT_S),
+        client=client,
         renderer=Renderer(settings),
         folder=args.folder,
         served_site=args.site,
-        connect=lambda: Client(profile),
+        connect=lambda: Client(client.profile),
     )
     config = uvicorn.Config(
         make_desk(desk, key),
@@ -73,9 +75,21 @@ def main(arguments: list[str] | None = None) -> int:
         _browser(link, wanted=not args.no_browser),
         jobs.running(desk),
         suppress(KeyboardInterrupt),
+        asyncio.Runner(loop_factory=config.get_loop_factory()) as runner,
     ):
-        uvicorn.Server(config).run(sockets=[listener])
+        runner.run(_serve(uvicorn.Server(config), listener, desk))
     return 0
+
+
+async def _serve(server: uvicorn.Server, listener: socket.socket, desk: DeskSite) -> None:
+    """Serve the desk, which follows a renewed certificate and other changes of its profile."""
+    reloading = asyncio.create_task(
+        reload_profile(desk.client, desk.settings.cluster, load_officer_profile)
+    )
+    try:
+        await server.serve(sockets=[listener])
+    finally:
+        reloading.cancel()
 
 
 def load_officer_profile(folder: Path) -> Profile:
