@@ -97,11 +97,15 @@ x-acme-root: &acme-root
   target: /etc/acme-root.pem
   read_only: true
 
+x-off-site: &off-site
+  QUORATE_BACKUP_OFF_SITE: ${QUORATE_BACKUP_OFF_SITE:-}
+  SSL_CERT_FILE: /etc/acme-root.pem
+
 services:
-  # Creates the keys and certificates once, and fills the volumes. Only this service mounts the vault.
+  # Creates the keys and certificates once, and fills the volumes.
   init:
     <<: *tool
-    build:
+    build: &build
       context: .
       args:  # see Dockerfile
         BASE_IMAGE: ${BASE_IMAGE:-}
@@ -109,10 +113,11 @@ services:
         CADDY_IMAGE: ${CADDY_IMAGE:-}
     entrypoint: ["quorate", "compose", "init", "--nodes", "3"]
     command: []
-    environment: *settings
+    environment:
+      <<: [*settings, *off-site]
     network_mode: none
     mem_limit: 1g  # for restoring a large backup
-    volumes:
+    volumes: &all-volumes
       - vault:/vault
       - officers:/officers
       - web:/web
@@ -123,6 +128,43 @@ services:
       - organisation:/organisation
       - backups:/backups
       - *acme-root
+
+  # Renews the certificates at each start, also after a reboot, when `init` does not run, and then
+  # once a day. In between only a shell runs. It goes by the date, since `sleep` misses a suspend.
+  renew:
+    <<: *server
+    entrypoint:
+      - bash
+      - -c
+      - >-
+        trap exit TERM;
+        while true; do
+        printf -v today '%(%F)T';
+        [ "$$today" = "$$checked" ] || { quorate compose init --only-renew && checked=$$today; };
+        sleep 60 & wait;
+        done
+    command: []
+    healthcheck:
+      <<: *health-check
+      test: ["CMD", "true"]  # the desk reports a certificate that was not renewed
+      interval: 30s
+    network_mode: none
+    volumes: *all-volumes
+
+  # `docker compose run --rm -T restore < backup.key` fills empty volumes from the off-site target.
+  # It is the only service with both the vault and a network, and refuses a vault that is filled.
+  restore:
+    <<: *tool
+    profiles: [restore]
+    build: *build
+    entrypoint: ["quorate", "compose", "init", "--nodes", "3"]
+    command: ["--restore", "off-site", "--key", "-"]
+    environment:
+      <<: [*settings, *off-site]
+    networks: [access]
+    extra_hosts: ["host.docker.internal:host-gateway"]
+    mem_limit: 1g
+    volumes: *all-volumes
 
   # The nodes use the image's health check: a healthy node votes and knows a leader.
   n1:
@@ -224,10 +266,15 @@ services:
       <<: *health-check
       test: ["CMD", "quorate", "backups", "check", "/backups", "--latest"]
       interval: 30s  # each check starts a Python
+    environment: *off-site
     working_dir: /home/quorate
     mem_limit: 1g
-    networks: [cluster]
-    volumes: ["officers:/home/quorate:ro", "backups:/backups"]
+    networks: [access, cluster]
+    extra_hosts: ["host.docker.internal:host-gateway"]
+    volumes:
+      - officers:/home/quorate:ro
+      - backups:/backups
+      - *acme-root
 
   caddy:
     <<: *server

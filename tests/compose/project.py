@@ -29,7 +29,15 @@ LABEL = "com.docker.compose"
 WEB = ("w1", "w2", "w3")
 # A node's check starts a Python, which costs more than an idle node. `link` waits for the desk's.
 HEALTH_INTERVAL, DESK_HEALTH_INTERVAL = "30s", "15s"
-SETTINGS = ("DOMAIN", "DESK_DOMAIN", "PORTAL_DOMAIN", "PORTAL_PORT", "ACME_DIRECTORY", "ACME_ROOT")
+SETTINGS = (
+    "DOMAIN",
+    "DESK_DOMAIN",
+    "PORTAL_DOMAIN",
+    "PORTAL_PORT",
+    "ACME_DIRECTORY",
+    "ACME_ROOT",
+    "BACKUP_OFF_SITE",
+)
 CALL_S = 2.0
 TIMEOUT_S = 180.0  # for a cluster of containers on a busy machine; never a measurement
 
@@ -80,7 +88,9 @@ class Project:
         mounts = [f"{name}:{folder}:ro" for name, folder in programs.items()]
         tool = {"volumes": mounts} | fair_share()
         server = tool | {"healthcheck": {"interval": HEALTH_INTERVAL}}
-        services = dict.fromkeys(("init", "cli", "link", "backups", "caddy"), tool)
+        services = dict.fromkeys(
+            ("init", "renew", "restore", "cli", "link", "backups", "caddy"), tool
+        )
         services |= dict.fromkeys((*self.names, *WEB), server)
         services["desk"] = tool | {"healthcheck": {"interval": DESK_HEALTH_INTERVAL}}
         volumes = {name: {"external": True} for name in programs}

@@ -17,7 +17,7 @@ def test_a_node_whose_volume_was_deleted_does_not_vote_until_it_is_told_and_has_
 ) -> None:
     project.compose("run", "--rm", "-T", "--no-deps", "backups", "--once")
     receipt_key = project.status("n2").receipt_key
-    project.compose("rm", "--stop", "--force", "n2", "init")
+    project.compose("rm", "--stop", "--force", "n2", "init", "renew")
     docker("volume", "rm", f"{project.name}_n2")
     project.compose("up", "--detach", "n2")
     eventually(lambda: "n2 with another disk" in project.log("n2"), "n2 is turned away", 60.0)

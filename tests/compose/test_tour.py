@@ -301,7 +301,7 @@ def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_pro
         fresh.wait_same()
         search = ("--entrypoint", "grep", "init", "-rl", "Barbara", "/vault")
         assert fresh.compose("run", "--rm", "-T", *search, check=False).returncode == 1
-        fresh.compose("rm", "--stop", "--force", "n2", "init")
+        fresh.compose("rm", "--stop", "--force", "n2", "init", "renew")
         docker("volume", "rm", f"{fresh.name}_n2")
         replaced = fresh.compose("run", "--rm", "-T", "init", "--replace", "n2").stdout
         assert "n2 has a new disk" in replaced

@@ -16,6 +16,7 @@ from quorate_cli.output import console
 from quorate_client.files.io import write_file
 from quorate_operations.cluster_folder import BACKUP_KEY
 from quorate_operations.compose import Addresses, Volumes, override
+from quorate_operations.compose.addresses import check_off_site_setting
 from quorate_operations.provision import plan_containers
 
 _MAX_KEY_BYTES = 4096
@@ -84,6 +85,13 @@ def compose_init(  # noqa: PLR0913  one argument per option
             "Default: the one in the vault.",
         ),
     ] = None,
+    only_renew: Annotated[
+        bool,
+        typer.Option(
+            "--only-renew",
+            help="Only renew the certificates that are due, as the service `renew` does daily.",
+        ),
+    ] = False,
     vault: Annotated[
         Path, typer.Option("--vault", help="Mount point of the volume with the CA's key.")
     ] = Path("/vault"),
@@ -111,16 +119,23 @@ def compose_init(  # noqa: PLR0913  one argument per option
 ) -> None:
     """Set up the volumes of a Docker Compose cluster.
 
-    The Compose file's init service runs this at every start. It adds what is missing, and applies
-    the variable QUORATE_DOMAIN.
+    The Compose file's init service runs this at every start. It adds what is missing, renews
+    the certificates that are due, and applies the variable QUORATE_DOMAIN.
 
     Example: docker compose run --rm init --replace n2
     """
     with as_usage_error():
         plan = plan_containers(nodes)
     addresses = Addresses.from_environment(os.environ)
+    check_off_site_setting()
     optional = (folder if folder.is_dir() else None for folder in (web, registrar, backups))
     mounts, done = Volumes(vault, officers, volumes, *optional), []
+    if only_renew:
+        if replace or restore:
+            raise typer.BadParameter("cannot restore or replace", param_hint="--only-renew")
+        done = mounts.renew()
+        console.print_result({"done": done}, *done, as_json=as_json)
+        return
     with _key_file(key) as key_file:
         if restore is not None:
             restored = mounts.restore(plan, restore, key_file)

@@ -4,6 +4,7 @@ Compose 1.29 cannot derive one setting from another. So the init service checks 
 writes the addresses into a file that Caddy, the desk and the web servers read at their start.
 """
 
+import shutil
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
@@ -12,6 +13,7 @@ from typing import Self
 from urllib.parse import urlsplit
 
 from quorate_client import LocalError
+from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.hostnames import LOOPBACK, parse_ip, validate_host
 from quorate_operations.pki.store import read_certificates
 from quorate_operations.provision.plan import MAX_PORT
@@ -63,6 +65,23 @@ class Addresses:
         """Return the addresses as assignments that a shell and Caddy can read."""
         portal = self.portal and f"PORTAL_URL={self.portal}\nHAS_PORTAL=yes\n"
         return f"SITE_URL={self.site}\nDESK_URL={self.desk}\n{portal}".encode()
+
+
+def check_off_site_setting() -> None:
+    """Raise LocalError if the backups service could not use the off-site target in `.env`."""
+    hint = "nothing was changed"
+    try:
+        if (target := Target.from_environment()) is None:
+            return
+        hint = "containers see no file of yours, so write the output of `base64 -w0 FILE` there"
+        target.private_key()
+    except LocalError as error:
+        raise LocalError(f"{ENVIRONMENT} in .env: {error}; {hint}") from None
+    if shutil.which("rclone") is None:
+        raise LocalError(
+            f"{ENVIRONMENT} needs rclone, which this image lacks; add it to your BASE_IMAGE, and"
+            " run: docker compose build"
+        )
 
 
 def _domain(variable: str, text: str) -> str:

@@ -1,7 +1,7 @@
 """Filling the volumes of a cluster under Docker Compose.
 
-Rule 1: the vault holds what `quorate init` creates, complete or not at all. Only the init service
-mounts it, and the CA's key and the backups' private key are nowhere else.
+Rule 1: the vault holds what `quorate init` creates, complete or not at all. The CA's key and the
+backups' private key are nowhere else. Once it is filled, only services without a network use it.
 Rule 2: a node's volume holds that node's folder. The officers' volume holds the profile, the CA's
 certificate and the officers' keys. The web volume holds no secret. Each appears by one rename.
 The registrar's volume is the desk's view of the officers' keys: it lacks the operator's.
@@ -12,6 +12,7 @@ volume. A lost volume is refilled without the marker, so its node votes only aft
 agreed, or after it was marked as a replacement.
 Rule 5: a public address switches `course_login` off in every node, and nothing switches it on.
 Rule 6: a restored state leaves the vault once its node has it, since no erasure reaches the vault.
+Rule 7: certificates that are due are renewed in the vault and in every copy.
 """
 
 import shutil
@@ -19,6 +20,7 @@ import subprocess
 from collections.abc import Collection, Generator, Iterable, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from pathlib import Path
 
 from quorate_client import LocalError, Profile
@@ -51,6 +53,7 @@ from quorate_operations.cluster_folder import (
     to_toml,
 )
 from quorate_operations.compose.addresses import ADDRESSES, Addresses
+from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import replace_command
 from quorate_operations.provision import PROFILE, Plan, provision
 from quorate_operations.provision.layout import container_web_settings
@@ -89,13 +92,32 @@ class Volumes:
         if unknown := sorted(set(replaced) - set(names)):
             raise LocalError(f"there is no node {unknown[0]!r}; there are {', '.join(names)}")
         with self._locked(names):
-            messages = self._fill(plan, names, replaced)
+            try:
+                messages = self._renew()
+            except LocalError as error:  # the present certificates may be valid for months
+                messages = [f"the certificates could not be renewed: {error}"]
+            messages += self._fill(plan, names, replaced)
             messages += self._fill_registrar()
             if addresses is not None:
                 messages += self._set_addresses(addresses, names)
             for name in replaced:
                 messages += self._restore_receipt_key(name, backup_key)
         return messages or ["everything is in its place: nothing was changed"]
+
+    def renew(self) -> list[str]:
+        """Renew the certificates that are due, and fill no empty volume. Raises LocalError."""
+        cluster = self.vault / CLUSTER
+        with self._locked([]):
+            if not cluster.is_dir():
+                return ["the vault is empty, so no certificate can be renewed"]
+            messages = [*self._renew(), *self._fill_web(cluster), *self._fill_registrar()]
+        messages += [
+            f"the volume of {node.name} is empty or not mounted here, so only `up` renews its"
+            " certificate; regenerate any override file for more nodes"
+            for node in Profile.load(cluster).nodes
+            if not (self.nodes / node.name / NODE).is_dir()
+        ]
+        return messages or ["no certificate is due: nothing was changed"]
 
     def restore(self, plan: Plan, backup: Path, backup_key: Path | None) -> Restored:
         """Create the vault's cluster and the desk's files from a backup; `fill` does the rest.
@@ -128,6 +150,14 @@ class Volumes:
                 yield
         except OSError as error:
             raise LocalError(f"{error.filename}: {error.strerror}") from error
+
+    def _renew(self) -> list[str]:
+        cluster = self.vault / CLUSTER
+        if not cluster.is_dir():
+            return []
+        copies = [*self.officers.glob(CLUSTER), *sorted(self.nodes.glob(f"*/{NODE}"))]
+        renewal = renew_due(cluster, datetime.now(UTC), also=copies)
+        return [] if renewal is None else list(renewal.summary())
 
     def _fill(self, plan: Plan, names: Sequence[str], replaced: Collection[str]) -> list[str]:
         cluster, messages = self.vault / CLUSTER, []

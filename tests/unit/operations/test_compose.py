@@ -12,7 +12,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -20,6 +20,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_client.errors import LocalError
 from quorate_client.profile import Profile
+from quorate_client.transport.tls import load_tls
 from quorate_node.auth.tls import load_credentials
 from quorate_node.cluster.bootstrap import listed_members
 from quorate_node.config import load_config
@@ -31,8 +32,10 @@ from quorate_operations.compose import (
     node_service,
     override,
 )
+from quorate_operations.compose.addresses import check_off_site_setting
 from quorate_operations.pki.ca_rotation import rotate_ca
-from quorate_operations.provision import plan_containers, provision
+from quorate_operations.provision import plan_containers, provision, write_cluster
+from quorate_operations.provision.layout import generate_cluster
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_web.__main__ import main as web_main
@@ -338,6 +341,54 @@ def test_the_desk_has_the_registrars_key_alone_and_gets_a_new_ca(
     assert "the desk has the new ca.pem" in slots.fill(PLAN, [])
 
 
+@pytest.fixture
+def expired(volumes: Volumes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Volumes:
+    """Volumes that were filled eleven years ago."""
+    slots = replace(volumes, web=tmp_path / "web", registrar=tmp_path / "registrar")
+    for name in ("web", "registrar"):
+        (tmp_path / name).mkdir()
+    then = datetime.now(UTC) - timedelta(days=4000)
+    write_cluster(slots.vault / "cluster", generate_cluster(PLAN, then))
+    with monkeypatch.context() as patch:
+        patch.setattr("quorate_operations.pki.due.DUE_WITHIN", timedelta.min)
+        slots.fill(PLAN, [])
+    monkeypatch.setattr("quorate_operations.pki.inventory._find_staleness", lambda *_: None)
+    return slots
+
+
+@pytest.mark.parametrize("service", ["init", "renew"])
+def test_expired_certificates_are_renewed_in_every_volume(
+    expired: Volumes, tmp_path: Path, service: str
+) -> None:
+    lines = expired.fill(PLAN, []) if service == "init" else expired.renew()
+    assert "n1, n2, n3, operator, registrar" in lines[1]
+    for name in ("n1", "n2", "n3"):
+        assert load_credentials(load_config(expired.nodes / name / "node/node.toml", {}).tls, name)
+    for folder in ("vault/cluster", "officers/cluster", "registrar", "web/cluster"):
+        profile = Profile.load(tmp_path / folder)
+        assert load_tls(profile, None if "web" in folder else profile.officers["registrar"])
+    before = state(expired)
+    assert expired.renew() == ["no certificate is due: nothing was changed"]
+    assert state(expired) == before
+
+
+def test_a_volume_that_the_daily_renewal_misses_is_renewed_at_the_next_up(
+    expired: Volumes, tmp_path: Path
+) -> None:
+    (expired.nodes / "n3").rename(tmp_path / "n3")
+    assert "the volume of n3 is empty or not mounted" in expired.renew()[-1]
+    (tmp_path / "n3").rename(expired.nodes / "n3")
+    assert expired.fill(PLAN, [])[-1].endswith(": n3")
+    assert load_credentials(load_config(expired.nodes / "n3/node/node.toml", {}).tls, "n3")
+
+
+def test_a_failed_renewal_does_not_stop_the_start(expired: Volumes) -> None:
+    (expired.vault / "cluster/ca.key").unlink()
+    assert "could not be renewed" in expired.fill(PLAN, [])[0]
+    with pytest.raises(LocalError, match=r"ca\.key"):
+        expired.renew()
+
+
 def test_a_cluster_from_before_scheduled_backups_gets_their_key(volumes: Volumes) -> None:
     volumes.fill(PLAN, [])
     for file in list(volumes.vault.parent.rglob("backup.*")):
@@ -431,6 +482,22 @@ def test_a_bad_setting_is_named(name: str, value: str, problem: str) -> None:
         Addresses.from_environment(variables)
 
 
+@pytest.mark.parametrize(
+    ("value", "problem"),
+    [
+        ("s3://key:hunter2@example.org", "lacks its bucket"),
+        ("sftp://ada@example.org/b?key=/home/ada/hunter2", "base64 -w0"),
+        ("s3://key:hunter2@example.org/b", "needs rclone"),
+    ],
+)
+def test_an_unusable_off_site_target_is_refused(monkeypatch, value: str, problem: str) -> None:
+    monkeypatch.setenv("QUORATE_BACKUP_OFF_SITE", value)
+    monkeypatch.setenv("PATH", "")
+    with pytest.raises(LocalError, match=f"^QUORATE_BACKUP_OFF_SITE .*{problem}") as caught:
+        check_off_site_setting()
+    assert "hunter2" not in str(caught.value)
+
+
 ROOT = Path(__file__).parents[3]
 COMPOSE = (ROOT / "docker-compose.yml").read_text()
 DOCKERFILE = (ROOT / "Dockerfile").read_text()
@@ -457,7 +524,8 @@ def test_the_manual_names_the_dockerfiles_default_images(name: str) -> None:
 def test_an_override_has_the_nodes_that_are_missing_and_no_others() -> None:
     text = override(5)
     assert re.findall(r"^  (n\d):$", text, re.MULTILINE) == ["n4", "n5", "n4", "n5"]
-    assert '"--nodes", "5"' in text
+    assert text.count('"--nodes", "5"') == len(["init", "restore"])
+    assert text.count("n5:/nodes/n5") == len(["init", "renew", "restore"])
     assert re.findall(r"- (n\d):/nodes/n\d", text) == ["n1", "n2", "n3", "n4", "n5"]
     assert re.findall(r"127\.0\.0\.1:\$\{(\w+):-(\d+)\}:(\d+)", text) == [
         ("QUORATE_N4_PORT", "7404", "7400"),
