@@ -168,7 +168,7 @@ def fetch_page(site_url: str, timeout_s: float) -> ServedPage:
         connection = HTTPConnection(host, port, timeout=timeout_s)
     address = f"{site_url}{PATH}"
     try:
-        with _deadline(connection, timeout_s):
+        with deadline(connection, timeout_s):
             return _fetch_files(connection, address, f"{parts.path}{PATH}")
     except (OSError, HTTPException) as error:
         reason = str(error) or type(error).__name__
@@ -258,7 +258,7 @@ def _origin(connection: HTTPConnection) -> str:
 
 
 @contextmanager
-def _deadline(connection: HTTPConnection, timeout_s: float) -> Generator[None]:
+def deadline(connection: HTTPConnection, timeout_s: float) -> Generator[None]:
     """Shut the connection down after `timeout_s`, and then raise TimeoutError."""
     is_over = Event()
 

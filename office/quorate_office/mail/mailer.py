@@ -30,6 +30,7 @@ from quorate_office.mail.audience import (
 from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
 from quorate_office.mail.compose import Composer, Words
 from quorate_office.mail.entries import address_book
+from quorate_office.mail.health import OF_ACCOUNT, MailHealth, WatchedTransport
 from quorate_office.mail.ledger import (
     LEASE,
     TRANSIENT,
@@ -59,7 +60,7 @@ from quorate_office.mail.queue import (
     new_token,
     sender_lock,
 )
-from quorate_office.mail.replies import Outcome
+from quorate_office.mail.replies import Attempt, Outcome
 from quorate_office.mail.runs import Runs
 from quorate_office.mail.sending import Ending, Progress, SendLoop, Transport
 from quorate_office.mail.smtp import SmtpTransport
@@ -169,9 +170,10 @@ class Mailer:
         password: the mail password, if not the stored one.
         run_command: returns the output of the account's token command. This library starts no
             processes itself; pass `quorate_common.commands.command_output`.
+        health: learns whether the account works.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - each replaces a default
         self,
         folder: Path,
         organisation: Organisation | None = None,
@@ -179,6 +181,7 @@ class Mailer:
         codes: Path | None = None,
         password: str | None = None,
         run_command: Callable[[str], str] | None = None,
+        health: MailHealth | None = None,
     ) -> None:
         if organisation is None:
             sharing.refresh(folder)  # another desk may have changed the account
@@ -186,6 +189,7 @@ class Mailer:
         self._folder, self._queue_folder = folder, folder / QUEUE_FOLDER
         self.codes = codes or folder / CODES_FILE
         self._password, self._run_command = password, run_command
+        self._health = health or MailHealth()
 
     def plan(self, client: Client, request: Request) -> Plan:
         """Return what `send` would do. Needs the registrar's client; raises NotFound too."""
@@ -348,6 +352,18 @@ class Mailer:
         if outcome != Outcome.SENT:
             raise LocalError(describe_reason(reply))
         return mail.to
+
+    def send_unrecorded(self, mail: Mail, addresses: Sequence[str]) -> list[Attempt]:
+        """Try once to send a mail to each address. It writes nothing, and ignores the limits."""
+        attempts = list[Attempt]()
+        with closing(self._transport(None)) as transport:
+            sender, language = self._sender(None), self.organisation.language
+            for address in addresses:
+                content = encode(mail._replace(to=address), sender, new_token(), language)
+                attempts.append(transport.send(address, content, lambda: None))
+                if attempts[-1].outcome in OF_ACCOUNT:
+                    break
+        return attempts
 
     def batches(self, election: Election | str | None = None) -> list[Batch]:
         """Return the batches of one election or of all, oldest first.
@@ -706,7 +722,8 @@ class Mailer:
                 "`quorate organisation set`",
                 code="mail-no-account",
             )
-        return SmtpTransport(self.organisation.mail, self._login())
+        transport = SmtpTransport(self.organisation.mail, self._login())
+        return WatchedTransport(transport, self._health)
 
     def _login(self) -> Login:
         account, run = self.organisation.mail, self._run_command

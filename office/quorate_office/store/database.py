@@ -74,8 +74,9 @@ class Store:
     """The store of a folder. Any thread may use it. Everything here raises LocalError.
 
     Without `create`, a folder that has no store or cannot be written gets a stand-in in memory. It
-    shows what the folder has, and `is_on_disk` is false. With `copy`, it always is a stand-in.
-    Without `catch_up`, opening a shared store does not read the cluster.
+    shows what the folder has, and `is_on_disk` is false. On a full disk, it refuses changes. With
+    `copy`, it always is a stand-in. Without `catch_up`, opening a shared store does not read the
+    cluster.
     """
 
     def __init__(
@@ -90,7 +91,14 @@ class Store:
         is_to_fill = _is_writable(folder / KEY_FILE) and not self.path.exists()
         self.is_on_disk = not copy and (create or is_to_fill or _is_writable(self.path))
         self._undo, self._has_log = ExitStack(), False
-        self._open()
+        try:
+            self._open()
+        except LocalError:
+            if create or not self.is_on_disk or not _is_full(folder):
+                raise
+            self.is_on_disk = False  # even a reader needs space for the log's index
+            self._open()
+            self.query("PRAGMA query_only = ON")
         if catch_up and self.is_shared:
             connection = connection_of(folder)
             if not (connection.followed or connection.is_failing or _thread.writing):
@@ -397,7 +405,7 @@ def _copy(path: Path) -> sqlite3.Connection:
         copy = connect(":memory:")
         if not path.exists():
             return copy
-        in_use, before = log.exists(), path.stat().st_mtime_ns
+        in_use, before = _has_content(log), path.stat().st_mtime_ns
         uri = f"{path.absolute().as_uri()}?{'mode=ro' if in_use else 'immutable=1'}"
         try:
             with closing(connect(uri)) as source:
@@ -407,10 +415,16 @@ def _copy(path: Path) -> sqlite3.Connection:
             if attempts_left:
                 continue
             raise
-        if in_use or (path.stat().st_mtime_ns == before and not log.exists()):
+        if in_use or (path.stat().st_mtime_ns == before and not _has_content(log)):
             return copy
         copy.close()
     raise _busy(path)
+
+
+def _has_content(path: Path) -> bool:
+    with suppress(OSError):
+        return path.stat().st_size > 0
+    return False
 
 
 def _busy(path: Path) -> LocalError:
@@ -433,7 +447,11 @@ def _store_error(path: Path, error: sqlite3.DatabaseError) -> LocalError:
     code = getattr(error, "sqlite_errorcode", 0) & 0xFF
     if code == sqlite3.SQLITE_BUSY:
         return _busy(path)
-    is_failed_write = code in {sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN}
+    is_failed_write = code in {
+        sqlite3.SQLITE_IOERR,
+        sqlite3.SQLITE_CANTOPEN,
+        sqlite3.SQLITE_READONLY,
+    }
     if code == sqlite3.SQLITE_FULL or (is_failed_write and _is_full(path.parent)):
         problem = f"{path}: the disk is full; free some space, and try again"
         return local_error(problem, code="store-full")

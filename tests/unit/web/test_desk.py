@@ -106,7 +106,7 @@ def test_nobody_gets_in_without_the_secret(stranger: TestClient, key: DeskSecret
 
 
 def test_the_first_page_warns_when_backups_have_stopped(desk, cluster) -> None:
-    cluster.nodes = [node := NodeStatus()]
+    cluster.nodes = [node := NodeStatus(reachable=True, ready=True)]
     node.last_backup.time.FromSeconds(1000)
     node.last_backup.interval.FromSeconds(3600)
     for hours, is_shown in {2: False, 3: True}.items():

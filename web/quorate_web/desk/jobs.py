@@ -9,6 +9,7 @@ from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import mailer_for, sender_of
 from quorate_web.desk.meetings import secret_count
 from quorate_web.desk.state import DeskSite
+from quorate_web.desk.troubles import watch_of
 
 
 @contextmanager
@@ -23,4 +24,5 @@ def running(desk: DeskSite) -> Generator[None]:
         turnout.schedule(desk)
         secret_count.schedule(desk)
         paper.schedule(desk.state.jobs, desk.folder, desk.connect, lambda: mailer_for(desk))
+        watch_of(desk).schedule(desk.state.jobs)
         yield

@@ -74,7 +74,7 @@ _SECTIONS = {
 GO_BACK = lazy("Your browser's Back button returns to your form, with what you have typed.")
 _OFFLINE_PATHS = {"/mail": "/mail/saved"}
 """The page that stands in for another while the cluster has no majority."""
-_SECRET_FIELDS = ("credential", "passphrase", "password")
+_SECRET_FIELDS = ("credential", "heartbeat", "passphrase", "password")
 _NOT_SAVED = lazy("That cannot be done now")
 _DONE = {ActionOutcome.DONE, ActionOutcome.ANNULLED}
 

@@ -17,7 +17,8 @@ def _documents(name: str, holds: Holds, *files: str, is_carried: bool = False) -
 SETTINGS = _documents(
     "settings", Holds.PLAIN, SETTINGS_FILE, "organisation-logo.*", is_carried=True
 )
-MAIL_PASSWORD = _documents("mail_password", Holds.SECRET, "mail-password")
+ALERTS, ALERTS_SENT = "alerts.json", "alerts-sent.json"
+MAIL_PASSWORD = _documents("mail_password", Holds.SECRET, "mail-password", ALERTS, ALERTS_SENT)
 ACCOUNTS = _documents("accounts", Holds.PERSONAL, "officers.json", "officer-roles.json")
 PRACTICE = _documents("practice", Holds.PLAIN, "practice.txt")
 ATTACHMENTS = _documents("attachments", Holds.PERSONAL, "attachments/*")

@@ -1,4 +1,4 @@
-"""The desk's first page: the first-run checklist, and every election with its next step."""
+"""The desk's first page: troubles, the first-run checklist, and each election's next step."""
 
 import asyncio
 from collections.abc import Sequence
@@ -15,20 +15,26 @@ from quorate_client import (
     QuorateError,
 )
 from quorate_office import practice
-from quorate_office.backup_status import BackupStatus
 from quorate_office.organisation import Organisation
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.restored import held_elections
+from quorate_office.troubles.rule import Kind, Trouble
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, offline_page
+from quorate_web.desk.troubles import current_troubles, report_of
+from quorate_web.server.i18n.errors import error_text
 
 MAX_DETAILED = 12
 """Elections that are shown with their next step. Each costs a few calls; the rest are listed."""
-STATUS_TIMEOUT_S = 2.0
+SECOND_CHANCE_S = 2.0
+"""How long to wait for the elections when no majority seems to be there."""
+_OF_A_MAJORITY = {Kind.NO_VOTING, Kind.NODE_DOWN}
+_DISABLING = {Kind.NO_VOTING, Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.CA_CERTIFICATE}
+"""The troubles that explain why the elections cannot be shown."""
 _RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
 
 
@@ -41,10 +47,28 @@ class Checklist(NamedTuple):
     invitations: bool
 
 
-@desk_page
+@offline_page
 async def home(ctx: DeskContext) -> Response:
-    """List drafts and elections, the most urgent first."""
-    announced, backups = await asyncio.gather(_announced(ctx), _backup_status(ctx))
+    """Show what is wrong, and then drafts and elections. Without those, show the troubles alone."""
+    troubles = await current_troubles(ctx)
+    is_stopped = any(each.key.kind is Kind.NO_VOTING for each in troubles)
+    if not ctx.is_unreachable:
+        try:
+            async with asyncio.timeout(SECOND_CHANCE_S if is_stopped else None):
+                announced = await _announced(ctx)
+            if is_stopped:  # a majority has answered after all
+                troubles = [each for each in troubles if each.key.kind not in _OF_A_MAJORITY]
+            return await _overview(ctx, announced, troubles)
+        except (QuorateError, TimeoutError):
+            if not any(each.is_urgent and each.key.kind in _DISABLING for each in troubles):
+                raise
+    trouble = await report_of(ctx, troubles)
+    return ctx.render_desk("unreachable.html", 503, error_text=error_text, trouble=trouble)
+
+
+async def _overview(
+    ctx: DeskContext, announced: Sequence[Election], troubles: Sequence[Trouble]
+) -> Response:
     elections = _by_urgency(ctx, announced)
     drafts = [each async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)]
     found = await asyncio.gather(*(_status(ctx, each) for each in elections[:MAX_DETAILED]))
@@ -57,6 +81,8 @@ async def home(ctx: DeskContext) -> Response:
         election=bool(held),
         invitations=any(each.next_step not in {"signatures", "invite"} for each in held),
     )
+    if not checklist.members:  # there is nothing to lose yet
+        troubles = [each for each in troubles if each.key.kind is not Kind.NO_BACKUP]
     settings_error = None
     try:
         Organisation.load(ctx.desk.folder)
@@ -64,10 +90,10 @@ async def home(ctx: DeskContext) -> Response:
         settings_error = describe_error(error)
     return ctx.render_desk(
         "elections/home.html",
-        backups=backups,
         checklist=checklist,
         detailed=detailed,
         drafts=drafts,
+        error_text=error_text,
         freezes=await orphaned_freezes(ctx),
         held=held,
         on_hold=await ctx.desk.run(held_elections),
@@ -76,6 +102,7 @@ async def home(ctx: DeskContext) -> Response:
         setups=unannounced_elections(ctx.desk.folder, {each.name for each in announced}),
         settings_error=settings_error,
         state_names={state.value: state.name for state in ElectionState},
+        trouble=await report_of(ctx, troubles),
     )
 
 
@@ -109,15 +136,6 @@ def _by_urgency(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Ele
         )
     ]
     return sorted(found, key=urgency)
-
-
-async def _backup_status(ctx: DeskContext) -> BackupStatus | None:
-    """Return the age of the last backup, or None if the nodes do not tell it in time."""
-    try:
-        async with asyncio.timeout(STATUS_TIMEOUT_S):
-            return BackupStatus.of((await ctx.client.cluster_status()).nodes)
-    except (QuorateError, TimeoutError):
-        return None
 
 
 async def _current_meetings(ctx: DeskContext) -> list[MeetingSummary]:

@@ -13,6 +13,7 @@ from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Batch, Kind, Mailer, State
+from quorate_office.mail.health import MailHealth
 from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.request import DeskContext
@@ -36,7 +37,8 @@ def mailer_for(desk: DeskSite, groups: Sequence[str] = (), *, fallback_site: str
     site = site_for(desk, organisation, groups) or fallback_site
     zone = organisation.time_zone or (desk.fallback_zone if desk.hosted else "")
     settings = replace(organisation, site=site, time_zone=zone)
-    return Mailer(desk.folder, settings, run_command=command_output)
+    health = desk.state.of(MailHealth)
+    return Mailer(desk.folder, settings, run_command=command_output, health=health)
 
 
 def mailbox_failure(mailer: Mailer) -> tuple[datetime, Text] | None:

@@ -2,13 +2,15 @@
 
 from starlette.routing import Route
 
-from quorate_web.desk.settings import audit_log, check, organisation
+from quorate_web.desk.settings import alerts, audit_log, check, organisation
 
 _POST = ["POST"]
 ROUTES = [
     Route("/settings", organisation.settings),
     Route("/settings", organisation.save, methods=_POST),
     Route("/settings/zone", organisation.assume_zone, methods=_POST),
+    Route("/settings/alerts", alerts.show),
+    Route("/settings/alerts", alerts.save, methods=_POST),
     Route("/settings/check", check.check, methods=["GET", *_POST]),
     Route("/log", audit_log.log),
     Route("/log.json", audit_log.log_file),

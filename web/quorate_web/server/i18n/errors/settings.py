@@ -1,4 +1,4 @@
-"""The wording of errors about officers' accounts."""
+"""The wording of errors about officers' accounts and about alerts."""
 
 from quorate_web.server.i18n import lazy
 
@@ -21,4 +21,12 @@ TEXTS = {
     ),
     "passkeys-full": lazy("You can have at most %(most)s passkeys. Remove one first."),
     "passkey-known": lazy("This passkey is registered already."),
+    # Alerts
+    "alerts-too-many": lazy("Enter at most %(most)s addresses."),
+    "alerts-damaged": lazy("The settings for alerts are damaged. Enter them again."),
+    "heartbeat-invalid": lazy(
+        "Enter the whole address that the service gave you. It begins with https:// and has no "
+        "user name or password."
+    ),
+    "heartbeat-failed": lazy("The heartbeat did not reach %(host)s: %(reason)s"),
 }

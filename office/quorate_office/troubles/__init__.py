@@ -1,0 +1,1 @@
+"""Troubles of an installation: finding them, wording them, and remembering who was told."""

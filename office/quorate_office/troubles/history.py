@@ -1,0 +1,132 @@
+"""Remembers which troubles have begun, and which of those were mailed.
+
+Rule 1. Each trouble has a step that only rises, so two copies merge by taking the higher one.
+Rule 2. A desk's own copy is a file of fixed size, which is overwritten in place. That needs neither
+        the cluster nor free space. A damaged file costs a second mail at worst.
+Rule 3. Shared desks also merge with a document of the store, whenever that works.
+Rule 4. A desk takes over another desk's own trouble only if it has that trouble too.
+"""
+
+from collections.abc import Collection, Mapping
+from contextlib import suppress
+from datetime import datetime
+from enum import IntEnum
+from pathlib import Path
+from typing import NamedTuple
+
+from pydantic import AwareDatetime, TypeAdapter, ValidationError
+
+from quorate_client import LocalError
+from quorate_client.files.io import read_file
+from quorate_common.files.writing import PRIVATE
+from quorate_office.store.database import Store
+from quorate_office.store.released import Documents
+from quorate_office.store.schema.documents import ALERTS_SENT, MAIL_PASSWORD
+from quorate_office.troubles.rule import OF_ONE_DESK, Key
+
+OWN_FILE = ".alerts-sent"
+_OWN_FILE_BYTES = 16 << 10
+
+
+class Stage(IntEnum):
+    """Where a trouble stands. The stages follow each other in a circle."""
+
+    OVER = 0
+    BEGUN = 1
+    MAILED = 2
+
+
+class Entry(NamedTuple):
+    """The last time that a trouble occurred. `reason` is kept until it is over."""
+
+    step: int
+    since: AwareDatetime
+    reason: str = ""
+
+    @property
+    def stage(self) -> Stage:
+        """The stage that the step stands for."""
+        return Stage(self.step % len(Stage))
+
+
+_CODEC = TypeAdapter(list[tuple[Key, Entry]])
+
+
+class History:
+    """The history of one folder. One thread changes it, and any may read it."""
+
+    def __init__(self, folder: Path) -> None:
+        self._folder = folder
+        self._saved: Mapping[Key, Entry] | None = None
+        self._entries: Mapping[Key, Entry] = {}  # replaced as a whole
+        with suppress(LocalError):
+            self._entries = _decode(read_file(folder / OWN_FILE))
+
+    @property
+    def ongoing(self) -> dict[Key, Entry]:
+        """The troubles whose end was not mailed yet."""
+        return {key: each for key, each in self._entries.items() if each.stage != Stage.OVER}
+
+    def begin(self, key: Key, since: datetime, reason: str) -> None:
+        """Note that a trouble which was over has begun."""
+        step = self._entries[key].step if key in self._entries else 0
+        self._entries = {**self._entries, key: Entry(step + 1, since, reason)}
+
+    def note_mail(self, begun: Collection[Key], ended: Collection[Key]) -> None:
+        """Note a mail about ongoing troubles."""
+        entries = dict(self._entries)
+        for key in {*begun, *ended}:
+            step = entries[key].step - entries[key].stage
+            step += Stage.MAILED if key in begun else len(Stage)
+            entries[key] = Entry(step, entries[key].since)
+        self._entries = entries
+
+    def save(self) -> None:
+        """Apply rule 2. After a failure, the next call tries again."""
+        if self._entries != self._saved:
+            with suppress(OSError):
+                (path := self._folder / OWN_FILE).touch(PRIVATE)
+                with path.open("r+b") as file:
+                    size = max(_OWN_FILE_BYTES, path.stat().st_size)
+                    file.write(_encode(self._entries).ljust(size))
+                self._saved = self._entries
+
+    def fetch(self, seen: Collection[Key]) -> None:
+        """Take over what other desks have noted. `seen` is for rule 4. Raises LocalError."""
+        own = {*seen, *self.ongoing}
+        with Store(self._folder, create=False) as store:
+            theirs = _shared(store)
+        taken = {
+            key: each
+            for key, each in theirs.items()
+            if key.kind not in OF_ONE_DESK or key in own or each.stage == Stage.OVER
+        }
+        self._entries = _merge(self._entries, taken)
+
+    def share(self) -> None:
+        """Give the other desks what they lack. Raises LocalError."""
+        with Store(self._folder) as store:
+            if _merge(theirs := _shared(store), self._entries) != theirs:
+                with store.transaction():
+                    merged = _encode(_merge(_shared(store), self._entries))
+                    Documents(store, MAIL_PASSWORD).put(ALERTS_SENT, merged)
+
+
+def _shared(store: Store) -> dict[Key, Entry]:
+    return _decode(Documents(store, MAIL_PASSWORD).get(ALERTS_SENT) or b"")
+
+
+def _merge(first: Mapping[Key, Entry], second: Mapping[Key, Entry]) -> dict[Key, Entry]:
+    newer = {k: it for k, it in second.items() if k not in first or it.step > first[k].step}
+    return {**first, **newer}
+
+
+def _encode(entries: Mapping[Key, Entry]) -> bytes:
+    return _CODEC.dump_json([*entries.items()])
+
+
+def _decode(content: bytes) -> dict[Key, Entry]:
+    try:
+        return dict(_CODEC.validate_json(content))
+    except ValidationError:
+        return {}

@@ -1,0 +1,76 @@
+"""Reads certificates' lifetimes, and calls the heartbeat's URL."""
+
+import ssl
+from contextlib import suppress
+from datetime import datetime
+from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from urllib.parse import urlsplit
+
+from cryptography import x509
+
+from quorate_client import LocalError, Profile
+from quorate_client.errors import local_error
+from quorate_client.files.io import read_file
+from quorate_office.page_check import deadline
+from quorate_office.tls import system_context
+from quorate_office.troubles.rule import Validity
+
+TIMEOUT_S = 10.0
+_SUCCESS = range(200, 300)
+
+
+def ca_end(profile: Profile) -> datetime | None:
+    """Return when the newest CA expires. The profile has two while one replaces the other."""
+    return max(_ends(profile.ca or b""), default=None)
+
+
+def registrar_end(profile: Profile) -> datetime | None:
+    """Return when the registrar's certificate expires."""
+    with suppress(LocalError, LookupError):
+        return _ends(read_file(profile.officers["registrar"].certificate))[0]
+    return None
+
+
+def _ends(pem: bytes) -> list[datetime]:
+    with suppress(ValueError):
+        return [each.not_valid_after_utc for each in x509.load_pem_x509_certificates(pem)]
+    return []
+
+
+def site_validity(site: str) -> Validity | None:
+    """Return the lifetime of a site's certificate, or None if it shows none. Nothing is sent."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # an expired certificate must be read too
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    with suppress(OSError, ValueError):
+        if (parts := urlsplit(site)).scheme == "https":
+            host = parts.hostname or ""
+            connection = HTTPSConnection(host, parts.port, timeout=TIMEOUT_S, context=context)
+            with deadline(connection, TIMEOUT_S):
+                connection.connect()
+                found = x509.load_der_x509_certificate(connection.sock.getpeercert(True))
+            return Validity(found.not_valid_before_utc, found.not_valid_after_utc)
+    return None
+
+
+def call_heartbeat(url: str, timeout_s: float = TIMEOUT_S) -> None:
+    """Send a GET. It follows no redirect and reads no body. Raises LocalError, without the path."""
+    parts = urlsplit(url)
+    host, port = parts.hostname or "", parts.port
+    if parts.scheme == "https":
+        context = system_context()
+        connection: HTTPConnection = HTTPSConnection(host, port, timeout=timeout_s, context=context)
+    else:
+        connection = HTTPConnection(host, port, timeout=timeout_s)
+    target = f"{parts.path or '/'}?{parts.query}".removesuffix("?")
+    try:
+        with deadline(connection, timeout_s):
+            connection.request("GET", target, headers={"User-Agent": "Quorate"})
+            with connection.getresponse() as response:
+                reason = "" if response.status in _SUCCESS else f"HTTP {response.status}"
+    except HTTPException:  # its text is the server's, which may repeat the path
+        reason = "no valid HTTP response"
+    except OSError as error:
+        reason = error.strerror or str(error)
+    if reason:
+        problem = f"the heartbeat to {host} failed: {reason}"
+        raise local_error(problem, code="heartbeat-failed", host=host, reason=reason)

@@ -1,0 +1,70 @@
+"""The desk's watch for trouble, and what the first page shows of it."""
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import NamedTuple
+from zoneinfo import ZoneInfo
+
+from quorate_client import LocalError, QuorateError
+from quorate_office.jobs.troubles import Installation, Watch
+from quorate_office.mail.health import MailHealth
+from quorate_office.troubles.rule import Trouble
+from quorate_office.troubles.settings import load_alerts
+from quorate_office.troubles.wording import Notice, notices
+from quorate_web.desk.mail.mail_state import mailer_for
+from quorate_web.desk.request import DeskContext
+from quorate_web.desk.state import DeskSite
+
+STATUS_TIMEOUT_S = 2.0
+
+
+class _Watching:
+    """The desk's in-memory state of troubles."""
+
+    watch: Watch | None = None
+
+
+def watch_of(desk: DeskSite) -> Watch:
+    """Return the desk's one watch."""
+    state = desk.state.of(_Watching)
+    if state.watch is None:
+        installation = Installation(
+            folder=desk.folder,
+            cluster=desk.settings.cluster,
+            mailer=lambda: mailer_for(desk),
+            mail=desk.state.of(MailHealth),
+            expects_backups=desk.hosted,
+        )
+        state.watch = Watch(installation)
+    return state.watch
+
+
+async def current_troubles(ctx: DeskContext) -> list[Trouble]:
+    """Return what is wrong now. Unlike a mail, this does not wait to see whether it lasts."""
+    nodes = None
+    with suppress(QuorateError, TimeoutError):
+        async with asyncio.timeout(STATUS_TIMEOUT_S):
+            nodes = (await ctx.client.cluster_status()).nodes
+    return await asyncio.to_thread(watch_of(ctx.desk).troubles, nodes)
+
+
+class TroubleReport(NamedTuple):
+    """The variable `trouble` of desk/troubles.html."""
+
+    notices: Sequence[Notice]
+    is_anybody_told: bool
+
+
+async def report_of(ctx: DeskContext, troubles: Sequence[Trouble]) -> TroubleReport:
+    """Return some troubles in the officer's language."""
+    watch = watch_of(ctx.desk)
+
+    def is_anybody_told() -> bool:
+        with suppress(LocalError):
+            is_mailed = watch.recipients() and not watch.refusal
+            return bool(is_mailed or load_alerts(ctx.desk.folder).heartbeat)
+        return False
+
+    found = notices(troubles, ctx.language, ZoneInfo(ctx.zone))
+    return TroubleReport(found, await asyncio.to_thread(is_anybody_told))
