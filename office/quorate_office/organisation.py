@@ -4,6 +4,7 @@ Rule 1. `organisation.toml` and the logo are carried documents: their files are 
         reading them needs no store. They have mode 0600, except by rule 4.
 Rule 2. The mail password is a document of its own, so `organisation.toml` can be shown and copied.
 Rule 3. Saving another mail host deletes the password first: it must not reach a different server.
+        An account has a password or a sign-in to Microsoft, so saving one deletes the other.
 Rule 4. If the folder has a subfolder `public`, saving copies there what the voting site shows, and
         nothing else. Anybody may read that copy, so web servers need no access to the folder.
 """
@@ -27,6 +28,7 @@ from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE
 from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
 from quorate_office.mail_account import MailAccount, SettingError, check_line, checking
+from quorate_office.microsoft_account import SignIn, get_sign_in, put_sign_in
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import (
@@ -157,6 +159,7 @@ def change_settings(
     *,
     logo: tuple[str, bytes] | None = None,
     password: str | None = None,
+    sign_in: SignIn | None = None,
 ) -> Organisation:
     """Change the settings in one transaction, and return them. Raises LocalError.
 
@@ -165,6 +168,7 @@ def change_settings(
         change: makes the new settings from the stored ones. It may be called twice.
         logo: the name and the content of a new logo's file.
         password: the mail account's new password. An empty one deletes it.
+        sign_in: the mail account's new sign-in to Microsoft.
     """
     check_line("password", password or "")
     name = logo and _logo_name(*logo)
@@ -177,7 +181,7 @@ def change_settings(
         return replace(new, logo=name) if name else new
 
     changed()  # a refusal makes no store
-    return _save(folder, changed, logo and logo[1], password)
+    return _save(folder, changed, logo and logo[1], "" if sign_in else password, sign_in)
 
 
 def _save(
@@ -185,6 +189,7 @@ def _save(
     changed: Callable[[], Organisation],
     logo: bytes | None = None,
     password: str | None = None,
+    sign_in: SignIn | None = None,
 ) -> Organisation:
     with Store(folder) as store:
         settings, passwords = Documents(store, SETTINGS), Documents(store, MAIL_PASSWORD)
@@ -203,6 +208,9 @@ def _save(
                 settings.put(FILE_NAME, tomli_w.dumps(table).encode())
                 if password is not None:
                     _put_password(passwords, password)
+                former = get_sign_in(store)
+                if sign_in or (former and (password or not former.serves(new.mail))):
+                    put_sign_in(store, sign_in)
                 new.publish(folder)
                 return new
 

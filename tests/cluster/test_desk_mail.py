@@ -17,11 +17,13 @@ from quorate_counting.definition import Definition
 from quorate_office import practice
 from quorate_office.mail import Mailer, State
 from quorate_office.mail_account import MailAccount
+from quorate_office.microsoft_account import save_cloud
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_record.meetings import MeetingTerms
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer, text_of
+from support.microsoft import APPLICATION, TENANT, USER, Microsoft, refusal
 from support.pages.officer import open_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -226,3 +228,37 @@ def test_a_corrected_address_gets_a_new_code(folder, client, server, election):
         with pytest.raises(Unauthenticated):
             client.voter_by_code(code=old)
         desk.post("/voter/strike", data={"name": "Flo", "sure": "yes"})
+
+
+def test_microsoft_365_from_signing_in_to_signing_out(folder, server, election, tmp_path):
+    about, path = {"election": election, "kind": "invitation"}, "/settings/mail/microsoft"
+    ids, send = {"application": APPLICATION, "tenant": TENANT}, {"do": "send", "sure": "yes"}
+
+    def sign_in(answer, wanted):
+        microsoft.answer = None
+        waiting = desk.post(path, data=about | ids)
+        assert "F7KQ2XJ9B" in waiting.text
+        microsoft.answer = answer
+        eventually(lambda: wanted in desk.get(waiting.url).text, wanted)
+
+    with Microsoft(tmp_path) as microsoft, browser_at_desk(folder) as desk:
+        save_cloud(folder, microsoft.cloud)
+        sign_in(refusal("authorization_declined", 70000), "was declined")
+        assert Organisation.load(folder).mail.server == server.url
+        sign_in(USER, "Signed in to Microsoft 365 as")
+        form = {"provider": "microsoft", "sender": USER, "read_bounces": "yes", "rate": "0"}
+        assert "is saved</h2>" in desk.post("/settings/mail", data=form | {"do": "save"}).text
+
+        microsoft.revoke()
+        desk.post("/mail/write", data=about | send)
+        await_page(desk, about, "until you sign in again")
+        assert APPLICATION in desk.get(path).text
+        sign_in(USER, "Signed in to Microsoft 365 as")
+        desk.post("/mail/write", data=about | send)
+        await_page(desk, about, "The invitations are sent")
+        assert sorted(microsoft.smtp.recipients) == [ADA, BEN, CYN]
+
+        quoted = f"550 5.1.1 no such user\n\nMessage-ID: {microsoft.smtp.to(BEN)[0]['Message-ID']}"
+        microsoft.inbox.append(f"From: postmaster@example.org\n\n{quoted}\n".encode())
+        assert "Came back" in desk.post("/mail/bounces", data=about).text
+        assert "is signed out" in desk.post(f"{path}/sign-out", data={"id": "1"}).text

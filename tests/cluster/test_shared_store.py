@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
+from threading import Event
 
 import pytest
 
@@ -18,8 +19,11 @@ from quorate_office import sharing
 from quorate_office.checkup import check_folder
 from quorate_office.erasure import Eraser
 from quorate_office.folder_backup import backup_files
+from quorate_office.mail import Mailer
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State
+from quorate_office.mail.signing_in import PendingSignIn, sign_out
 from quorate_office.mail_account import MailAccount
+from quorate_office.microsoft_account import Application, save_cloud
 from quorate_office.organisation import Organisation, change_settings, load_password
 from quorate_office.roll.credentials import CodeList, Letter, lock_code_list, open_codes
 from quorate_office.roll.directory import Directory
@@ -33,6 +37,7 @@ from quorate_office.store.schema.table import Holds
 from quorate_proto.v1.store_pb2 import Branding
 from support import programs
 from support.cluster import LocalCluster, eventually
+from support.microsoft import APPLICATION, TENANT, Microsoft
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 EDITED = "edited@club.example"
@@ -487,3 +492,16 @@ def test_after_a_rollback_the_officer_chooses_once(cluster, client, a, b, own):
     } == secrets
     expected = ("since", "") if own else ("in the backup", "2")
     assert (subject(b), subject(b, "second")) == expected
+
+
+def test_desks_share_a_sign_in_to_microsoft_and_its_renewals(a, b, tmp_path):
+    with Microsoft(tmp_path) as microsoft:
+        save_cloud(a, microsoft.cloud)
+        PendingSignIn(a, Application(APPLICATION, TENANT)).finish(Event())
+        microsoft.access_tokens.clear()
+        for folder in (b, a, b):
+            Mailer(folder).send_test()
+        assert (len(microsoft.smtp.mails), microsoft.renewals) == (3, 1)
+        sign_out(b)
+        assert Mailer(a).sign_in_problem().code == "microsoft-signed-out"
+        assert not any(files_with(token, a, b) for token in microsoft.issued)

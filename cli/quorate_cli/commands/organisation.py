@@ -14,7 +14,9 @@ from quorate_cli.output import console
 from quorate_client.files.io import read_file
 from quorate_common.commands import command_output
 from quorate_office.mail.account import save_account
+from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail_account import check_line
+from quorate_office.microsoft_account import Cloud, load_cloud, save_cloud
 from quorate_office.organisation import MAX_LOGO_BYTES, Organisation, load_password
 
 app = typer.Typer(help="Set your organisation's name, voting site and mail account once.")
@@ -64,6 +66,10 @@ def set_(  # noqa: PLR0913 - one for each setting
     rate: options.RateOption = None,
     daily_limit: options.DailyLimitOption = None,
     bounces: options.BouncesOption = None,
+    microsoft_authority: options.AuthorityOption = None,
+    microsoft_smtp: options.CloudSmtpOption = None,
+    microsoft_imap: options.CloudImapOption = None,
+    microsoft_ca: options.CloudCaOption = None,
     folder: FolderOption = None,
     as_json: JsonOption = False,
 ) -> None:
@@ -71,7 +77,7 @@ def set_(  # noqa: PLR0913 - one for each setting
 
     They are saved in organisation.toml, and are the defaults of `quorate mail`, `quorate letters`
     and the desk. An empty value clears a setting. Changing the mail server's host deletes the
-    stored password.
+    stored password or sign-in. Sign in to Microsoft 365 at the desk.
 
     Example: quorate organisation set --name "Sailing club" --url https://vote.example.org
     --smtp smtp://mail.example.org --from vote@example.org --user vote --ask-password
@@ -102,12 +108,17 @@ def set_(  # noqa: PLR0913 - one for each setting
 
     catch_up(folder := folder or Path())
     change(Organisation.load(folder))  # before a password is asked for
+    former, ca = load_cloud(folder), options.absolute(microsoft_ca)
+    with as_option_error():
+        cloud = former.changed(microsoft_authority, smtp=microsoft_smtp, imap=microsoft_imap, ca=ca)
     password = _new_password(password_from, ask=ask_password)
     picture = (logo.name, read_file(logo, limit=MAX_LOGO_BYTES)) if logo else None
     with as_option_error():
         problem = save_account(
             folder, change, logo=picture, password=password, run_command=command_output
         )
+    if cloud != former:
+        save_cloud(folder, cloud)
     if problem:
         console.warn(f"the settings are saved, but {problem}")
     _print(folder, as_json=as_json)
@@ -127,12 +138,22 @@ def _new_password(source: Path | None, *, ask: bool) -> str | None:
     return password
 
 
+def _microsoft(folder: Path, organisation: Organisation) -> dict[str, str]:
+    """Return what to show about Microsoft 365, if it is used at all."""
+    cloud, sign_in = load_cloud(folder), sign_in_of(folder, organisation.mail)
+    user = sign_in.user if sign_in and not sign_in.problem else ""
+    return asdict(cloud) | {"signed_in": user} if sign_in or cloud != Cloud() else {}
+
+
 def _print(folder: Path, *, as_json: bool) -> None:
-    document = asdict(Organisation.load(folder))
+    document = asdict(organisation := Organisation.load(folder))
     has_password = bool(load_password(folder))
     mail = document.pop("mail")
     shown = document | {f"mail {name}": value for name, value in mail.items()}
     shown["mail password"] = "stored" if has_password else ""
+    if microsoft := _microsoft(folder, organisation):
+        shown |= {f"microsoft {name}": value for name, value in microsoft.items()}
+        document["microsoft"] = microsoft
     rows = [(name.replace("_", " "), str(value or "-")) for name, value in shown.items()]
     console.print_result(
         document | {"mail": mail | {"has_password": has_password}},

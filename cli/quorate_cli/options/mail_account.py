@@ -30,6 +30,10 @@ def _account_option(name: str, metavar: str, description: str) -> object:
     return typer.Option(name, metavar=metavar, help=description, rich_help_panel="Mail account")
 
 
+def _cloud_option(name: str, metavar: str, description: str) -> object:
+    return typer.Option(name, metavar=metavar, help=description, rich_help_panel="Microsoft 365")
+
+
 SmtpOption = Annotated[
     str | None,
     _account_option(
@@ -70,6 +74,22 @@ BouncesOption = Annotated[
     _account_option(
         "--bounces", "MAILBOX", "Where bounces arrive: imaps://HOST/FOLDER, an mbox or a Maildir."
     ),
+]
+AuthorityOption = Annotated[
+    str | None,
+    _cloud_option(
+        "--microsoft-authority", "URL", "Sign in at https://HOST, not at the worldwide cloud."
+    ),
+]
+CloudSmtpOption = Annotated[
+    str | None, _cloud_option("--microsoft-smtp", "URL", "That cloud's outgoing mail server.")
+]
+CloudImapOption = Annotated[
+    str | None, _cloud_option("--microsoft-imap", "URL", "That cloud's incoming mail server.")
+]
+CloudCaOption = Annotated[
+    str | None,
+    _cloud_option("--microsoft-ca", "FILE", "Verify these three with this CA certificate."),
 ]
 UrlOption = Annotated[
     str | None, typer.Option("--url", metavar="URL", help="The address of the voting site.")

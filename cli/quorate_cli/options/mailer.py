@@ -15,6 +15,7 @@ from quorate_cli.options.mail_account import absolute, with_given
 from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
 from quorate_common.commands import command_output
 from quorate_office.mail import Mailer
+from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation, load_password
 from quorate_office.roll.credentials import CODES_FILE
@@ -90,7 +91,7 @@ class MailOptions:
             password = read_line(self.password_from, "the mail password")
             login = {"user": mail.user or mail.sender, "token_command": ""}
             organisation = with_given(organisation, mail=with_given(mail, **login))
-        elif mail.user and not (password or mail.token_command) and may_ask and in_terminal():
+        elif may_ask and in_terminal() and not password and _needs_password(folder, mail):
             password = ask_secret(f"mail password of {mail.user}: ")
         return Mailer(
             folder,
@@ -99,6 +100,10 @@ class MailOptions:
             password=password,
             run_command=command_output,
         )
+
+
+def _needs_password(folder: Path, account: MailAccount) -> bool:
+    return bool(account.user) and not (account.token_command or sign_in_of(folder, account))
 
 
 def mailer_beside(file: Path) -> Mailer:

@@ -27,6 +27,7 @@ from quorate_office.letters.mailing import election_or_meeting, under_way
 from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
 from quorate_office.mail.link_requests import send_requested
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
+from quorate_office.mail.microsoft import keep_alive
 from quorate_office.mail.queue import Kind, MailQueue, new_token
 from quorate_office.mail.runs import Note, Runs
 from quorate_office.mail.sending import Ending, Progress
@@ -37,6 +38,7 @@ REQUESTS_POLL_S = 3
 BOUNCE_POLL_S = 600
 BOUNCE_WINDOW_S = 7 * 86_400
 """Bounces are looked for this long after a batch began."""
+SIGN_IN_POLL_S = 3600
 RETRY_S = 2
 WATCH_S = 1
 ABANDONED_S = 5
@@ -167,13 +169,16 @@ class BackgroundSender:
     def schedule(self) -> None:
         """Start the jobs that continue noted runs, and those that the lease "jobs" guards.
 
-        These begin reminders, read bounces and send requested links. They need `Runner.compete`.
+        These begin reminders, read bounces, send requested links and keep a sign-in to Microsoft
+        alive. They need `Runner.compete`.
         """
         self._jobs.every("noted mail", WATCH_S, self._watch)
         self._jobs.every("reminders", POLL_S, self._remind, exclusive=True)
         self._jobs.every("bounces", BOUNCE_POLL_S, self._read_bounces, exclusive=True)
         requested = partial(send_requested, self._folder, self._connect, lambda: self._mailer([]))
         self._jobs.every("requested links", REQUESTS_POLL_S, requested, exclusive=True)
+        renew = partial(keep_alive, self._folder)
+        self._jobs.every("mail sign-in", SIGN_IN_POLL_S, renew, exclusive=True)
 
     def _watch(self) -> None:
         """Stop the runs that another desk has paused, and continue those that nobody works on."""

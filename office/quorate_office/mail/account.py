@@ -10,9 +10,14 @@ from pathlib import Path
 from quorate_client import LocalError
 from quorate_common.messages import Message, message_of
 from quorate_office.mail.mailer import Mailer
+from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail.providers import PROVIDERS
 from quorate_office.mail_account import IMAP_PORTS, MailAccount, SettingError, parse_server
 from quorate_office.organisation import Organisation, change_settings, load_password
+
+OPERATORS_ACCOUNT = Message(
+    "only the operator can change this account's servers", code="mail-operator-account"
+)
 
 
 def save_account(  # noqa: PLR0913 - those of `change_settings`, and the rules
@@ -45,7 +50,8 @@ def save_account(  # noqa: PLR0913 - those of `change_settings`, and the rules
         is_moved = is_hosted and _check_hosted_change(stored.mail, new.mail)
         keeps = password is None and new.mail.host == stored.mail.host and not is_moved
         has_secret = password or new.mail.token_command or (keeps and load_password(folder))
-        if (needs_password or is_hosted) and new.mail.user and not has_secret:
+        has_login = has_secret or sign_in_of(folder, new.mail)
+        if (needs_password or is_hosted) and new.mail.user and not has_login:
             problem = "is missing; the login needs one"
             raise SettingError("password", Message(problem, code="mail-password-missing"))
         return new
@@ -70,8 +76,7 @@ def _check_hosted_change(former: MailAccount, account: MailAccount) -> bool:
         raise SettingError("bounces", Message("must be an IMAP server", code="mail-not-imap"))
     is_moved = not _servers(account) <= _servers(former)
     if is_moved and account.token_command:
-        problem = "only the operator can change this account's servers"
-        raise SettingError("provider", Message(problem, code="mail-operator-account"))
+        raise SettingError("provider", OPERATORS_ACCOUNT)
     return is_moved
 
 

@@ -148,11 +148,20 @@ def _imap_folder(account: MailAccount, login: Login, timeout_s: float) -> Genera
         if login.token is None and "AUTH=PLAIN" not in imap.capabilities:
             imap.login(_quoted(login.user), login.password)
         else:
-            mechanism, responses = login.sasl(["PLAIN"])
-            imap.authenticate(mechanism, lambda _: responses.pop() if responses else b"")
+            _authenticate(imap, login)
         if imap.select(_quoted(_folder_name(server.path or "INBOX")), readonly=True)[0] != "OK":
             raise unreadable(account.bounces, "there is no such folder")
         yield imap
+
+
+def _authenticate(imap: imaplib.IMAP4, login: Login, *, is_retry: bool = False) -> None:
+    mechanism, responses = login.sasl(["PLAIN"], is_retry=is_retry)
+    try:
+        imap.authenticate(mechanism, lambda _: responses.pop() if responses else b"")
+    except imaplib.IMAP4.error:
+        if is_retry or login.renew is None:
+            raise
+        _authenticate(imap, login, is_retry=True)
 
 
 def _folder_name(name: str) -> str:

@@ -138,7 +138,7 @@ def send_requested(
         sql = """SELECT id, address, attempts FROM link_requests
             WHERE address IS NOT NULL AND due <= ? ORDER BY due LIMIT ?"""
         due = [*map(_Request._make, queue.store.query(sql, (now, _REQUESTS_PER_TURN)))]
-        if not due or (mailer := make_mailer()).lacks_login():
+        if not due or (mailer := make_mailer()).lacks_login() or mailer.sign_in_problem():
             return
         with connect() as client:
             turn = _Turn(queue, client, mailer)

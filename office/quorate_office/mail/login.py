@@ -9,19 +9,29 @@ from quorate_client.errors import LocalError, local_error
 from quorate_office.tls import system_context
 
 
+class TokenUnavailableError(LocalError):
+    """The issuer of tokens does not answer. A later attempt may succeed."""
+
+
 @dataclass(frozen=True, slots=True)
 class Login:
-    """A user with a password, or with a function that returns a fresh XOAUTH2 token."""
+    """A user with a password, or with a function that returns a valid XOAUTH2 token.
+
+    If that function keeps its token, `renew` replaces one that a server has refused.
+    """
 
     user: str = ""
     password: str = field(default="", repr=False)
     token: Callable[[], str] | None = None
     _used: set[str] = field(default_factory=set[str], repr=False)
+    renew: Callable[[str], str] | None = None
 
-    def sasl(self, offered: Sequence[str]) -> tuple[str, list[bytes]]:
+    def sasl(self, offered: Sequence[str], *, is_retry: bool = False) -> tuple[str, list[bytes]]:
         """Choose a SASL mechanism, and return it with its responses. Raises LocalError."""
         if self.token is not None:
             secret = self.token()
+            if is_retry and self.renew is not None and secret in self._used:
+                secret = self.renew(secret)
             mechanism, responses = "XOAUTH2", [f"user={self.user}\1auth=Bearer {secret}\1\1"]
         elif not (secret := self.password):
             raise local_error(

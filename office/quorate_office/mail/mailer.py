@@ -43,6 +43,7 @@ from quorate_office.mail.ledger import (
 from quorate_office.mail.ledger import QUEUE_FOLDER as QUEUE_FOLDER  # noqa: PLC0414 - its released path
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Mail, Sender, encode, logo_part
+from quorate_office.mail.microsoft import login_of, sign_in_of
 from quorate_office.mail.outbox import Outbox
 from quorate_office.mail.pacing import Pacer, estimate_s
 from quorate_office.mail.planner import Planner
@@ -65,6 +66,7 @@ from quorate_office.mail.runs import Runs
 from quorate_office.mail.sending import Ending, Progress, SendLoop, Transport
 from quorate_office.mail.smtp import SmtpTransport
 from quorate_office.mail_account import MailAccount, SettingError, parse_email
+from quorate_office.microsoft_account import SignIn
 from quorate_office.organisation import Organisation, load_password
 from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
 from quorate_office.roll.directory import Directory
@@ -279,7 +281,15 @@ class Mailer:
         account = self.organisation.mail
         if is_practice(groups) or not account.user or account.token_command:
             return False
-        return not self._login().password
+        return not self._mail_password() and self.sign_in() is None
+
+    def sign_in(self) -> SignIn | None:
+        """Return the Microsoft sign-in that the account logs in with, if any."""
+        return None if self._mail_password() else sign_in_of(self._folder, self.organisation.mail)
+
+    def sign_in_problem(self) -> str:
+        """Return why somebody has to sign in to Microsoft 365 again, or an empty string."""
+        return sign_in.problem if (sign_in := self.sign_in()) else ""
 
     def has_local_links(self, groups: Sequence[str]) -> bool:
         """Return whether real members would get links that only this machine can open."""
@@ -495,7 +505,9 @@ class Mailer:
             if not account.bounces or not batches:
                 return 0
             with self._noting_failure(queue):
-                bounces = list(read_bounces(account, self._login(), since=batches[0].created))
+                bounces = list(
+                    read_bounces(account, self._mailbox_login(), since=batches[0].created)
+                )
             for each in bounces:
                 token = each.token or tokens().get(each.provider_id, "")
                 state = State.BOUNCED if each.is_address_wrong else State.RETURNED
@@ -509,7 +521,7 @@ class Mailer:
     def check_mailbox(self) -> None:
         """Raise LocalError unless the account's IMAP folder can be opened."""
         with MailQueue.open(self._folder) as queue, self._noting_failure(queue):
-            check_imap(self.organisation.mail, self._login())
+            check_imap(self.organisation.mail, self._mailbox_login())
 
     def mailbox_failure(self) -> MailboxFailure | None:
         """Return why the account's mailbox could not be read, if the last attempt has failed."""
@@ -725,11 +737,21 @@ class Mailer:
         transport = SmtpTransport(self.organisation.mail, self._login())
         return WatchedTransport(transport, self._health)
 
+    def _mail_password(self) -> str:
+        return load_password(self._folder) if self._password is None else self._password
+
+    def _mailbox_login(self) -> Login:
+        mailbox, sign_in = self.organisation.mail.bounces, self.sign_in()
+        if sign_in and "://" in mailbox and not sign_in.cloud.has_mailbox(mailbox):
+            raise unreadable(mailbox, "the sign-in to Microsoft 365 is not for this server")
+        return self._login()
+
     def _login(self) -> Login:
         account, run = self.organisation.mail, self._run_command
         if not account.token_command:
-            password = load_password(self._folder) if self._password is None else self._password
-            return Login(account.user, password)
+            if sign_in := self.sign_in():
+                return login_of(self._folder, sign_in)
+            return Login(account.user, self._mail_password())
         if run is None:
             raise LocalError("the mail account has a token command: give Mailer a `run_command`")
 

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from quorate_office.mail_account import MailAccount
+from quorate_office.microsoft_account import Cloud
 
 
 class Provider(NamedTuple):
@@ -16,17 +17,21 @@ class Provider(NamedTuple):
     daily_limit: int = 0
 
 
+MICROSOFT = "microsoft"
 _GOOGLE = ("smtp://smtp.gmail.com", "imaps://imap.gmail.com")
 PROVIDERS: Mapping[str, Provider] = {
     "gmail": Provider("Gmail", *_GOOGLE, daily_limit=500),
     "workspace": Provider("Google Workspace", *_GOOGLE, daily_limit=2000),
-    "microsoft": Provider(
-        "Microsoft 365", "smtp://smtp.office365.com", "imaps://outlook.office365.com", 30, 10_000
-    ),
+    MICROSOFT: Provider("Microsoft 365", Cloud().smtp, Cloud().imap, 30, 10_000),
     "icloud": Provider("iCloud", "smtp://smtp.mail.me.com", "imaps://imap.mail.me.com"),
     "gmx": Provider("GMX", "smtp://mail.gmx.net", "imaps://imap.gmx.net"),
     "webde": Provider("WEB.DE", "smtp://smtp.web.de", "imaps://imap.web.de"),
 }
+
+
+def provider_in(cloud: Cloud) -> Provider:
+    """Return Microsoft 365 with the servers of one of its clouds."""
+    return PROVIDERS[MICROSOFT]._replace(server=cloud.smtp, bounces=cloud.imap)
 
 
 def provider_of(account: MailAccount) -> str:

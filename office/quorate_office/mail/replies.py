@@ -4,6 +4,7 @@ import re
 from enum import Enum, auto
 from typing import NamedTuple
 
+from quorate_common.messages import Message
 from quorate_counting.display import visible
 
 MAX_REPLY_CHARS = 300
@@ -32,6 +33,8 @@ _MAY_PASS = re.compile(
     r"|expired|time(d |)out|retry time|try again later|temporar)|\bsmtp; *4\d\d\b"
 )
 _ADDRESS = re.compile(r"""[^\s<>()\[\]"=:;,]+@[\w.-]*\w""")
+_SMTP_AUTH_OFF = re.compile(r"(?i)SmtpClientAuthentication is disabled")
+_SEND_AS_DENIED = re.compile(r"(?i)SendAsDenied|[ #]5\.7\.60\b")
 _CODE = re.compile(r"(?i)(code(=|%3D))[\w-]+")
 
 
@@ -85,6 +88,23 @@ def classify(step: Step, code: int, text: str, sender: str = "", recipient: str 
         return Outcome.REFUSED
     is_general = denies_relaying(text) and not names(text, recipient)
     return Outcome.BLOCKED if is_general or _ABOUT_ACCOUNT.search(words) else Outcome.REJECTED
+
+
+def exchange_problem(reply: str, sender: str) -> Message | None:
+    """Return the cure, if a reply is one with which Microsoft Exchange refuses the account."""
+    if _SMTP_AUTH_OFF.search(reply):
+        problem = (
+            "Microsoft 365 lets no program send from this mailbox; its administrator must turn on "
+            f"Authenticated SMTP for it: {reply}"
+        )
+        return Message(problem, code="microsoft-smtp-off", reply=reply)
+    if _SEND_AS_DENIED.search(_ADDRESS.sub("", reply)):
+        problem = (
+            f"the account may not send as {sender}; use its own address, or have its administrator "
+            f"grant Send As: {reply}"
+        )
+        return Message(problem, code="microsoft-send-as", sender=sender, reply=reply)
+    return None
 
 
 def _is_about_address(step: Step, code: int, words: str) -> bool:

@@ -15,8 +15,15 @@ from contextlib import suppress
 
 from quorate_client.errors import LocalError
 from quorate_common.messages import Message, message_of
-from quorate_office.mail.login import Login, tls_context
-from quorate_office.mail.replies import Attempt, Outcome, Step, classify, clean_reply
+from quorate_office.mail.login import Login, TokenUnavailableError, tls_context
+from quorate_office.mail.replies import (
+    Attempt,
+    Outcome,
+    Step,
+    classify,
+    clean_reply,
+    exchange_problem,
+)
 from quorate_office.mail_account import MailAccount, parse_email, parse_server
 
 CONNECT_TIMEOUT_S = 30
@@ -26,6 +33,8 @@ FINAL_REPLY_TIMEOUT_S = 600
 MAILS_PER_CONNECTION = 100
 """Providers limit a session's length, and tokens expire."""
 _QUIT_TIMEOUT_S = 2
+_MAX_INITIAL_RESPONSE = 512 - len("AUTH XOAUTH2 \r\n")
+"""A longer one, such as Microsoft's tokens, must wait for the challenge (RFC 4954 section 4)."""
 _AUTHENTICATED, _OK, _WILL_FORWARD, _CHALLENGE, _SEND_BODY = 235, 250, 251, 334, 354
 _LEADING_DOT = re.compile(rb"(?m)^\.")
 
@@ -107,15 +116,16 @@ class SmtpTransport:
         smtp.send(_LEADING_DOT.sub(b"..", content) + b".\r\n")
         return Attempt(Outcome.SENT, self._expect(Step.DATA, smtp.getreply(), _OK))
 
-    def _open(self, *, plain: bool = False) -> smtplib.SMTP:
+    def _open(self, *, plain: bool = False, is_retry: bool = False) -> smtplib.SMTP:
         """Connect, secure the connection, and log in."""
         server = self._server
         try:
             smtp = self._connect()
             if server.scheme == "smtp" and not plain:
                 self._start_tls(smtp)
-            if self._login.user:
-                self._authenticate(smtp)
+            if self._login.user and not self._authenticate(smtp, is_retry=is_retry):
+                self.close()
+                return self._open(is_retry=True)
         except ssl.SSLCertVerificationError:
             # A mail server on this machine often has a certificate that it made for itself.
             if server.scheme != "smtp" or not server.is_loopback or self._login.user or self._ca:
@@ -123,7 +133,9 @@ class SmtpTransport:
             self._drop()
             return self._open(plain=True)
         except LocalError as error:
-            raise _NegativeReplyError(Attempt(Outcome.BLOCKED, message_of(error))) from None
+            may_pass = isinstance(error, TokenUnavailableError)
+            outcome = Outcome.UNAVAILABLE if may_pass else Outcome.BLOCKED
+            raise _NegativeReplyError(Attempt(outcome, message_of(error))) from None
         return smtp
 
     def _connect(self) -> smtplib.SMTP:
@@ -163,21 +175,37 @@ class SmtpTransport:
             problem = f"{self._server} offers no encryption, so nothing was sent; try smtps://"
             raise LocalError(Message(problem, code="mail-no-tls", server=str(self._server)))
 
-    def _authenticate(self, smtp: smtplib.SMTP) -> None:
-        """Log in. `smtplib.login` is of no use: it has no XOAUTH2, and takes only ASCII."""
+    def _authenticate(self, smtp: smtplib.SMTP, *, is_retry: bool) -> bool:
+        """Log in. Returns false if a new token is worth another try.
+
+        `smtplib.login` is of no use: it has no XOAUTH2, and takes only ASCII.
+        """
         offered = smtp.esmtp_features.get("auth", "").upper().split()
-        mechanism, responses = self._login.sasl(offered)
+        mechanism, responses = self._login.sasl(offered, is_retry=is_retry)
         encoded = [b64encode(response).decode() for response in responses]
-        initial = "" if mechanism == "LOGIN" else f" {encoded.pop(0)}"
+        waits = mechanism == "LOGIN" or len(encoded[0]) > _MAX_INITIAL_RESPONSE
+        initial = "" if waits else f" {encoded.pop(0)}"
         reply = smtp.docmd("AUTH", mechanism + initial)
         for response in (*encoded, ""):  # XOAUTH2 reports a failure as one more challenge
             if reply[0] == _CHALLENGE:
                 reply = smtp.docmd(response)
-        if classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED:
-            text = self._text(reply)
+        is_refused, text = (
+            classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED,
+            self._text(reply),
+        )
+        if not is_refused or exchange_problem(text, self._sender):
+            self._expect(Step.SESSION, reply, _AUTHENTICATED)
+            return True
+        if self._login.renew is None:
             problem = f"the mail server refused the login; check the user and password: {text}"
             raise LocalError(Message(problem, code="mail-login-refused", reply=text))
-        self._expect(Step.SESSION, reply, _AUTHENTICATED)
+        if not is_retry:
+            return False
+        problem = (
+            "the mail server refused the login's token; the user needs a mailbox, and the right to "
+            f"send by SMTP: {text}"
+        )
+        raise LocalError(Message(problem, code="mail-token-refused", reply=text))
 
     def _expect(self, step: Step, reply: tuple[int, bytes | str], *codes: int) -> str:
         """Return the reply as a line if it has one of `codes`, or else end the attempt."""
@@ -186,6 +214,8 @@ class SmtpTransport:
             return text
         if code // 100 not in {4, 5}:
             raise smtplib.SMTPException(f"unexpected reply: {text}")
+        if problem := exchange_problem(text, self._sender):
+            raise _NegativeReplyError(Attempt(Outcome.BLOCKED, problem))
         outcome = classify(step, code, text, self._sender, self._recipient)
         raise _NegativeReplyError(Attempt(outcome, text))
 

@@ -8,10 +8,14 @@ import sys
 from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from urllib.parse import parse_qs, urlsplit
 
 from quorate_office.electorate import Electorate
+from quorate_office.microsoft_account import save_cloud
+from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import open_codes
+from support.microsoft import APPLICATION, TENANT, USER, Microsoft
 from support.pages.council import Council
 from support.pages.tour import Elections
 from support.pages.window import Window
@@ -78,6 +82,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
     window.press("form[action='/sealed/lengthen'] button")
     yield "election, more days for trustees"
     yield from _keeping_the_roll(window, name)
+    yield from _signing_in_to_microsoft(window, council.cluster.folder.parent)
     yield from _meeting(window, name, council)
     yield from _correcting(window, f"{name} again", council)
 
@@ -181,6 +186,27 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     window.open("/mail")
     window.press("main a[href^='/mail?election=']")
     yield "mail"
+
+
+def _signing_in_to_microsoft(window: Window, folder: Path) -> Iterator[str]:
+    page, former = window.page, Organisation.load(folder)
+    with TemporaryDirectory() as own, Microsoft(Path(own)) as microsoft:
+        save_cloud(folder, microsoft.cloud)
+        microsoft.answer = None
+        window.open("/settings/mail")
+        page.check("[name=provider][value=microsoft]")
+        window.press("main a[href^='/settings/mail/microsoft']")
+        page.fill("#application", APPLICATION)
+        page.fill("#tenant", "typo.example.org")
+        window.press("main form button")
+        yield "Microsoft, wrong tenant"
+        page.fill("#tenant", TENANT)
+        window.press("main form button")
+        yield "Microsoft, code"
+        microsoft.answer = USER
+        page.wait_for_selector("form[action$='/microsoft/sign-out']")
+        yield "Microsoft, signed in"
+    former.save(folder)
 
 
 def _correcting(window: Window, name: str, council: Council) -> Iterator[str]:

@@ -9,8 +9,9 @@ from starlette.responses import Response
 from quorate_client import LocalError
 from quorate_common.commands import command_output
 from quorate_office.mail.account import save_account
-from quorate_office.mail.providers import PROVIDERS, Provider, provider_of
+from quorate_office.mail.providers import MICROSOFT, PROVIDERS, Provider, provider_in, provider_of
 from quorate_office.mail_account import MailAccount, SettingError
+from quorate_office.microsoft_account import SignIn
 from quorate_office.organisation import Organisation, load_password
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import mailbox_failure, mailer_for
@@ -30,8 +31,9 @@ _NO_PRESET = Provider("", "", "")
 async def show(ctx: DeskContext) -> Response:
     """Show the account's form. `election` and `kind` name the mail page to return to."""
     account = ctx.desk.organisation.mail
-    key = provider_of(account)
-    usual = PROVIDERS.get(key, _NO_PRESET)
+    sign_in = mailer_for(ctx.desk).sign_in()
+    key = MICROSOFT if sign_in else provider_of(account)
+    usual = provider_in(sign_in.cloud) if sign_in else PROVIDERS.get(key, _NO_PRESET)
     fields = {
         "provider": key or (OTHER if account.server else ""),
         "sender": account.sender,
@@ -51,6 +53,7 @@ def _form(
     ctx: DeskContext, filled: FormFields, *errors: FieldError, failure: Text | None = None
 ) -> Response:
     mailer = mailer_for(ctx.desk)
+    sign_in = mailer.sign_in()
     return ctx.render_desk(
         "mail/account.html",
         422 if errors or failure else 200,
@@ -62,6 +65,8 @@ def _form(
         has_password=bool(load_password(ctx.desk.folder)),
         mailbox=None if failure else mailbox_failure(mailer),
         providers=PROVIDERS,
+        sign_in=sign_in,
+        sign_in_problem=sign_in and sign_in.problem and error_text(sign_in.problem),
     )
 
 
@@ -70,9 +75,12 @@ async def save(ctx: DeskContext) -> Response:
     """Store the account. With `do=test`, also send a mail to its own address."""
     password = form_value(ctx.filled, "password")
     filled = ctx.filled = {name: value for name, value in ctx.filled.items() if name != "password"}
+    keeps_sign_in = form_value(filled, "provider") == MICROSOFT and not password
+    sign_in = mailer_for(ctx.desk).sign_in() if keeps_sign_in else None
 
     def change(stored: Organisation) -> Organisation:
-        return replace(stored, mail=_read_account(filled, stored.mail, has_password=bool(password)))
+        account = _read_account(filled, stored.mail, sign_in, has_password=bool(password))
+        return replace(stored, mail=account)
 
     is_test = form_value(filled, "do") == "test"
     try:
@@ -101,13 +109,15 @@ async def save(ctx: DeskContext) -> Response:
     return redirect(path, election=election, kind=kind, done="tested" if is_test else "saved")
 
 
-def _read_account(filled: FormFields, former: MailAccount, *, has_password: bool) -> MailAccount:
+def _read_account(
+    filled: FormFields, former: MailAccount, sign_in: SignIn | None, *, has_password: bool
+) -> MailAccount:
     """Return the form's account. What is left empty is the provider's usual value."""
 
     def value(name: str) -> str:
         return form_value(filled, name).strip()
 
-    usual = PROVIDERS.get(value("provider"), _NO_PRESET)
+    usual = provider_in(sign_in.cloud) if sign_in else PROVIDERS.get(value("provider"), _NO_PRESET)
     is_other = usual is _NO_PRESET
     required = {
         "provider": lazy("Choose your provider."),
@@ -121,7 +131,7 @@ def _read_account(filled: FormFields, former: MailAccount, *, has_password: bool
         raise FormError(*errors)
     bounces = (value("bounces") or usual.bounces) if value("read_bounces") else ""
     is_bare_host = bounces != former.bounces and _BARE_HOST.fullmatch(bounces) is not None
-    user = value("user") if is_other else value("sender")
+    user = sign_in.user if sign_in else value("user" if is_other else "sender")
     return replace(
         former,
         server=usual.server or value("server"),

@@ -2,7 +2,7 @@
 
 from starlette.routing import Route
 
-from quorate_web.desk.mail import letters, mail, mail_account
+from quorate_web.desk.mail import letters, mail, mail_account, microsoft
 
 _POST = ["POST"]
 ROUTES = [
@@ -19,4 +19,8 @@ ROUTES = [
     Route("/mail/outbox", mail.outbox),
     Route("/settings/mail", mail_account.show),
     Route("/settings/mail", mail_account.save, methods=_POST),
+    Route(microsoft.PATH, microsoft.show),
+    Route(microsoft.PATH, microsoft.begin, methods=_POST),
+    Route(f"{microsoft.PATH}/cancel", microsoft.cancel, methods=_POST),
+    Route(f"{microsoft.PATH}/sign-out", microsoft.sign_out, methods=_POST),
 ]

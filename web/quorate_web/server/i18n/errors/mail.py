@@ -36,6 +36,10 @@ TEXTS = {
     "mail-login-refused": lazy(
         "The mail server refused the login. Check the user name and password: %(reply)s"
     ),
+    "mail-token-refused": lazy(
+        "The mail server refused the sign-in. Ask your administrator whether the account has a "
+        "mailbox, and may send by SMTP: %(reply)s"
+    ),
     "mail-no-smtputf8": lazy(
         "The mail server takes no address with special characters before the @."
     ),
@@ -62,6 +66,64 @@ TEXTS = {
     ),
     "renewal-refused": lazy("The codes could not be replaced: %(reason)s"),
     "mail-server-invalid": lazy("Write the mail server as %(example)s, without user or password."),
+    # Microsoft 365
+    "microsoft-application-id": lazy(
+        "Copy the “Application (client) ID” from the application's overview. It has 36 characters."
+    ),
+    "microsoft-tenant-id": lazy(
+        "Copy the “Directory (tenant) ID” from the application's overview. It has 36 characters."
+    ),
+    "microsoft-no-tenant": lazy(
+        "Microsoft does not know this tenant. Copy the “Directory (tenant) ID” again."
+    ),
+    "microsoft-no-application": lazy(
+        "Microsoft finds no active application with this ID in this tenant. Copy both IDs again "
+        "from the application's overview."
+    ),
+    "microsoft-not-public": lazy(
+        "The application may not sign in with a code yet. Under its “Authentication”, turn on "
+        "“Allow public client flows”."
+    ),
+    "microsoft-no-consent": lazy(
+        "The application may not use the mailbox yet. Under its “API permissions”, your "
+        "administrator must add those of step 3, and choose “Grant admin consent”."
+    ),
+    "microsoft-blocked": lazy(
+        "Your organisation's security settings forbid this sign-in. Ask your administrator to "
+        "allow “device code flow” for this account, or use another provider."
+    ),
+    "microsoft-wrong-user": lazy(
+        "This account may not use the application. Sign in with an account of your organisation, "
+        "or ask your administrator to assign it to the application."
+    ),
+    "microsoft-declined": lazy(
+        "The sign-in was declined at Microsoft. Get a new code, and accept what Microsoft asks."
+    ),
+    "microsoft-code-expired": lazy("The code has expired. Get a new one, and enter it at once."),
+    "microsoft-refused": lazy(
+        "Microsoft has refused the sign-in. Try again, or give your administrator this error "
+        "code: %(error)s"
+    ),
+    "microsoft-unreachable": lazy(
+        "Microsoft cannot be reached at %(host)s (%(reason)s). Check the desk's internet "
+        "connection, and try again."
+    ),
+    "microsoft-smtp-off": lazy(
+        "Microsoft 365 lets no program send from this mailbox yet. In the Microsoft 365 admin "
+        "center, your administrator opens the user, “Mail”, “Manage email apps”, and ticks "
+        "“Authenticated SMTP”. Microsoft's reply: %(reply)s"
+    ),
+    "microsoft-send-as": lazy(
+        "Your account may not send as %(sender)s. Enter its own address in the mail settings, or "
+        "ask your administrator for the permission “Send as”. Microsoft's reply: %(reply)s"
+    ),
+    "microsoft-signed-out": lazy(
+        "%(user)s is signed out of Microsoft 365. No e-mail goes out until you sign in again."
+    ),
+    "microsoft-lapsed": lazy(
+        "Microsoft has ended the sign-in of %(user)s (%(error)s). No e-mail goes out until you "
+        "sign in again."
+    ),
     # Letters
     "code-list-invalid": lazy(
         "%(file)s is not a list of codes from this program. Move it to another folder."

@@ -1,0 +1,230 @@
+"""Gets tokens from Microsoft Entra with `msal`: by device code (RFC 8628), and by refresh token.
+
+Rule 1. Requests go only to the authority's host, with verified TLS and a timeout.
+Rule 2. An error has Microsoft's error code, and nothing else of its answer, so never a token.
+"""
+
+import json
+import re
+import time
+from collections.abc import Generator, Mapping
+from contextlib import closing, contextmanager
+from http import HTTPStatus
+from http.client import HTTPException, HTTPSConnection
+from threading import Event
+from typing import Any, NamedTuple
+from urllib.parse import urlencode, urlsplit
+
+from quorate_client.errors import LocalError
+from quorate_common.messages import Message
+from quorate_office.mail.login import TokenUnavailableError, tls_context
+from quorate_office.mail.replies import clean_reply
+from quorate_office.mail_account import parse_email
+from quorate_office.microsoft_account import Application, Cloud, Tokens
+
+TIMEOUT_S = 15
+MAX_ANSWER_BYTES = 256 << 10
+MAX_FAILED_POLLS = 5
+"""So many in a row end a sign-in."""
+_USABLE_LIFETIME = 0.8
+"""The rest of an access token's life is for the connection that it opens."""
+_PERMISSIONS = ("SMTP.Send", "IMAP.AccessAsUser.All")
+_NATIONAL_RESOURCES = {
+    "login.microsoftonline.us": "outlook.office365.us",
+    "login.partner.microsoftonline.cn": "partner.outlook.cn",
+    "login.chinacloudapi.cn": "partner.outlook.cn",
+}
+_PENDING = {"authorization_pending", "slow_down"}
+_REFUSALS = {
+    Message(
+        "Microsoft does not know this tenant; copy the directory (tenant) ID again",
+        code="microsoft-no-tenant",
+    ): "90002 900023 50059 invalid_tenant",
+    Message(
+        "the application allows no public client flows; turn them on under Authentication",
+        code="microsoft-not-public",
+    ): "7000218 70002 invalid_client",
+    Message(
+        "this tenant has no such application, or it is disabled; copy both IDs again",
+        code="microsoft-no-application",
+    ): "700016 700038 7000112 unauthorized_client",
+    Message(
+        "the application may not use the mailbox; an administrator must grant consent",
+        code="microsoft-no-consent",
+    ): "65001 650057 90008 90094 90095 consent_required invalid_scope",
+    Message(
+        "the organisation's security settings forbid signing in with a code; ask its administrator",
+        code="microsoft-blocked",
+    ): "53000 53001 53003 530032 530035 530036",
+    Message(
+        "this account may not use the application; sign in with one of the organisation",
+        code="microsoft-wrong-user",
+    ): "50020 50105 90072",
+    Message(
+        "the sign-in was declined; start again, and accept what Microsoft asks",
+        code="microsoft-declined",
+    ): "65004 authorization_declined access_denied",
+    Message(
+        "the code has expired; start again for a new one", code="microsoft-code-expired"
+    ): "70019 70020 expired_token code_expired bad_verification_code",
+}
+"""With the AADSTS numbers and the OAuth errors that mean each. A number is more precise."""
+
+Answer = Mapping[str, Any]
+
+
+class RefusedError(LocalError):
+    """Microsoft has refused a request. `error` is its code, such as AADSTS700082."""
+
+    def __init__(self, answer: Answer) -> None:
+        said = f"{answer.get('error_codes')} {answer.get('error_description')}"
+        number = found[1] if (found := re.search(r"(?:^\[|AADSTS)(\d{1,9})", said)) else ""
+        word = found[0] if (found := re.fullmatch(r"[a-z_]{1,40}", answer["error"])) else "?"
+        self.error = f"AADSTS{number}" if number else word
+        known = (it for key in (number, word) for it in _REFUSALS if key in _REFUSALS[it].split())
+        problem = f"Microsoft has refused the sign-in ({self.error}); ask your administrator"
+        super().__init__(next(known, Message(problem, code="microsoft-refused", error=self.error)))
+
+
+class DeviceCode(NamedTuple):
+    """The code that the user enters at `address`, until the Unix time `expires_at`."""
+
+    code: str
+    address: str
+    expires_at: float
+
+
+class Entra:
+    """One application at one authority. Raises RefusedError and TokenUnavailableError."""
+
+    def __init__(self, cloud: Cloud, application: Application) -> None:
+        import msal  # type: ignore[import-untyped] # noqa: PLC0415 - slow to import
+
+        self._https = _Https(cloud)
+        resource = _NATIONAL_RESOURCES.get(self._https.host, "outlook.office.com")
+        self._scopes = [f"https://{resource}/{name}" for name in _PERMISSIONS]
+        self._flow = dict[str, Any]()
+        with self._https.errors():
+            self._msal = msal.PublicClientApplication(
+                application.id,
+                authority=f"{cloud.authority}/{application.tenant}",
+                http_client=self._https,
+                instance_discovery=False,  # it would ask the worldwide cloud
+            )
+
+    def request_code(self) -> DeviceCode:
+        """Begin a sign-in."""
+        with self._https.errors():
+            flow = self._flow = dict(_granted(self._msal.initiate_device_flow(self._scopes)))
+            if urlsplit(flow["verification_uri"]).scheme != "https":
+                raise unreachable(self._https.host, "the address for the code is not HTTPS")
+            return DeviceCode(str(flow["user_code"]), flow["verification_uri"], flow["expires_at"])
+
+    def wait_for_user(self, stop: Event) -> tuple[str, Tokens] | None:
+        """Return who has entered the code, and their tokens. Returns None once `stop` is set."""
+        failures = 0
+        while not stop.wait(max(self._flow["interval"], 1)):
+            try:
+                if signed_in := self._poll():
+                    return signed_in
+                failures = 0
+            except TokenUnavailableError:
+                if (failures := failures + 1) >= MAX_FAILED_POLLS:
+                    raise
+        return None
+
+    def renew(self, tokens: Tokens) -> Tokens:
+        """Return new tokens. Microsoft goes on accepting the old ones."""
+        with self._https.errors():
+            answer = self._msal.acquire_token_by_refresh_token(tokens.refresh, self._scopes)
+            return _tokens({"refresh_token": tokens.refresh, **_granted(answer)})
+
+    def _poll(self) -> tuple[str, Tokens] | None:
+        with self._https.errors():
+            answer = self._msal.acquire_token_by_device_flow(self._flow, exit_condition=_at_once)
+            if answer.get("error") in _PENDING:
+                if time.time() < self._flow["expires_at"]:
+                    return None
+                answer = {"error": "expired_token"}
+            if "refresh_token" not in _granted(answer):  # offline_access was not granted
+                raise RefusedError({"error": "consent_required"})
+            return parse_email(answer["id_token_claims"]["preferred_username"]), _tokens(answer)
+
+
+def unreachable(host: str, cause: str | OSError) -> TokenUnavailableError:
+    """Return the error for one of Microsoft's servers that gives no usable answer."""
+    said = getattr(cause, "verify_message", "") or getattr(cause, "strerror", "") or str(cause)
+    reason = clean_reply(said)
+    problem = f"cannot reach Microsoft at {host}: {reason}; check the connection, and try again"
+    return TokenUnavailableError(
+        Message(problem, code="microsoft-unreachable", host=host, reason=reason)
+    )
+
+
+def _at_once(_: Answer) -> bool:
+    return True
+
+
+def _granted(answer: Answer) -> Answer:
+    if "error" in answer:
+        raise RefusedError(answer)
+    return answer
+
+
+def _tokens(answer: Answer) -> Tokens:
+    now, usable_s = time.time(), _USABLE_LIFETIME * float(answer["expires_in"])
+    return Tokens(str(answer["refresh_token"]), str(answer["access_token"]), now, now + usable_s)
+
+
+class _Response(NamedTuple):
+    status_code: int
+    text: str
+
+
+class _Https:
+    """The HTTP client that msal calls. Its own would not use the system's CAs."""
+
+    def __init__(self, cloud: Cloud) -> None:
+        authority = urlsplit(cloud.authority)
+        self.host, self._port = authority.hostname or "", authority.port or 443
+        self._context = tls_context(cloud.ca)
+
+    def get(self, url: str, **_: object) -> _Response:
+        with self.errors():  # msal would drop the reason of a failure
+            response = self._request("GET", url, None, {})
+            _granted(json.loads(response.text))
+        return response
+
+    def post(
+        self, url: str, data: Mapping[str, str | None], headers: Mapping[str, str], **_: object
+    ) -> _Response:
+        form = urlencode({name: value for name, value in data.items() if value is not None})
+        content_type = {"Content-Type": "application/x-www-form-urlencoded"}
+        return self._request("POST", url, form, {**headers, **content_type})
+
+    def _request(
+        self, method: str, url: str, body: str | None, headers: Mapping[str, str]
+    ) -> _Response:
+        parts, own = urlsplit(url), (self.host, self._port)
+        if (parts.hostname, parts.port or 443) != own:
+            raise unreachable(self.host, f"it refers to another server, {parts.netloc}")
+        with closing(HTTPSConnection(*own, timeout=TIMEOUT_S, context=self._context)) as https:
+            https.request(method, f"{parts.path}?{parts.query}".rstrip("?"), body, headers)
+            with https.getresponse() as response:
+                status, text = response.status, response.read(MAX_ANSWER_BYTES).decode()
+        if status not in {HTTPStatus.OK, HTTPStatus.BAD_REQUEST, HTTPStatus.UNAUTHORIZED}:
+            raise unreachable(self.host, f"HTTP status {status}")
+        answer = json.loads(text)  # msal would log a text that is not JSON
+        if answer.get("error") == "temporarily_unavailable":
+            raise unreachable(self.host, "temporarily unavailable")
+        return _Response(status, text)
+
+    @contextmanager
+    def errors(self) -> Generator[None]:
+        """Report a failed request, or an answer that is not Microsoft's."""
+        try:
+            yield
+        except OSError as error:
+            raise unreachable(self.host, error) from None
+        except (HTTPException, ValueError, KeyError, TypeError, AttributeError):
+            raise unreachable(self.host, "unexpected answer") from None
