@@ -1,0 +1,202 @@
+"""Desks watch a real node, and mail its troubles through a real mail server.
+
+The tests take the looks themselves, instead of waiting for the jobs.
+"""
+
+from contextlib import ExitStack, suppress
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+from starlette.testclient import TestClient
+
+from quorate_client import Client, LocalError, Profile
+from quorate_office import sharing
+from quorate_office.jobs import troubles
+from quorate_office.mail_account import MailAccount
+from quorate_office.organisation import Organisation
+from quorate_office.troubles import probes, rule
+from quorate_office.troubles.debounce import LOOKS
+from quorate_office.troubles.settings import alerts_change
+from quorate_web.desk.app import make_desk
+from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.mail.mail_state import mailer_for
+from quorate_web.desk.state import DeskSite
+from quorate_web.desk.troubles import watch_of
+from quorate_web.server.cluster import ClusterClient
+from quorate_web.server.rendering import Renderer
+from quorate_web.server.settings import Settings
+from support.cluster import LocalCluster, eventually, free_ports
+from support.failing_disks import small_disk
+from support.mail_server import MailServer, text_of
+
+pytestmark = pytest.mark.cluster
+
+SENDER, HERE = "vote@example.org", "http://127.0.0.1"
+STOPPED, WORKS = "Club: Voting has stopped", "Club: Voting works again"
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with LocalCluster(tmp_path_factory.mktemp("alerts") / "cluster", nodes=1) as running:
+        yield running
+
+
+@pytest.fixture
+def server():
+    with MailServer() as running:
+        yield running
+
+
+@pytest.fixture(autouse=True)
+def beats(monkeypatch):
+    """Retry mail at once, and return the heartbeat's calls."""
+    monkeypatch.setattr(troubles, "RETRY_S", 0)
+    monkeypatch.setattr(probes, "call_heartbeat", (calls := []).append)
+    return calls
+
+
+@pytest.fixture
+def outage(cluster, monkeypatch):
+    """Return a context in which the node is dead."""
+
+    def begin() -> ExitStack:
+        stack = ExitStack()
+        stack.callback(cluster.wait_ready)
+        stack.callback(cluster.start, "n1")
+        stack.enter_context(monkeypatch.context()).setattr(troubles, "STATUS_TIMEOUT_S", 0.05)
+        cluster.kill("n1")
+        return stack
+
+    return begin
+
+
+def set_up(folder: Path, smtp: str) -> Path:
+    folder.mkdir(exist_ok=True)
+    Organisation("Club", mail=MailAccount(smtp, sender=SENDER)).save(folder)
+    alerts_change(None, f"{HERE}/beat")(folder)
+    return folder
+
+
+def desk_at(folder: Path, cluster: LocalCluster) -> DeskSite:
+    profile, settings = Profile.load(cluster.folder), Settings(cluster=cluster.folder)
+    return DeskSite(
+        settings=settings,
+        client=ClusterClient(profile),
+        renderer=Renderer(settings),
+        folder=folder,
+        connect=lambda: Client(profile),
+    )
+
+
+def first_page(desk: DeskSite) -> str:
+    with TestClient(
+        make_desk(desk, key := DeskSecret()), HERE, headers={"Origin": HERE}
+    ) as browser:
+        page = browser.post("/open", data={"secret": key.secret}).text
+        browser.portal.call(desk.client.close)
+    return page
+
+
+def watch(*desks: DeskSite, looks: int = LOOKS + 1) -> None:
+    for _ in range(looks):
+        for desk in desks:
+            watch_of(desk).look()
+            watch_of(desk).alert()
+    for desk in desks:
+        watch_of(desk).beat()
+
+
+def subjects(server: MailServer, address: str = SENDER) -> list[str]:
+    return [mail["subject"] for mail in server.to(address)]
+
+
+@pytest.mark.long
+def test_a_dead_node_is_mailed_once_across_restarts(cluster, server, outage, beats, tmp_path):
+    folder = set_up(tmp_path, server.url)
+    watch(desk_at(folder, cluster))
+    assert (subjects(server), len(beats)) == ([], 1)
+    with outage():
+        watch(desk_at(folder, cluster))
+        watch(desk := desk_at(folder, cluster))
+        assert (subjects(server), len(beats)) == ([STOPPED], 1)
+        assert "Voting has stopped" in first_page(desk)
+    watch(desk_at(folder, cluster))
+    watch(desk_at(folder, cluster))
+    assert (subjects(server), len(beats)) == ([STOPPED, WORKS], 3)
+
+
+@pytest.mark.long
+def test_a_full_disk_reaches_the_inbox_and_the_first_page(cluster, server, tmp_path):
+    with small_disk(tmp_path, "8m") as folder:
+        watch(desk_at(set_up(folder, server.url), cluster), looks=1)
+        with suppress(OSError), (folder / "filler").open("wb", buffering=0) as filler:
+            while True:
+                filler.write(bytes(1 << 16))
+        watch(desk := desk_at(folder, cluster))
+        assert "has 0 MB free" in first_page(desk)
+        (folder / "filler").unlink()
+        watch(desk_at(folder, cluster))
+    low, enough = "Club: A disk is running out of space", "Club: A disk has enough space again"
+    assert subjects(server) == [low, enough]
+
+
+@pytest.mark.long
+def test_failing_mail_stops_the_heartbeat_and_is_told_afterwards(
+    cluster, outage, beats, monkeypatch, tmp_path
+):
+    monkeypatch.setattr(troubles, "PROBE_S", 0)
+    desk = desk_at(set_up(tmp_path, f"smtp://127.0.0.1:{(port := free_ports(1))}"), cluster)
+    with outage():
+        watch(desk)
+    watch(desk)
+    assert beats == []
+    assert "E-mail cannot be sent" in first_page(desk)
+    with MailServer(port) as server:
+        watch(desk)
+    [mail] = server.to(SENDER)
+    assert mail["subject"] == f"{WORKS}; E-mail works again"
+    assert "at the time: “Voting has stopped”" in text_of(mail)
+    assert len(beats) == 1
+
+
+def test_a_refused_recipient_is_not_failing_mail_but_a_refused_sender_is(cluster, server, tmp_path):
+    desk = desk_at(set_up(tmp_path, server.url), cluster)
+
+    def problems_after(step: str, address: str, reply: str) -> list[str]:
+        server.script[step, address].append(reply)
+        with pytest.raises(LocalError):
+            mailer_for(desk).send_test()
+        return [each.reason for each in watch_of(desk).troubles(None) if each.reason]
+
+    assert problems_after("RCPT", SENDER, "550 5.1.1 no such user") == []
+    [problem] = problems_after("MAIL", "", "550 5.7.1 account suspended")
+    assert "account suspended" in problem
+
+
+@pytest.mark.long
+def test_shared_desks_mail_once_while_the_cluster_can_arbitrate(
+    cluster, server, outage, monkeypatch, tmp_path
+):
+    first, second = set_up(tmp_path / "first", server.url), tmp_path / "second"
+    sharing.share(first, cluster.folder)
+    sharing.join(second, cluster.folder, sharing.handover(first))
+    with sharing.following(first, cluster.folder), sharing.following(second, cluster.folder):
+        desks = [desk_at(first, cluster), desk_at(second, cluster)]
+        with monkeypatch.context() as patch:
+            patch.setattr(rule, "CERTIFICATE_WARNING", timedelta(days=1000))
+            watch(*desks)
+        watch(desks[1])
+        watch(*desks)
+        renew, renewed = "Club: A certificate must be renewed", "Club: A certificate was renewed"
+        assert subjects(server) == [renew, renewed]
+
+        def are(state: sharing.State) -> bool:
+            return all(sharing.status(each).state is state for each in (first, second))
+
+        with outage():
+            eventually(lambda: are(sharing.State.UNREACHABLE), "the desks have lost the node")
+            watch(*desks)
+        eventually(lambda: are(sharing.State.CURRENT), "the desks have the node again")
+        watch(*desks)
+    assert subjects(server)[2:] == [STOPPED, STOPPED, WORKS]

@@ -1,0 +1,254 @@
+"""The rule that finds troubles, their timing, their settings and the probes."""
+
+import ssl
+from collections.abc import Generator
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+from threading import Event, Thread
+
+import pytest
+
+from quorate_client import LocalError
+from quorate_office.disk_space import LOW_DISK_BYTES
+from quorate_office.mail_account import MailAccount, SettingError
+from quorate_office.organisation import FILE_NAME, Organisation
+from quorate_office.troubles import probes
+from quorate_office.troubles.debounce import LOOKS, Sightings
+from quorate_office.troubles.history import OWN_FILE, Entry, History
+from quorate_office.troubles.rule import (
+    CERTIFICATE_ALARM,
+    CERTIFICATE_WARNING,
+    Facts,
+    Key,
+    Kind,
+    Trouble,
+    Validity,
+    find_troubles,
+    is_visible,
+)
+from quorate_office.troubles.settings import AlertSettings, alerts_change, load_alerts
+from quorate_office.troubles.wording import compose_alert, notices
+from quorate_proto.v1.cluster_pb2 import DiskSpace, LastBackup, NodeStatus
+from support.pages.https import write_certificate
+
+NOW = datetime(2030, 1, 1, tzinfo=UTC)
+DAY, HOUR, GB = timedelta(days=1), timedelta(hours=1), 10**9
+DOWN, DISK = Key(Kind.NODE_DOWN, "n3"), Key(Kind.DESK_DISK)
+
+
+def node(name: str, **fields: object) -> NodeStatus:
+    return NodeStatus(**{"name": name, "reachable": True, "ready": True, "clock": NOW} | fields)
+
+
+def disk(free: float, total: float = 100 * GB) -> DiskSpace:
+    return DiskSpace(free_bytes=int(free), total_bytes=int(total))
+
+
+def three(third: NodeStatus, **facts: object) -> Facts:
+    return Facts(now=NOW, nodes=[node("n1"), node("n2"), third], **facts)
+
+
+def backed_up(ago: timedelta = timedelta(), **fields: object) -> Facts:
+    return three(node("n3", last_backup=LastBackup(time=NOW - ago, interval=HOUR, **fields)))
+
+
+WELL, DEAD = three(node("n3")), three(NodeStatus(name="n3"))
+CASES = [
+    (WELL, []),
+    (Facts(now=NOW, nodes=[node("n1")]), []),
+    (DEAD, [Kind.NODE_DOWN]),
+    (three(node("n3", ready=False)), [Kind.NODE_NOT_READY]),
+    (three(node("n3", ready=False, learner=True)), []),
+    (Facts(now=NOW), [Kind.NO_VOTING]),
+    (
+        Facts(now=NOW, nodes=[node("n1", ready=False), NodeStatus(name="n2")]),
+        [Kind.NO_VOTING, Kind.NODE_DOWN],
+    ),
+    (three(node("n3", disk=disk(0.9 * GB))), [Kind.NODE_DISK]),
+    (replace(WELL, disk=disk(1.1 * GB)), []),
+    (replace(WELL, disk=disk(0)), [Kind.DESK_DISK]),
+    (replace(WELL, disk=disk(0.2 * GB, 0.3 * GB)), []),
+    (backed_up(2 * HOUR), []),
+    (backed_up(3 * HOUR), [Kind.BACKUPS]),
+    (replace(WELL, expects_backups=True), [Kind.NO_BACKUP]),
+    (backed_up(off_site={}), []),
+    (backed_up(off_site={"problem": "refused"}), [Kind.OFF_SITE]),
+    (backed_up(off_site={"time": NOW - DAY, "interval": HOUR}), [Kind.OFF_SITE]),
+    (replace(WELL, mail_problem="refused"), [Kind.MAIL]),
+    (three(node("n3", certificates={"end": NOW + 29 * DAY})), [Kind.NODE_CERTIFICATE]),
+    (replace(WELL, ca_end=NOW + 29 * DAY, desk_end=NOW + 31 * DAY), [Kind.CA_CERTIFICATE]),
+    (Facts(now=NOW, desk_end=NOW - DAY), [Kind.DESK_CERTIFICATE]),
+    (replace(WELL, site=Validity(NOW - 65 * DAY, NOW + 25 * DAY)), []),
+    (replace(WELL, site=Validity(NOW - 4 * DAY, NOW + 2 * DAY)), []),
+    (replace(WELL, site=Validity(NOW - 80 * DAY, NOW + 10 * DAY)), [Kind.SITE_CERTIFICATE]),
+]
+
+
+@pytest.mark.parametrize(("facts", "kinds"), CASES)
+def test_the_rule_finds_each_trouble_and_no_other(facts, kinds):
+    assert [each.key.kind for each in find_troubles(facts)] == kinds
+
+
+def test_the_thresholds_are_those_of_the_prometheus_rules():
+    rules = (Path(__file__).parents[3] / "deploy/prometheus/quorate.rules.yml").read_text()
+    assert float(rules.partition("quorate_disk_free_bytes < ")[2].split()[0]) == LOW_DISK_BYTES
+    for left in (CERTIFICATE_WARNING, CERTIFICATE_ALARM):
+        assert f"time() < {left.days} * 86400" in rules
+
+
+def test_every_kind_has_words_and_a_name_stays_text():
+    troubles = [Trouble(Key(kind, "<n1>"), time=NOW) for kind in Kind]
+    assert all(each.title and each.meaning and each.cure for each in notices(troubles, "en", UTC))
+    ended = {each.key: Entry(1, NOW) for each in troubles}
+    mail = compose_alert(Organisation("Club", site="https://vote.example.org"), troubles, ended, [])
+    assert mail.subject.startswith("Club: Voting has stopped; A disk")
+    assert "https://vote.example.org" in mail.text
+    assert ("<n1>" in mail.text, "<n1>" in mail.html) == (True, False)
+
+
+def mails(*looks: Facts) -> list[tuple[set[Key], set[Key]]]:
+    """Return what begins and ends in each mail."""
+    sightings, begun, sent = Sightings(), set[Key](), []
+    for facts in looks:
+        found = find_troubles(facts, {*begun, *sightings.seen})
+        sightings = sightings.after(NOW, found, begun, lambda key: is_visible(key, facts))  # noqa: B023
+        new, ended = sightings.changes(begun)
+        if new or ended:
+            sent.append(({each.trouble.key for each in new}, set(ended)))
+            begun = (begun | sent[-1][0]) - sent[-1][1]
+    return sent
+
+
+def test_a_rolling_restart_sends_nothing():
+    def without(down: str) -> Facts:
+        names = ("n1", "n2", "n3")
+        return Facts(now=NOW, nodes=[node(name, reachable=name != down) for name in names])
+
+    restart = [
+        each for name in ("n1", "n2", "n3") for each in [Facts(now=NOW), *[without(name)] * 5]
+    ]
+    assert mails(*(restart + [WELL] * LOOKS) * 3) == []
+
+
+def test_a_node_that_keeps_crashing_begins_and_ends_once():
+    assert mails(*[DEAD, WELL, WELL] * 30, *[WELL] * LOOKS) == [({DOWN}, set()), (set(), {DOWN})]
+
+
+def test_a_disk_at_its_threshold_does_not_flap():
+    under, over = (replace(WELL, disk=disk(free * GB)) for free in (0.99, 1.01))
+    assert mails(*([under] * 20 + [over] * 20) * 3) == [({DISK}, set())]
+
+
+def test_one_cause_makes_one_mail():
+    full, both = replace(WELL, disk=disk(0)), replace(DEAD, disk=disk(0))
+    sent = mails(full, full, *[both] * 20, DEAD, DEAD, *[WELL] * 20)
+    assert sent == [({DISK, DOWN}, set()), (set(), {DISK, DOWN})]
+
+
+def test_a_trouble_that_cannot_be_seen_has_not_ended():
+    full = three(node("n3", disk=disk(0)))
+    sent = mails(*[full] * 20, *[DEAD] * 20, *[Facts(now=NOW)] * 20)
+    assert [ended for _, ended in sent] == [set()] * 3
+
+
+def test_a_damaged_history_counts_as_none(tmp_path):
+    (tmp_path / OWN_FILE).write_bytes(b'[[["no_voting", ""], [2, "20')
+    assert History(tmp_path).ongoing == {}
+
+
+def test_alerts_go_to_the_contact_or_else_to_the_sender():
+    club = Organisation(contact="Ada, 0123 456", mail=MailAccount(sender="vote@example.org"))
+    assert AlertSettings().recipients(club) == ("vote@example.org",)
+    club = replace(club, contact="Ada (ada@example.org).")
+    assert AlertSettings().recipients(club) == ("ada@example.org",)
+    assert AlertSettings(("ben@example.org",)).recipients(club) == ("ben@example.org",)
+
+
+def test_the_settings_stay_out_of_the_file_that_earlier_releases_read(tmp_path):
+    Organisation("Club").save(tmp_path)
+    before = (tmp_path / FILE_NAME).read_bytes()
+    alerts_change("a@example.org; b@example.org", "https://ping.example.org/secret")(tmp_path)
+    alerts_change("c@example.org", None)(tmp_path)
+    saved = load_alerts(tmp_path)
+    assert saved == AlertSettings(("c@example.org",), "https://ping.example.org/secret")
+    assert "secret" not in repr(saved)
+    assert (tmp_path / FILE_NAME).read_bytes() == before
+
+
+@pytest.mark.parametrize(
+    "url",
+    [
+        "example.org/secret",
+        "ftp://example.org/secret",
+        "https:///secret",
+        "https://a:secret@example.org/",
+        "https://example.org:secret/",
+        "https://example.org/secret\r\nX: y",
+        "https://example.org/secret" + "x" * 500,
+    ],
+)
+def test_a_wrong_heartbeat_is_refused_without_being_quoted(url):
+    with pytest.raises(SettingError) as refusal:
+        alerts_change(None, url)
+    assert "secret" not in str(refusal.value)
+
+
+@contextmanager
+def web_server(
+    answer: bytes, tls: ssl.SSLContext | None = None
+) -> Generator[tuple[int, list[str]]]:
+    """Yield a port and the paths asked for. After `answer`, the server sends a byte at a time."""
+    paths, stop = [], Event()
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            paths.append(self.path)
+            with suppress(OSError):
+                self.wfile.write(answer)
+                while not stop.wait(0.01):
+                    self.wfile.write(b"x")
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+        Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield server.server_port, paths
+        finally:
+            stop.set()
+            server.shutdown()
+
+
+def test_the_heartbeat_reads_no_body():
+    with web_server(b"HTTP/1.0 200 OK\r\n\r\n") as (port, paths):
+        probes.call_heartbeat(f"http://127.0.0.1:{port}/secret?a=b")
+    assert paths == ["/secret?a=b"]
+
+
+@pytest.mark.parametrize(
+    ("answer", "timeout_s", "reason"),
+    [
+        (b"HTTP/1.0 302 Found\r\nLocation: /other\r\n\r\n", 10, "HTTP 302"),
+        (b"/secret\r\n", 10, "no valid HTTP"),
+        (b"HTTP/1.0 200 OK\r\nEndless: ", 0.3, "takes longer|timed out"),
+    ],
+)
+def test_a_heartbeat_fails_without_showing_its_path(answer, timeout_s, reason):
+    with web_server(answer) as (port, paths), pytest.raises(LocalError, match=reason) as failure:
+        probes.call_heartbeat(f"http://127.0.0.1:{port}/secret", timeout_s)
+    assert "/other" not in paths
+    assert "secret" not in str(failure.value)
+
+
+def test_the_sites_certificate_is_read_even_if_it_is_not_trusted(tmp_path):
+    write_certificate(tmp_path, ["vote.example.org"])
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(tmp_path / "web.pem", tmp_path / "web.key")
+    with web_server(b"", tls) as (port, paths):
+        start, end = probes.site_validity(f"https://127.0.0.1:{port}")
+    assert start < datetime.now(UTC) < end
+    assert paths == []
+    assert probes.site_validity(f"https://127.0.0.1:{port}") is None
