@@ -25,3 +25,8 @@ def is_low(space: DiskSpace, margin: float = 1.0) -> bool:
     `margin` multiplies the threshold.
     """
     return space.free_bytes < margin * min(LOW_DISK_BYTES, space.total_bytes / 2)
+
+
+def describe_space(space: DiskSpace) -> str:
+    """Return the terminal's warning about a disk that is filling up."""
+    return f"only {space.free_bytes // 1_000_000:,} MB are free on its disk"

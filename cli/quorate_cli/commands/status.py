@@ -17,6 +17,7 @@ from quorate_client import Client, NotDone, QuorateError
 from quorate_client.status_check import cross_check
 from quorate_client.validation import format_duration
 from quorate_office.backup_status import BackupStatus
+from quorate_office.disk_space import describe_space, is_low
 from quorate_office.sealed.signers import SigningNodes
 from quorate_operations.members.change import signing_nodes
 from quorate_proto.signing.encoding import to_base64
@@ -167,6 +168,8 @@ def _show(cluster: GetClusterStatusResponse, leader: str, digest: bool) -> None:
             console.print_line(f"{node.name} is still removing forgotten data from its disk")
         if node.certificates.warning:
             console.print_line(f"{node.name}: {node.certificates.warning}")
+        if node.HasField("disk") and is_low(node.disk):
+            console.print_line(f"{node.name}: {describe_space(node.disk)}")
     if digest and not has_details:
         console.print_line("not checked: digests: only officers can see them")
     if has_details:
@@ -229,6 +232,11 @@ def _document(node: NodeStatus) -> dict[str, object]:
         document["certificates"] = {
             "end": node.certificates.end.ToDatetime(UTC).isoformat(),
             "warning": node.certificates.warning or None,
+        }
+    if node.HasField("disk"):
+        document["disk"] = {
+            "free_bytes": node.disk.free_bytes,
+            "total_bytes": node.disk.total_bytes,
         }
     if node.digest:
         document["digest"] = node.digest.hex()

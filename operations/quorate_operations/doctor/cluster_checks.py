@@ -41,6 +41,7 @@ from quorate_client.transport.diagnosis import (
 from quorate_client.transport.tls import load_tls
 from quorate_common.address import parse_address
 from quorate_common.files.parsing import parse_toml
+from quorate_office.disk_space import FULL_DISK_BYTES, describe_space, is_low
 from quorate_operations.cluster_folder import WEB_SETTINGS
 from quorate_operations.doctor import config_checks
 from quorate_operations.doctor.config_checks import rejected_officers, revoked_node, revoked_nodes
@@ -446,6 +447,15 @@ def _certificates(cluster: ClusterView) -> Iterator[Finding]:
             yield warning("certificate-ends", node.name, node.certificates.warning)
 
 
+def _disks(cluster: ClusterView) -> Iterator[Finding]:
+    here = {node.name for node in cluster.target.here}  # `check_disks` covers these
+    for node in cluster.members.values():
+        if node.name not in here and node.HasField("disk") and is_low(node.disk):
+            found = problem if node.disk.free_bytes < FULL_DISK_BYTES else warning
+            todo = "free some space, or move the data to a larger disk"
+            yield found("disk-full", node.name, describe_space(node.disk), todo)
+
+
 def _officer_rejected(cluster: ClusterView) -> Iterator[Finding]:
     """Detect a revoked officer: nodes withhold officer-only details, such as the version."""
     closed = {listener.node for listener in cluster.responses.listeners if listener.error}
@@ -485,6 +495,7 @@ _CHECKS: tuple[Callable[[ClusterView], Iterator[Finding]], ...] = (
     _trust,
     _revocations,
     _certificates,
+    _disks,
     _officer_rejected,
     _profile_members,
     _member_count,

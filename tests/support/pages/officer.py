@@ -65,6 +65,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
         f"/certificate?name={held.over}": "certificate",
         "/turnout": "turnout",
         "/log": "log",
+        "/settings/alerts": "alerts",
         "/settings/check": "check",
         "/settings/sharing": "sharing, off",
         "/settings/shut-out": "shutting out",
