@@ -18,6 +18,7 @@ from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail_account import check_line
 from quorate_office.microsoft_account import Cloud, load_cloud, save_cloud
 from quorate_office.organisation import MAX_LOGO_BYTES, Organisation, load_password
+from quorate_office.troubles.settings import alerts_change, load_alerts
 
 app = typer.Typer(help="Set your organisation's name, voting site and mail account once.")
 
@@ -70,6 +71,25 @@ def set_(  # noqa: PLR0913 - one for each setting
     microsoft_smtp: options.CloudSmtpOption = None,
     microsoft_imap: options.CloudImapOption = None,
     microsoft_ca: options.CloudCaOption = None,
+    alerts_to: Annotated[
+        str | None,
+        typer.Option(
+            "--alerts-to",
+            metavar="ADDRESSES",
+            help="Who gets the desk's mail about trouble, with commas between them. Default: the "
+            "contact's address, or else the sender's.",
+        ),
+    ] = None,
+    heartbeat_from: Annotated[
+        Path | None,
+        file_option(
+            "--heartbeat-from",
+            "A file with the URL that the desk calls every minute, or - for standard input.",
+        ),
+    ] = None,
+    no_heartbeat: Annotated[
+        bool, typer.Option("--no-heartbeat", help="Forget the heartbeat's URL.")
+    ] = False,
     folder: FolderOption = None,
     as_json: JsonOption = False,
 ) -> None:
@@ -111,6 +131,8 @@ def set_(  # noqa: PLR0913 - one for each setting
     former, ca = load_cloud(folder), options.absolute(microsoft_ca)
     with as_option_error():
         cloud = former.changed(microsoft_authority, smtp=microsoft_smtp, imap=microsoft_imap, ca=ca)
+        heartbeat = _new_heartbeat(heartbeat_from, is_removed=no_heartbeat)
+        save_alerts = alerts_change(alerts_to, heartbeat)
     password = _new_password(password_from, ask=ask_password)
     picture = (logo.name, read_file(logo, limit=MAX_LOGO_BYTES)) if logo else None
     with as_option_error():
@@ -119,9 +141,21 @@ def set_(  # noqa: PLR0913 - one for each setting
         )
     if cloud != former:
         save_cloud(folder, cloud)
+    if (alerts_to, heartbeat) != (None, None):
+        save_alerts(folder)
     if problem:
         console.warn(f"the settings are saved, but {problem}")
     _print(folder, as_json=as_json)
+
+
+def _new_heartbeat(source: Path | None, *, is_removed: bool) -> str | None:
+    if source is None:
+        return "" if is_removed else None
+    if is_removed:
+        raise typer.BadParameter("give --heartbeat-from or --no-heartbeat, not both")
+    if str(source).startswith(("http:", "https:")):  # an error about that file would show it
+        raise typer.BadParameter("the URL is a secret: put it into a file, and name that")
+    return read_line(source, "the heartbeat's URL")
 
 
 def _new_password(source: Path | None, *, ask: bool) -> str | None:
@@ -151,6 +185,10 @@ def _print(folder: Path, *, as_json: bool) -> None:
     mail = document.pop("mail")
     shown = document | {f"mail {name}": value for name, value in mail.items()}
     shown["mail password"] = "stored" if has_password else ""
+    alerts = load_alerts(folder)
+    recipients = alerts.recipients(organisation)
+    shown |= {"alerts to": ", ".join(recipients), "heartbeat at": alerts.heartbeat_host}
+    document["alerts"] = {"to": recipients, "heartbeat_host": alerts.heartbeat_host}
     if microsoft := _microsoft(folder, organisation):
         shown |= {f"microsoft {name}": value for name, value in microsoft.items()}
         document["microsoft"] = microsoft

@@ -16,6 +16,7 @@ from quorate_office.organisation import Organisation
 Settings = TypeVar("Settings", Organisation, MailAccount)
 
 _OPTIONS = {
+    "heartbeat": "--heartbeat-from",
     "server": "--smtp",
     "sender": "--from",
     "time_zone": "--zone",

@@ -21,7 +21,7 @@ from threading import Lock
 
 from quorate_client import Client, LocalError, Profile, QuorateError
 from quorate_client.status_check import cross_check
-from quorate_common.messages import message_of
+from quorate_common.messages import Message, message_of
 from quorate_office import sharing
 from quorate_office.disk_space import space_of
 from quorate_office.jobs.runner import Runner
@@ -94,7 +94,7 @@ class Watch:
     def schedule(self, runner: Runner) -> None:
         """Start the jobs. A mail server that hangs holds up neither the looks nor the heartbeat."""
         runner.every("troubles", LOOK_S, self.look)
-        runner.every("alerts", LOOK_S / 2, self.alert)
+        runner.every("alerts", LOOK_S, self.alert)
         runner.every("heartbeat", HEARTBEAT_S, self.beat)
 
     def troubles(self, nodes: Sequence[NodeStatus] | None) -> list[Trouble]:
@@ -208,7 +208,7 @@ class Watch:
         is_in_doubt = failure and failure.is_of_probe and _MAIL not in self._unmailed
         if not can_send:
             self._of.mail.failure = None
-        elif (is_in_doubt and self._may_send) or (failure is None and is_due):
+        elif (is_in_doubt and self._may_send) if failure else (is_due or mailer.sign_in_problem()):
             self._of.mail.note_probe(_login_problem(mailer))
 
     def _fetch(self) -> None:
@@ -294,10 +294,14 @@ def _can_send(mailer: Mailer) -> bool:
 
 
 def _login_problem(mailer: Mailer) -> str:
+    if problem := mailer.sign_in_problem():
+        return problem
     try:
         mailer.check_login(probes.TIMEOUT_S)
     except LocalError as error:
         return message_of(error)
     except OSError as error:
-        return str(error)
+        server, reason = mailer.organisation.mail.server, error.strerror or str(error)
+        problem = f"cannot connect to {server}: {reason}"
+        return Message(problem, code="mail-unreachable", server=server, reason=reason)
     return ""

@@ -60,7 +60,10 @@ _MAIL = _Words(
     _("Members who have their link can vote. Invitations, reminders and alerts do not go out."),
     _("Open “Mail account” in the settings, correct it, and send yourself a test."),
 )
-_WITHOUT_BACKUP = _("Voting goes on. If the server is lost now, so is everything that is newer.")
+_WITHOUT_BACKUP = _(
+    "This does not stop voting. But if the server is lost now, so is everything since the last "
+    "backup that is kept elsewhere."
+)
 _BACKUPS = _Words(
     _("Your backups have stopped"),
     _("Backups work again"),
@@ -70,7 +73,7 @@ _BACKUPS = _Words(
 _BACKUP_DISK = _Words(
     _("The disk for backups is running out of space"),
     _("The disk for backups has enough space again"),
-    _("Voting goes on, but backups stop when that disk is full."),
+    _("This does not stop voting, but backups stop when that disk is full."),
     _DISK.cure,
 )
 _NO_BACKUP = _Words(
@@ -186,7 +189,7 @@ def compose_test(organisation: Organisation) -> Mail:
     """Return the mail that shows who gets alerts."""
     gettext = translations(organisation.language).gettext
     title = gettext(_("Test of the alerts"))
-    text = _("Nothing is wrong. You get one e-mail when a problem begins, and one when it ends.")
+    text = _("This is only a test. You get one e-mail when a problem begins, and one when it ends.")
     return _mail(organisation, title, title, [gettext(text)])
 
 

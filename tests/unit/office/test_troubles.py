@@ -11,6 +11,7 @@ from threading import Event, Thread
 
 import pytest
 
+from quorate_cli.main import main
 from quorate_client import LocalError
 from quorate_office.disk_space import LOW_DISK_BYTES
 from quorate_office.mail_account import MailAccount, SettingError
@@ -176,6 +177,20 @@ def test_the_settings_stay_out_of_the_file_that_earlier_releases_read(tmp_path):
     assert saved == AlertSettings(("c@example.org",), "https://ping.example.org/secret")
     assert "secret" not in repr(saved)
     assert (tmp_path / FILE_NAME).read_bytes() == before
+
+
+def test_the_command_sets_them_and_never_shows_the_heartbeat(tmp_path, capsys):
+    (url := tmp_path / "url").write_text("https://ping.example.org/secret\n")
+    words = ["organisation", "set", "--folder", str(tmp_path)]
+    assert main([*words, "--name", "Club", "--alerts-to", "nobody"]) == 2
+    assert main([*words, "--heartbeat-from", "https://ping.example.org/secret"]) == 2
+    assert Organisation.load(tmp_path).name == ""
+    assert main([*words, "--alerts-to", "a@example.org", "--heartbeat-from", str(url)]) == 0
+    shown = "".join(capsys.readouterr())
+    assert ("a@example.org" in shown, "/secret" in shown) == (True, False)
+    assert load_alerts(tmp_path).heartbeat_host == "ping.example.org"
+    assert main([*words, "--no-heartbeat"]) == 0
+    assert load_alerts(tmp_path) == AlertSettings(("a@example.org",))
 
 
 @pytest.mark.parametrize(

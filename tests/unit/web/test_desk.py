@@ -31,6 +31,8 @@ from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
 from quorate_counting.rules import Majority
 from quorate_office.election_toml import read_election_file
+from quorate_office.mail_account import MailAccount
+from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed import announcing
 from quorate_office.sealed.setup_folder import SetupFolder, Step
@@ -54,6 +56,7 @@ from quorate_web.server.settings import Settings
 from support.actions import FEE
 from support.cluster import eventually
 from support.fake_admin_cluster import OfficeStandIn
+from support.mail_server import MailServer
 from support.pages.election_form import shown
 from support.photos import portrait
 from support.sealed import SealedElection
@@ -67,6 +70,7 @@ LUNCH = Definition(
     "Lunch", (Question("q1", "What?", ("soup", "pie"), "plurality"),), ("g",), ENDS_US
 )
 BDI = "</?bdi[^>]*>"
+ALERTS = "/settings/alerts"
 LIST = "name,group\nAda,members\nBob,members\n"
 
 
@@ -112,6 +116,31 @@ def test_the_first_page_warns_when_backups_have_stopped(desk, cluster) -> None:
     for hours, is_shown in {2: False, 3: True}.items():
         node.clock.FromSeconds(1000 + hours * 3600)
         assert ("Your backups have stopped" in desk.get("/").text) == is_shown
+
+
+def test_the_first_page_names_a_dead_node_and_says_if_nobody_is_told(desk, cluster) -> None:
+    cluster.nodes = [NodeStatus(name=name, reachable=True, ready=True) for name in ("n1", "n2")]
+    assert "Nobody gets an e-mail" not in desk.get("/").text
+    cluster.nodes.append(NodeStatus(name="n3"))
+    page = desk.get("/").text
+    assert "Server n3 does not answer." in page
+    assert "Nobody gets an e-mail" in page
+
+
+def test_alerts_are_tested_and_the_heartbeat_is_never_shown(desk, tmp_path) -> None:
+    with MailServer() as server:
+        Organisation("Club", mail=MailAccount(server.url, sender="vote@example.org")).save(tmp_path)
+        assert "Alerts go to: vote@example.org" in re.sub(BDI, "", desk.get(ALERTS).text)
+        form = {"alerts_to": "a@example.org, b@example.org", "do": "test"}
+        assert "the test was sent" in desk.post(ALERTS, data=form).text
+        server.script["RCPT", "a@example.org"].append("550 5.1.1 no such user")
+        assert "no such user" in desk.post(ALERTS, data=form).text
+    assert server.recipients == ["a@example.org", "b@example.org", "b@example.org"]
+    for to, status in {"nobody": 422, "": 200}.items():
+        page = desk.post(ALERTS, data={"alerts_to": to, "heartbeat": f"{HERE}/unguessable"})
+        assert (page.status_code, "unguessable" in page.text) == (status, False)
+    assert "Stop the heartbeat" in desk.post(ALERTS, data={"do": "save"}).text
+    assert "Stop the heartbeat" not in desk.post(ALERTS, data={"remove_heartbeat": "yes"}).text
 
 
 def test_a_cookie_opens_nothing_from_another_users_program(
