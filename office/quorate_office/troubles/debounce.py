@@ -3,8 +3,8 @@
 Rule 1. A trouble begins once it was seen for a while, and ends once it was gone for a while without
         a break. So a restart is no trouble, and a node that keeps crashing is one.
 Rule 2. Time is counted in looks. So none passes while a laptop sleeps, or when a clock is set.
-Rule 3. A change that is due takes along those that are a third of the way there, so that one cause
-        makes one mail.
+Rule 3. A change that is due takes along those that are a third of the way there, and waits a
+        little for younger ones. So one cause makes one mail.
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -23,7 +23,7 @@ _LOOKS_TO_BEGIN = {
     Kind.OFF_SITE: 13,
     Kind.NO_BACKUP: 91,  # an operator may still be setting them up
 }
-_ALONG = 1 / 3
+_ALONG, _OVERDUE = 1 / 3, 1.25
 
 
 class Sighting(NamedTuple):
@@ -78,6 +78,8 @@ class Sightings:
         """Return the troubles that begin now, and those that end."""
         new = [it for key, it in self.seen.items() if key not in begun and key not in self.gone]
         over = {key: self.gone.get(key, 0) / LOOKS for key in begun}
-        if all(each < 1 for each in (*(it.progress for it in new), *over.values())):
+        progress = [*(it.progress for it in new), *over.values()]
+        has_young = any(0 < each < _ALONG for each in progress)
+        if max(progress, default=0) < (_OVERDUE if has_young else 1):
             return [], []
         return [it for it in new if it.progress >= _ALONG], [k for k in over if over[k] >= _ALONG]
