@@ -47,7 +47,8 @@ def site_validity(site: str) -> Validity | None:
             connection = HTTPSConnection(host, parts.port, timeout=TIMEOUT_S, context=context)
             with deadline(connection, TIMEOUT_S):
                 connection.connect()
-                found = x509.load_der_x509_certificate(connection.sock.getpeercert(True))
+                shown = connection.sock.getpeercert(binary_form=True)
+            found = x509.load_der_x509_certificate(shown or b"")
             return Validity(found.not_valid_before_utc, found.not_valid_after_utc)
     return None
 

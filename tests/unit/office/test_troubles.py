@@ -145,7 +145,7 @@ def test_a_disk_at_its_threshold_does_not_flap():
 
 def test_one_cause_makes_one_mail():
     full, both = replace(WELL, disk=disk(0)), replace(DEAD, disk=disk(0))
-    sent = mails(full, full, *[both] * 20, DEAD, DEAD, *[WELL] * 20)
+    sent = mails(*[full] * 6, *[both] * 20, *[DEAD] * 6, *[WELL] * 20)
     assert sent == [({DISK, DOWN}, set()), (set(), {DISK, DOWN})]
 
 
