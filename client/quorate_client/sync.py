@@ -199,6 +199,7 @@ class Client:
     read_as = _blocking(AsyncClient.read_as)
     read_records = _blocking(AsyncClient.read_records)
     record_backup = _blocking(AsyncClient.record_backup)
+    report_scheduler = _blocking(AsyncClient.report_scheduler)
     record_dispute = _blocking(AsyncClient.record_dispute)
     register_voter = _blocking(AsyncClient.register_voter)
     remove_member = _blocking(AsyncClient.remove_member)

@@ -1,11 +1,11 @@
 """The age of the last scheduled backup, as the nodes report it to officers."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import Self
 
-from quorate_proto.v1.cluster_pb2 import NodeStatus
+from quorate_proto.v1.cluster_pb2 import DiskSpace, NodeStatus
 
 GRACE = timedelta(minutes=1)
 
@@ -29,6 +29,8 @@ class OffSiteStatus:
     interval: timedelta = timedelta()
     age: timedelta = timedelta()
     problem: str = ""
+    copier: str = ""
+    """The name of the scheduler that copies, while that works."""
 
     @classmethod
     def of(cls, node: NodeStatus) -> Self | None:
@@ -40,12 +42,17 @@ class OffSiteStatus:
             return cls(problem=copy.problem)
         last = copy.time.ToDatetime(UTC)
         age = node.clock.ToDatetime(UTC) - last
-        return cls(last, copy.interval.ToTimedelta(), age, copy.problem)
+        return cls(last, copy.interval.ToTimedelta(), age, copy.problem, copy.copier)
+
+    @property
+    def is_overdue(self) -> bool:
+        """Whether backups were copied there, and the newest is old."""
+        return self.age > max_age(self.interval)
 
     @property
     def is_current(self) -> bool:
         """Whether a recent backup is there, and copying works."""
-        return self.last is not None and not self.problem and self.age <= max_age(self.interval)
+        return self.last is not None and not self.problem and not self.is_overdue
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,21 +63,34 @@ class BackupStatus:
     interval: timedelta = timedelta()
     age: timedelta = timedelta()
     off_site: OffSiteStatus | None = None
+    problem: str = ""
+    """Why a scheduler's last backup failed. It is empty if none did."""
+    disk: DiskSpace | None = None
+    """The fullest of the disks that backups are written to."""
 
     @classmethod
     def of(cls, nodes: Iterable[NodeStatus]) -> Self:
         """Return the most recent of the nodes' reports, each by that node's own clock."""
-        reports = (
+        told = [node for node in nodes if node.HasField("last_backup")]
+        if not told:
+            return cls()
+        backups = (
             cls(
                 node.last_backup.time.ToDatetime(UTC),
                 node.last_backup.interval.ToTimedelta(),
                 node.clock.ToDatetime(UTC) - node.last_backup.time.ToDatetime(UTC),
-                OffSiteStatus.of(node),
             )
-            for node in nodes
-            if node.HasField("last_backup")
+            for node in told
+            if node.last_backup.HasField("time")
         )
-        return min(reports, key=lambda report: report.age, default=cls())
+        latest = min(told, key=lambda it: it.clock.seconds - it.last_backup.report_time.seconds)
+        report = latest.last_backup
+        return replace(
+            min(backups, key=lambda backup: backup.age, default=cls()),
+            off_site=OffSiteStatus.of(latest),
+            problem=report.problem,
+            disk=report.disk if report.HasField("disk") else None,
+        )
 
     @property
     def is_overdue(self) -> bool:

@@ -23,8 +23,11 @@ from quorate_cli.linux_only import require_linux
 from quorate_cli.options.backups import (
     BackupsOption,
     ClusterKeyOption,
+    backup_source,
     receipt_keys_for,
     restored_key_lines,
+    shown_path,
+    source_argument,
 )
 from quorate_cli.options.common import (
     FolderArgument,
@@ -105,7 +108,7 @@ def backup(
 
 def restore(  # noqa: PLR0913  one argument per option
     file: Annotated[
-        Path, file_argument("FILE", "The backup, or a folder of scheduled ones for the newest.")
+        str, source_argument("FILE", "The backup, or a folder of scheduled ones for the newest.")
     ],
     directory: NewFolderArgument,
     *,
@@ -152,16 +155,18 @@ def restore(  # noqa: PLR0913  one argument per option
 
     Example: quorate restore backups cluster2 --key backup.key --desk-folder desk2
 
+    Example: quorate restore off-site cluster2 --key backup.key --desk-folder desk2
+
     Example: quorate restore monday.backup cluster2
     """
     ports = Ports(client_port, officer_port, peer_port, metrics_port)
     plan = plan_from_options(nodes, node, ports, host, lab=lab)
-    newer = None
+    source, newer = backup_source(file), None
     if compare is not None:
-        made = open_backup(file, None if key is None else load_identity(key)).backup
+        made = open_backup(source, None if key is None else load_identity(key)).backup
         newer = changes_since(made, summarize_backup(made), Profile.load(compare))
     done = recovery.restore(
-        file, directory, plan, key=key, desk_folder=desk_folder, registrar=registrar
+        source, directory, plan, key=key, desk_folder=desk_folder, registrar=registrar
     )
     if not as_json:
         console.warn(*plan.warnings)
@@ -235,7 +240,7 @@ def backup_json(backup: Backup) -> dict[str, object]:
     """Return a backup's header as JSON data."""
     header = backup.header
     return {
-        "file": str(backup.path.absolute()),
+        "file": shown_path(backup.path),
         "cluster_id": header.cluster_id,
         "made_time": format_iso(created_at(backup)),
         "node": header.node_name,

@@ -11,7 +11,14 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands.backup import OFFICE_LOCKED, contents_json, pluralize, summary_lines
-from quorate_cli.options.backups import ClusterKeyOption, receipt_keys_for
+from quorate_cli.options.backups import (
+    ClusterKeyOption,
+    ask_target,
+    backup_source,
+    receipt_keys_for,
+    shown_path,
+    source_argument,
+)
 from quorate_cli.options.common import (
     JsonOption,
     Settings,
@@ -35,8 +42,9 @@ from quorate_operations.backups.desk import (
     has_desk_folder,
     write_desk,
 )
-from quorate_operations.backups.folder import StoredBackup, find_backups
+from quorate_operations.backups.folder import StoredBackup
 from quorate_operations.backups.keys import ensure_backup_key, load_identity
+from quorate_operations.backups.off_site import check_target, noted_problem
 from quorate_operations.backups.schedule import (
     MAX_INTERVAL,
     MAX_KEEP,
@@ -44,8 +52,9 @@ from quorate_operations.backups.schedule import (
     Schedule,
     load_schedule,
 )
-from quorate_operations.backups.scheduler import BackupMade, Scheduler
-from quorate_operations.backups.source import open_backup, with_desk
+from quorate_operations.backups.scheduler import BackupMade, CopyFailed, CopyMade, Scheduler
+from quorate_operations.backups.source import backups_in, open_backup, with_desk
+from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.cluster_folder import BACKUP_KEY, BACKUP_RECIPIENT, remote_hosts
 from quorate_operations.processes.spawn import handle_signals, wait_first
 from quorate_operations.recovery.inspect import summarize_backup
@@ -53,8 +62,9 @@ from quorate_operations.recovery.inspect import summarize_backup
 app = typer.Typer(help="Make, list and check scheduled, encrypted backups.")
 
 BackupsArgument = Annotated[Path, file_argument("FOLDER", "The folder of the backups.")]
+StoredArgument = Annotated[str, source_argument("FOLDER", "The folder of the backups.")]
 SourceArgument = Annotated[
-    Path, file_argument("BACKUP", "A scheduled backup, or their folder for the newest.")
+    str, source_argument("BACKUP", "A scheduled backup, or their folder for the newest.")
 ]
 
 
@@ -128,6 +138,8 @@ def run(  # noqa: PLR0913  one argument per option
     For the operator. Each backup has the nodes' receipt keys, and is verified before older ones are
     pruned. When a plain election closes, a new backup replaces those made while it was open.
 
+    With QUORATE_BACKUP_OFF_SITE in the environment, backups are also copied to that target.
+
     Example: quorate backups run backups --desk-folder desk
     """
     cluster = _cluster_folder(settings)
@@ -147,21 +159,49 @@ def run(  # noqa: PLR0913  one argument per option
             "this needs the operator's certificate; use a --cluster folder that has it"
         )
     recipient = recipient or cluster / BACKUP_RECIPIENT
-    scheduler = Scheduler(settings.folder(), folder, recipient, schedule, settings.timeout_s)
+    try:
+        target = Target.from_environment()
+    except LocalError as error:
+        raise typer.BadParameter(str(error), param_hint=ENVIRONMENT) from None
+    scheduler = Scheduler(
+        settings.folder(), folder, recipient, schedule, settings.timeout_s, off_site=target
+    )
     scheduler.prepare()
     if once:
-        made = event_loop.run(scheduler.once())
-        console.warn(*made.warnings)
-        console.print_result(_made_json(made), _made_line(made), as_json=settings.json)
+        _run_once(scheduler, as_json=settings.json)
     else:
         event_loop.run(_run_until_signal(scheduler, as_json=settings.json))
+
+
+def _run_once(scheduler: Scheduler, *, as_json: bool) -> None:
+    events: list[object] = []
+    made = event_loop.run(scheduler.once(events.append))
+    console.warn(*made.warnings)
+    document, lines = _made_json(made), [_made_line(made)]
+    for event in events:
+        if isinstance(event, CopyFailed):
+            raise CopyFailed(f"{made.backup.path} was written, but not copied to {event}")
+        if isinstance(event, CopyMade):
+            document["off_site"] = _copied_json(event)
+            lines.append(_copied_line(event))
+    console.print_result(document, *lines, as_json=as_json)
 
 
 async def _run_until_signal(scheduler: Scheduler, *, as_json: bool) -> None:
     output, errors = TolerantConsole(sys.stdout), TolerantConsole(sys.stderr)
 
-    def report(event: BackupMade | QuorateError) -> None:
-        if isinstance(event, QuorateError):
+    def report(event: BackupMade | CopyMade | QuorateError) -> None:
+        if isinstance(event, CopyMade):
+            if as_json:
+                output.write_raw(json.dumps({"event": "copied", **_copied_json(event)}))
+            else:
+                output.print_line(_copied_line(event))
+        elif isinstance(event, CopyFailed):
+            if as_json:
+                output.write_raw(json.dumps({"event": "copy_failed", "message": str(event)}))
+            else:
+                errors.print_line(f"error: backups are not copied off-site, trying again: {event}")
+        elif isinstance(event, QuorateError):
             if as_json:
                 output.write_raw(json.dumps({"event": "failed", "message": str(event)}))
             else:
@@ -184,6 +224,15 @@ def _made_line(made: BackupMade) -> str:
     return f"written and verified: {made.backup.path} ({keys}){deleted}"
 
 
+def _copied_line(copy: CopyMade) -> str:
+    deleted = f"; deleted {pluralize(copy.deleted, 'older file')} there" if copy.deleted else ""
+    return f"copied and verified: {copy.target}/{copy.backup.path.name}{deleted}"
+
+
+def _copied_json(copy: CopyMade) -> dict[str, object]:
+    return {"target": str(copy.target), "name": copy.backup.path.name, "deleted": copy.deleted}
+
+
 def _made_json(made: BackupMade) -> dict[str, object]:
     return {
         **_stored_json(made.backup),
@@ -195,7 +244,7 @@ def _made_json(made: BackupMade) -> dict[str, object]:
 
 def _stored_json(backup: StoredBackup) -> dict[str, object]:
     return {
-        "file": str(backup.path.absolute()),
+        "file": shown_path(backup.path),
         "made_time": format_iso(backup.made),
         "cluster": backup.cluster,
         "plain_election_open": backup.plain_election_open,
@@ -203,27 +252,28 @@ def _stored_json(backup: StoredBackup) -> dict[str, object]:
 
 
 @app.command("list")
-def list_command(folder: BackupsArgument, *, as_json: JsonOption = False) -> None:
+def list_command(folder: StoredArgument, *, as_json: JsonOption = False) -> None:
     """List the scheduled backups in a folder, the newest last.
 
     Example: quorate backups list backups
     """
-    backups = find_backups(folder)[::-1]
+    source = backup_source(folder)
+    backups, base = backups_in(source)[::-1], source if isinstance(source, Path) else Path()
     if as_json:
         console.print_json({"backups": [_stored_json(each) for each in backups]})
     elif backups:
         rows = [
-            (format_iso(each.made), each.cluster, str(each.path.relative_to(folder)))
+            (format_iso(each.made), each.cluster, str(each.path.relative_to(base)))
             for each in backups
         ]
         console.print_table(("made", "cluster", "file"), rows)
     else:
-        console.print_line(f"{folder} has no backup")
+        console.print_line(f"{source} has no backup")
 
 
 @app.command()
 def check(
-    folder: BackupsArgument,
+    folder: StoredArgument,
     *,
     key: Annotated[
         Path | None,
@@ -246,11 +296,16 @@ def check(
     """
     limit = _duration(max_age, "--max-age", MAX_KEEP)
     identity = None if key is None else load_identity(key)
-    report = check_backups(folder, identity, latest_only=latest, limit=limit)
+    source = backup_source(folder)
+    report = check_backups(source, identity, latest_only=latest, limit=limit)
+    not_copied = noted_problem(source) if isinstance(source, Path) else ""
+    if not_copied and not as_json:
+        console.warn(f"backups are not copied off-site: {not_copied}")
     document: dict[str, object] = {
         "ok": not report.problems,
         "problems": list(report.problems),
         "backups": [_stored_json(each) for each in report.checked],
+        "off_site_problem": not_copied or None,
     }
     lines = [f"problem: {problem}" for problem in report.problems]
     if not report.problems:
@@ -273,6 +328,20 @@ def check(
     console.print_result(document, *lines, as_json=as_json)
     if report.problems:
         raise typer.Exit(QuorateError.exit_code)
+
+
+@app.command("check-target")
+def check_target_command(*, as_json: JsonOption = False) -> None:
+    """Test an off-site target: write a small file, read it back, and delete it.
+
+    Takes the target from QUORATE_BACKUP_OFF_SITE, or asks for it. Needs no cluster.
+
+    Example: quorate backups check-target
+    """
+    target = ask_target()
+    check_target(target)
+    line = f"{target} works: a file was written, read back and deleted"
+    console.print_result({"ok": True, "target": str(target)}, line, as_json=as_json)
 
 
 @app.command()
@@ -338,13 +407,14 @@ def restore_desk(
     Example: quorate backups restore-desk backups desk --key cluster/backup.key
     """
     identity = load_identity(key)
-    opened = open_backup(source, identity)
+    backups = backup_source(source)
+    opened = open_backup(backups, identity)
     state = None if has_desk_folder(opened.files) else summarize_backup(opened.backup)
-    archive = with_desk(opened, source, identity, state.recovery_key if state else b"")
+    archive = with_desk(opened, backups, identity, state.recovery_key if state else b"")
     if archive is None and state and state.office_revision:
-        raise LocalError(f"{source}: {OFFICE_LOCKED}")
+        raise LocalError(f"{backups}: {OFFICE_LOCKED}")
     if archive is None:
-        raise LocalError(f"{source}: the backup has no desk; it was made without --desk-folder")
+        raise LocalError(f"{backups}: the backup has no desk; it was made without --desk-folder")
     files = files_to_restore(archive.files, folder, with_registrar=True)
     write_desk(files, folder)
     lines = [f"restored {pluralize(len(files), 'file')} to {folder}, from {archive.backup.path}"]
@@ -353,5 +423,5 @@ def restore_desk(
     if any(path.parent == folder / REGISTRAR for path in files):
         lines.append(f"{folder / REGISTRAR} has the registrar's key: give it to --cluster")
     lines.append("keys that open elections are in no backup: restore them from their own copies")
-    document = {"backup": str(archive.backup.path.absolute()), "files": list(map(str, files))}
+    document = {"backup": shown_path(archive.backup.path), "files": list(map(str, files))}
     console.print_result(document, *lines, as_json=as_json)

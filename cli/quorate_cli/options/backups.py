@@ -1,21 +1,37 @@
 """Options of the commands that read scheduled backups."""
 
+import os
 from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Annotated
 
-from quorate_cli.options.common import file_option
+import typer
+
+from quorate_cli.options.common import file_name, file_option
+from quorate_cli.options.prompts import ask_secret, in_terminal
 from quorate_cli.output import console
 from quorate_client import LocalError, Profile
+from quorate_operations.backups.folder import NAME
+from quorate_operations.backups.off_site import LABEL, OffSiteFolder
 from quorate_operations.backups.receipt_keys import KeySource
+from quorate_operations.backups.source import Source
+from quorate_operations.backups.target import ENVIRONMENT, Target, is_target
+
+OFF_SITE_HELP = f"`{LABEL}` is the target in {ENVIRONMENT}, or asks for it."
+
+
+def source_argument(metavar: str, description: str) -> object:
+    """Declare an argument for `backup_source`."""
+    return typer.Argument(metavar=metavar, help=f"{description} {OFF_SITE_HELP}")
+
 
 BackupsOption = Annotated[
-    Path | None,
-    file_option(
+    str | None,
+    typer.Option(
         "--backups",
-        "A scheduled backup or their folder, from which a new disk gets its receipt key. Default: "
-        "`backups` beside the cluster's folder, if it exists.",
-        "PATH",
+        metavar="PATH",
+        help="A scheduled backup or their folder, from which a new disk gets its receipt key. "
+        f"{OFF_SITE_HELP} Default: `backups` beside the cluster's folder, if it exists.",
     ),
 ]
 ClusterKeyOption = Annotated[
@@ -24,14 +40,46 @@ ClusterKeyOption = Annotated[
 ]
 
 
+def ask_target() -> Target:
+    """Return the off-site target in the environment, or prompt for it without echo."""
+    if target := Target.from_environment():
+        return target
+    if not in_terminal():
+        raise typer.BadParameter(
+            f"cannot ask for the off-site target without a terminal; set {ENVIRONMENT}"
+        )
+    return Target.parse(ask_secret("the off-site target (it is not shown): "))
+
+
+def backup_source(text: str) -> Source:
+    """Return the backups that an argument names. A path that exists is always taken as one."""
+    path = file_name(text)
+    if os.path.lexists(path):
+        return path
+    if path == LABEL:
+        return OffSiteFolder(ask_target())
+    if path.parent == LABEL:
+        return OffSiteFolder(ask_target(), path.name)
+    if not is_target(text):
+        return path
+    file = NAME.search(text)
+    chosen = file[0] if file else ""
+    return OffSiteFolder(Target.parse(text.replace(f"/{chosen}", "") if file else text), chosen)
+
+
+def shown_path(path: Path) -> str:
+    """Return a backup's path for JSON, as a command takes it from any folder."""
+    return str(path if path.parent == LABEL and not LABEL.exists() else path.absolute())
+
+
 def receipt_keys_for(
-    directory: Path, names: Collection[str], backups: Path | None, key: Path | None
+    directory: Path, names: Collection[str], backups: str | None, key: Path | None
 ) -> Mapping[str, bytes]:
     """Return the private receipt keys of those nodes that the backups have.
 
     Raises LocalError if the backups were named, and have none of them.
     """
-    source = KeySource.find(directory, backups, key)
+    source = KeySource.find(directory, None if backups is None else backup_source(backups), key)
     if source is None or not names:
         return {}
     try:
@@ -43,8 +91,8 @@ def receipt_keys_for(
         return {}
     if backups is not None and not keys:
         raise LocalError(
-            f"{backups} has no receipt key of {' or '.join(names)} in this cluster; name other"
-            " backups, or leave out --backups"
+            f"{source.backups} has no receipt key of {' or '.join(names)} in this cluster; name"
+            " other backups, or leave out --backups"
         )
     return keys
 

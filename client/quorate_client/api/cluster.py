@@ -31,6 +31,8 @@ from quorate_proto.v1.backup_pb2 import (
     RecordBackupRequest,
 )
 from quorate_proto.v1.backup_pb2_grpc import BackupServiceStub
+from quorate_proto.v1.cluster_pb2 import ReportSchedulerRequest
+from quorate_proto.v1.cluster_pb2_grpc import ClusterServiceStub
 from quorate_proto.v1.members_pb2 import Member
 from quorate_proto.v1.members_pb2_grpc import MemberServiceStub
 
@@ -188,6 +190,10 @@ class ClusterApi(ClientBase):
         request = RecordBackupRequest(receipt_keys=receipt_keys)
         request.interval.FromTimedelta(interval)
         await self._ask_each(lambda channel: BackupServiceStub(channel).RecordBackup, request)
+
+    async def report_scheduler(self, report: ReportSchedulerRequest) -> None:
+        """Tell each node that answers how a backup scheduler is doing (operator)."""
+        await self._ask_each(lambda channel: ClusterServiceStub(channel).ReportScheduler, report)
 
     async def _ask_each(self, method: Method[Q, A], request: Q) -> list[A]:
         """Send a request once to every known endpoint, and return the responses that arrive."""

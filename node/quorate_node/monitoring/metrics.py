@@ -313,6 +313,11 @@ def _backup_metrics(last: LastBackup) -> Iterable[Metric]:
     yield _gauge("quorate_backup_timestamp_seconds", help_text, last.time.seconds)
     help_text = "The time between scheduled backups."
     yield _gauge("quorate_backup_interval_seconds", help_text, last.interval.seconds)
+    copy = last.off_site
+    help_text = "When the newest off-site backup was made; 0 if this node knows of none."
+    yield _gauge("quorate_backup_off_site_timestamp_seconds", help_text, copy.time.seconds)
+    help_text = "1 if the last attempt to copy backups off-site failed."
+    yield _gauge("quorate_backup_off_site_failing", help_text, bool(copy.problem))
 
 
 def _gauge(name: str, help_text: str, value: float) -> Metric:

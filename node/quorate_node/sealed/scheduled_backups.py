@@ -1,12 +1,17 @@
-"""A node's part in scheduled backups: its encrypted receipt key, and the time of the last one.
+"""A node's part in scheduled backups: its encrypted receipt key, and how the schedulers are doing.
 
 Rule 1: the key is encrypted only to the recipient in the node's own folder, never to one that a
 caller names. Otherwise an operator's certificate would be enough to sign for a majority.
 Rule 2: the recipient's file is read at each use, so adding it needs no restart.
+Rule 3: several schedulers may report. Each counts until it has been silent for REPORT_LIFE_S while
+others report. Off-site copying works if it works for any of them.
 """
 
+import time
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
+from threading import Lock
 
 from cryptography.hazmat.primitives.serialization import NoEncryption
 from google.protobuf.message import DecodeError
@@ -15,10 +20,13 @@ from quorate_common import age
 from quorate_common.files.reading import KIB, read_bytes
 from quorate_common.files.writing import atomic_write
 from quorate_node.sealed import receipt_key
-from quorate_proto.v1.cluster_pb2 import LastBackup
+from quorate_proto.v1.cluster_pb2 import LastBackup, OffSiteCopy, ReportSchedulerRequest
 
 LAST_BACKUP = "last-backup"
-MAX_FILE_BYTES = 4 * KIB
+MAX_FILE_BYTES = 8 * KIB
+MAX_REPORT_BYTES = 2 * KIB
+MAX_SCHEDULERS = 32
+REPORT_LIFE_S = 75.0
 
 
 class ScheduledBackups:
@@ -28,8 +36,10 @@ class ScheduledBackups:
         self._data = data
         self._recipient_file = recipient_file
         self._last_file = data / receipt_key.FOLDER / LAST_BACKUP
+        self._lock = Lock()
+        self._reports: dict[str, tuple[float, ReportSchedulerRequest]] = {}
         self.last: LastBackup | None = None
-        """The last verified backup that this node was told of."""
+        """The last verified backup that this node was told of, and the schedulers' reports."""
         with suppress(OSError, DecodeError):
             self.last = LastBackup.FromString(read_bytes(self._last_file, MAX_FILE_BYTES))
 
@@ -46,9 +56,59 @@ class ScheduledBackups:
         key = receipt_key.load_or_create_key(self._data)
         return age.encrypt(recipient, receipt_key.to_pem(key, NoEncryption()))
 
-    def record(self, last: LastBackup, copied_key: bytes | None) -> None:
+    def record(self, interval_s: int, copied_key: bytes | None) -> None:
         """Remember a backup, and the receipt key of which it has a copy. Raises OSError."""
-        self.last = last
-        atomic_write(self._last_file, last.SerializeToString())
+        with self._lock:
+            last = LastBackup()
+            last.CopyFrom(self.last or last)
+            last.time.GetCurrentTime()
+            last.interval.FromSeconds(interval_s)
+            self.last = last
+            atomic_write(self._last_file, last.SerializeToString())
         if copied_key is not None:
             receipt_key.mark_exported(self._data, copied_key)
+
+    def take_report(self, report: ReportSchedulerRequest) -> None:
+        """Merge a scheduler's report into `last`."""
+        with self._lock:
+            now, before = time.monotonic(), self.last or LastBackup()
+            self._reports.pop(report.scheduler, None)
+            self._reports[report.scheduler] = now, report
+            latest = list(self._reports.items())[-MAX_SCHEDULERS:]
+            self._reports = {name: it for name, it in latest if now - it[0] <= REPORT_LIFE_S}
+            self.last = last = _merge(before, [each for _, each in self._reports.values()])
+            if (last.off_site, last.problem) != (before.off_site, before.problem):
+                with suppress(OSError):  # the next report restores it after a restart
+                    atomic_write(self._last_file, last.SerializeToString())
+
+
+def is_valid_report(report: ReportSchedulerRequest) -> bool:
+    """Return whether a report is small, and every reader can convert its times."""
+    try:
+        report.off_site.time.ToDatetime()
+        report.off_site.interval.ToTimedelta()
+    except (ValueError, OverflowError):
+        return False
+    return report.ByteSize() <= MAX_REPORT_BYTES
+
+
+def _merge(before: LastBackup, reports: Sequence[ReportSchedulerRequest]) -> LastBackup:
+    disks = [each.disk for each in reports if each.disk.total_bytes]
+    copies = [each.off_site for each in reports if each.HasField("off_site")]
+    last = LastBackup(
+        time=before.time if before.HasField("time") else None,
+        interval=before.interval,
+        problem=max(each.problem for each in reports),
+        disk=min(disks, key=lambda disk: disk.free_bytes / disk.total_bytes, default=None),
+        off_site=_best_copy(before.off_site, copies) if copies else None,
+    )
+    last.report_time.GetCurrentTime()
+    return last
+
+
+def _best_copy(before: OffSiteCopy, copies: Sequence[OffSiteCopy]) -> OffSiteCopy:
+    best = max(copies, key=lambda each: (each.copier, each.problem))
+    if best.copier:
+        return best
+    known = before.time if before.HasField("time") else None
+    return OffSiteCopy(time=known, interval=before.interval, problem=best.problem or before.problem)

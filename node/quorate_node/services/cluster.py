@@ -18,7 +18,7 @@ from quorate_node.cluster.status import StatusReporter
 from quorate_node.config import validate_address
 from quorate_node.errors import Refusal, SetupError, invalid
 from quorate_node.sealed.record.sync_task import RecordStore
-from quorate_node.sealed.scheduled_backups import ScheduledBackups
+from quorate_node.sealed.scheduled_backups import ScheduledBackups, is_valid_report
 from quorate_node.services.common import (
     Context,
     OfficerAuthorizer,
@@ -46,12 +46,18 @@ class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):
     """
 
     def __init__(
-        self, cluster_id: str, officers: OfficerAuthorizer, own: StatusReporter, peers: PeerMonitor
+        self,
+        cluster_id: str,
+        officers: OfficerAuthorizer,
+        own: StatusReporter,
+        peers: PeerMonitor,
+        scheduled: ScheduledBackups,
     ) -> None:
         self._cluster_id = cluster_id
         self._officers = officers
         self._own = own
         self._peers = peers
+        self._scheduled = scheduled
 
     @unary_rpc
     async def GetClusterStatus(
@@ -83,6 +89,16 @@ class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):
         within_s = call_timeout(context) if request.include_digest else None
         report = await self._own.report(digest_within_s=within_s)
         return cluster_pb2.GetNodeStatusResponse(node=report)
+
+    @unary_rpc
+    async def ReportScheduler(
+        self, request: cluster_pb2.ReportSchedulerRequest, context: Context
+    ) -> cluster_pb2.ReportSchedulerResponse:
+        self._officers.check(context, OPERATOR)
+        if not is_valid_report(request):
+            raise invalid("a report has at most 2 KiB, and a valid time and interval")
+        await asyncio.to_thread(self._scheduled.take_report, request)
+        return cluster_pb2.ReportSchedulerResponse()
 
 
 def _public_status(node: cluster_pb2.NodeStatus) -> cluster_pb2.NodeStatus:
@@ -237,12 +253,10 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
         self._officers.check(context, OPERATOR)
         if not 1 <= request.interval.seconds <= MAX_BACKUP_INTERVAL_S:
             raise invalid("interval must be a second to 31 days")
-        own, last = self._own, cluster_pb2.LastBackup()
-        last.time.GetCurrentTime()
-        last.interval.FromSeconds(request.interval.seconds)
+        own = self._own
         copied = own.receipt_key if own.receipt_key in request.receipt_keys else None
         try:
-            await asyncio.to_thread(self._scheduled.record, last, copied)
+            await asyncio.to_thread(self._scheduled.record, request.interval.seconds, copied)
         except OSError as error:
             problem = f"cannot record the backup: {error.strerror}"
             raise Refusal(grpc.StatusCode.UNAVAILABLE, problem) from None

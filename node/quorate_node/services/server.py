@@ -113,7 +113,7 @@ class ServiceSet:
         self._store = StoreService(config.cluster_id, application.store, officers)
         self._meetings = MeetingService(application, officers)
         self._roll = RollService(application, officers)
-        self._cluster = ClusterService(config.cluster_id, officers, own, peers)
+        self._cluster = ClusterService(config.cluster_id, officers, own, peers, sealed.backups)
         self._members = MemberService(MembershipAdmin(own, peers), officers)
         self._backups = BackupService(
             config.cluster_id, officers, own, sealed.record_store, sealed.backups

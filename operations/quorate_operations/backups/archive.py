@@ -15,12 +15,12 @@ import base64
 import io
 import json
 import zipfile
-from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Generator, Iterable, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
-from typing import IO, Any, Self, cast
+from typing import IO, Any, BinaryIO, Self, cast
 
 from quorate_client import Backup, LocalError
 from quorate_client.files.backup import BackupEncoder, parse_backup
@@ -65,22 +65,21 @@ class EncryptedKey:
         )
 
 
-class ArchiveWriter(BackupEncoder, Download):
-    """A context manager that writes an archive. An unfinished one leaves no file.
+class ArchiveEncoder(BackupEncoder):
+    """A context manager that makes an archive in memory, as `content`. Raises LocalError."""
 
-    Raises LocalError.
-    """
-
-    def __init__(self, path: Path, recipient: age.Recipient) -> None:
+    def __init__(self, recipient: age.Recipient) -> None:
         BackupEncoder.__init__(self)
-        Download.__init__(self, path)
+        self.content = bytearray()
         self._recipient = recipient
         self._attempt: _Attempt | None = None
+
+    def __enter__(self) -> Self:
+        return self
 
     def __exit__(self, *_: object) -> None:
         if self._attempt is not None:
             self._attempt.abandon()
-        super().__exit__()
 
     def finish(
         self,
@@ -88,7 +87,7 @@ class ArchiveWriter(BackupEncoder, Download):
         keys: Iterable[EncryptedKey],
         files: Iterable[tuple[str, bytes]],
     ) -> str:
-        """Add the manifest and `files`, and put the file in place. Return its SHA-256."""
+        """Add the manifest and `files`, and complete the archive. Return its SHA-256."""
         attempt = self._started()
         self._end()
         attempt.cluster.close()
@@ -124,6 +123,27 @@ class ArchiveWriter(BackupEncoder, Download):
     def _store(self, ciphertext: bytes) -> None:
         self._written.update(ciphertext)
         self._write(ciphertext)
+
+    def _write(self, data: bytes) -> None:
+        self.content += data
+
+    def _restart(self) -> None:
+        self.content.clear()
+
+    def _commit(self) -> None:
+        """Do nothing: `content` is complete."""
+
+
+class ArchiveWriter(Download, ArchiveEncoder):
+    """An encoder that writes to a file instead. An unfinished archive leaves no file."""
+
+    def __init__(self, path: Path, recipient: age.Recipient) -> None:
+        ArchiveEncoder.__init__(self, recipient)
+        Download.__init__(self, path)
+
+    def __exit__(self, *_: object) -> None:
+        ArchiveEncoder.__exit__(self)
+        Download.__exit__(self)
 
 
 class _Attempt:
@@ -170,10 +190,10 @@ def is_encrypted(path: Path) -> bool:
     return False
 
 
-def read_archive(path: Path, identity: age.Identity) -> Archive:
-    """Decrypt and verify a whole archive. Raises LocalError."""
-    try:
-        members = _decrypt(path, identity)
+def read_archive(path: Path, identity: age.Identity, content: bytes | None = None) -> Archive:
+    """Decrypt and verify a whole archive, from `content` if that is given. Raises LocalError."""
+    with _archive_errors(path):
+        members = _decrypt(path.open("rb") if content is None else io.BytesIO(content), identity)
         manifest = parse_json(members.pop(MANIFEST))
         if manifest["version"] > FORMAT_VERSION:
             raise LocalError(f"{path}: made by a newer version of Quorate; update this one")
@@ -183,6 +203,27 @@ def read_archive(path: Path, identity: age.Identity) -> Archive:
             tuple(map(EncryptedKey.from_json, manifest["receipt_keys"])),
             members,
         )
+
+
+def pack_files(files: Iterable[tuple[str, bytes]], recipient: age.Recipient) -> bytes:
+    """Return an archive that has only `files`, and no cluster."""
+    plaintext = io.BytesIO()
+    with zipfile.ZipFile(plaintext, "w") as archive:
+        for name, content in files:
+            archive.writestr(name, content)
+    return age.encrypt(recipient, plaintext.getvalue())
+
+
+def unpack_files(path: Path, identity: age.Identity, content: bytes) -> dict[str, bytes]:
+    """Reverse `pack_files`. Raises LocalError, which names `path`."""
+    with _archive_errors(path):
+        return _decrypt(io.BytesIO(content), identity)
+
+
+@contextmanager
+def _archive_errors(path: Path) -> Generator[None]:
+    try:
+        yield
     except OSError as error:
         raise read_error(path, error) from error
     except age.AgeError as error:
@@ -191,9 +232,9 @@ def read_archive(path: Path, identity: age.Identity) -> Archive:
         raise LocalError(f"{path}: not a backup that `quorate backups run` made") from None
 
 
-def _decrypt(path: Path, identity: age.Identity) -> dict[str, bytes]:
+def _decrypt(file: BinaryIO, identity: age.Identity) -> dict[str, bytes]:
     plaintext = io.BytesIO()
-    with path.open("rb") as file:
+    with file:
         plaintext.writelines(age.decrypt(identity, file))
     with zipfile.ZipFile(plaintext) as archive:
         if any(each.compress_type != zipfile.ZIP_STORED for each in archive.infolist()):

@@ -10,9 +10,10 @@ from quorate_client.validation import format_duration
 from quorate_common import age
 from quorate_office.backup_status import max_age
 from quorate_operations.backups.archive import Archive, read_archive
-from quorate_operations.backups.folder import StoredBackup, find_backups
+from quorate_operations.backups.folder import StoredBackup
 from quorate_operations.backups.receipt_keys import decrypt_key
-from quorate_operations.backups.schedule import load_schedule
+from quorate_operations.backups.schedule import Schedule, load_schedule
+from quorate_operations.backups.source import DamagedError, Source, backups_in, verify
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,7 +27,7 @@ class CheckReport:
 
 
 def check_backups(
-    folder: Path,
+    folder: Source,
     identity: age.Identity | None = None,
     *,
     latest_only: bool = False,
@@ -38,21 +39,19 @@ def check_backups(
     folder cannot be read.
     """
     now = datetime.now(UTC)
-    backups = find_backups(folder) if folder.exists() else []
+    backups = [] if isinstance(folder, Path) and not folder.exists() else backups_in(folder)
     if not backups:
         return CheckReport((), [f"{folder} has no backup; start `quorate backups run`"])
     backups = backups[:1] if latest_only else backups
-    problems = list(
-        _age_problems(
-            backups[0], now, limit or max_age(load_schedule(backups[0].path.parent)[0].every)
-        )
-    )
+    schedule = load_schedule(backups[0].path.parent)[0] if isinstance(folder, Path) else Schedule()
+    problems = list(_age_problems(backups[0], now, limit or max_age(schedule.every)))
     newest = None
     for each in backups:
         try:
-            archive = _verify(each, identity)
+            archive = _verify(folder, each, identity)
         except LocalError as error:
-            if each.path.exists():  # or else it was pruned meanwhile
+            exists = each.path.exists() if isinstance(folder, Path) else folder.has(each)
+            if exists:  # or else it was pruned meanwhile
                 problems.append(str(error))
         else:
             newest = archive if each == backups[0] else newest
@@ -69,12 +68,14 @@ def _age_problems(newest: StoredBackup, now: datetime, limit: timedelta) -> Iter
         )
 
 
-def _verify(backup: StoredBackup, identity: age.Identity | None) -> Archive | None:
-    if not backup.is_intact():
-        raise LocalError(f"{backup.path} is damaged; check the disk, and delete the file")
+def _verify(folder: Source, backup: StoredBackup, identity: age.Identity | None) -> Archive | None:
+    try:
+        content = verify(folder, backup)
+    except DamagedError as error:
+        raise LocalError(f"{error}; check the disk, and delete the file") from None
     if identity is None:
         return None
-    archive = read_archive(backup.path, identity)
+    archive = read_archive(backup.path, identity, content)
     for key in archive.receipt_keys:
         if key.recipient == str(identity.recipient):
             decrypt_key(key, identity, backup.path)

@@ -6,13 +6,13 @@ Rule 2: a backup gets its name only after it was synced and read back.
 Rule 3: a file with any other name is never touched.
 """
 
+import hashlib
 import os
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from hashlib import file_digest
 from pathlib import Path
 from typing import Self
 
@@ -29,8 +29,9 @@ CLOCK_SLACK = timedelta(minutes=5)
 """A backup that is dated further ahead was made under a wrong clock."""
 _CLUSTER_DIGITS, _CHECKSUM_DIGITS = 8, 16
 _TIME = "%Y%m%dT%H%M%SZ"
-_NAME = re.compile(
-    r"quorate-(\d{8}T\d{6}Z)-([0-9a-f]{8})-(\d{1,20})(-open)?-([0-9a-f]{16})\.zip\.age", re.ASCII
+NAME = re.compile(
+    r"quorate-(\d{8}T\d{6}Z)-([0-9a-f]{8})-(\d{1,20})(-open)?(-interim)?-([0-9a-f]{16})\.zip\.age",
+    re.ASCII,
 )
 
 
@@ -47,14 +48,30 @@ class StoredBackup:
     checksum: str
     """The first digits of the file's SHA-256."""
     path: Path
+    is_interim: bool = False
+    """Whether it was made between two regular backups, for the off-site target alone."""
+
+    @classmethod
+    def named(
+        cls, folder: Path, header: BackupHeader, sha256: str, made: datetime, *, interim: bool
+    ) -> Self:
+        """Give a new backup its name in `folder`. Raises LocalError."""
+        is_open = header.plain_election_open or not header.HasField("plain_election_open")
+        cluster, checksum = header.cluster_id[:_CLUSTER_DIGITS], sha256[:_CHECKSUM_DIGITS]
+        state = f"{header.forgotten}{'-open' * is_open}{'-interim' * interim}"
+        stored = cls.parse(folder / f"quorate-{made:{_TIME}}-{cluster}-{state}-{checksum}.zip.age")
+        if stored is None:
+            raise LocalError(f"{header.node_name} sent a backup without a valid cluster id")
+        return stored
 
     @classmethod
     def parse(cls, path: Path) -> Self | None:
         """Return the backup that a file's name describes, or None for any other name."""
-        if found := _NAME.fullmatch(path.name):
+        if found := NAME.fullmatch(path.name):
             with suppress(ValueError):
                 made = datetime.strptime(found[1], _TIME).replace(tzinfo=UTC)
-                return cls(made, found[2], int(found[3]), bool(found[4]), found[5], path)
+                is_open, is_interim = bool(found[4]), bool(found[5])
+                return cls(made, found[2], int(found[3]), is_open, found[6], path, is_interim)
         return None
 
     def is_of(self, cluster_ids: Collection[str]) -> bool:
@@ -64,6 +81,10 @@ class StoredBackup:
     def is_from_future(self) -> bool:
         """Return whether this machine's clock is wrong, or was wrong where the backup was made."""
         return self.made > datetime.now(UTC) + CLOCK_SLACK
+
+    def matches(self, content: bytes) -> bool:
+        """Return whether `content` matches the checksum in the name."""
+        return hashlib.sha256(content).hexdigest().startswith(self.checksum)
 
     def is_intact(self) -> bool:
         """Return whether the file matches the checksum in its name. Raises LocalError."""
@@ -80,9 +101,14 @@ def list_backups(folder: Path) -> list[StoredBackup]:
 def find_backups(folder: Path) -> list[StoredBackup]:
     """Return the backups in a folder and its subfolders, the newest first. Raises LocalError.
 
-    Subfolders may hold copies from several machines. Backups from the future come last.
+    Subfolders may hold copies from several machines.
     """
     backups = [*list_backups(folder), *filter(None, map(StoredBackup.parse, folder.glob("*/*")))]
+    return newest_first(backups)
+
+
+def newest_first(backups: Iterable[StoredBackup]) -> list[StoredBackup]:
+    """Sort backups. Those from the future come last."""
     return sorted(backups, key=lambda each: (not each.is_from_future(), each), reverse=True)
 
 
@@ -98,17 +124,11 @@ def accept_incoming(folder: Path, header: BackupHeader, sha256: str, now: dateti
     made, times = now.replace(microsecond=0), {each.made for each in list_backups(folder)}
     while made in times:  # keep the order of backups that were made within a second
         made += timedelta(seconds=1)
-    is_open = header.plain_election_open or not header.HasField("plain_election_open")
-    cluster, checksum = header.cluster_id[:_CLUSTER_DIGITS], sha256[:_CHECKSUM_DIGITS]
-    state = f"{header.forgotten}{'-open' if is_open else ''}"
-    path = folder / f"quorate-{made:{_TIME}}-{cluster}-{state}-{checksum}.zip.age"
-    stored = StoredBackup.parse(path)
-    if stored is None:
-        raise LocalError(f"{header.node_name} sent a backup without a valid cluster id")
+    stored = StoredBackup.named(folder, header, sha256, made, interim=False)
     with file_errors(f"{folder} cannot be written"):
         if _sha256(folder / INCOMING, from_disk=True) != sha256:
             raise LocalError(f"{folder}: the backup read back differs from what was written")
-        (folder / INCOMING).rename(path)
+        (folder / INCOMING).rename(stored.path)
         sync_folder(folder)
     return stored
 
@@ -117,4 +137,4 @@ def _sha256(path: Path, *, from_disk: bool = False) -> str:
     with path.open("rb") as file:
         if from_disk:  # and not from the page cache
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-        return file_digest(file, "sha256").hexdigest()
+        return hashlib.file_digest(file, "sha256").hexdigest()

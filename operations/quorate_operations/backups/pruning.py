@@ -7,15 +7,24 @@ vote.
 Rule 3: the latest RECENT backups stay, and the first of each of the last DAILY days, and the first
 of each week. Those that rule 2 will take are counted apart, so a close leaves the others' history.
 Rule 4: no backup stays longer than `keep`.
+Rule 5: off-site, an interim backup goes as soon as there is a newer one, and so does one with an
+open plain election.
+Rule 6: a restored cluster may be a trial, so it leaves its predecessor's backups alone until the
+predecessor has added none for SILENCE of the restored cluster's life. For those with an open plain
+election, two missed backups are enough. From then on they count as its own.
 """
 
-from collections.abc import Collection
-from datetime import timedelta
+from collections.abc import Collection, Iterator
+from datetime import datetime, timedelta
 
+from quorate_office.backup_status import max_age
 from quorate_operations.backups.folder import StoredBackup
+from quorate_operations.backups.schedule import Schedule
 
 RECENT = 24
 DAILY = timedelta(days=7)
+SILENCE = timedelta(days=7)
+MIN_SILENCE = timedelta(hours=2)
 
 
 def expired(
@@ -33,6 +42,32 @@ def expired(
     past = [each for each in allowed if each <= new]  # the clock may have been set back
     kept = {new, *allowed[-RECENT:], *past[-RECENT:], *firsts.values()}
     return sorted(set(backups) - kept)
+
+
+def expired_off_site(
+    backups: Collection[StoredBackup], new: StoredBackup, keep: timedelta
+) -> list[StoredBackup]:
+    """Like `expired`, with rule 5."""
+    replaced = {
+        each
+        for each in backups
+        if each != new
+        and (each.is_interim or (each.plain_election_open and new.plain_election_open))
+    }
+    return sorted([*replaced, *expired(set(backups) - replaced, new, keep)])
+
+
+def inherited(
+    predecessors: Collection[StoredBackup], since: datetime, now: datetime, schedule: Schedule
+) -> Iterator[StoredBackup]:
+    """Apply rule 6 to the predecessors' backups. The restored cluster has run from `since`."""
+    if_open = max(max_age(schedule.every), MIN_SILENCE)
+    otherwise = max(min(SILENCE, schedule.keep), if_open)
+    latest = {each.cluster: each.made for each in sorted(predecessors)}
+    for each in predecessors:
+        silence = now - max(latest[each.cluster], since)
+        if silence >= (if_open if each.plain_election_open or each.is_interim else otherwise):
+            yield each
 
 
 def _is_replaced(old: StoredBackup, new: StoredBackup) -> bool:

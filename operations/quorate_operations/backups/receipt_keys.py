@@ -10,6 +10,7 @@ import io
 import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -24,8 +25,9 @@ from quorate_client import LocalError, Profile
 from quorate_common import age
 from quorate_common.files.staging import PRIVATE_FOLDER, NewContent
 from quorate_operations.backups.archive import EncryptedKey, read_archive
-from quorate_operations.backups.folder import DEFAULT_NAME, find_backups
+from quorate_operations.backups.folder import DEFAULT_NAME
 from quorate_operations.backups.keys import load_identity
+from quorate_operations.backups.source import Source, backups_in, read_stored
 from quorate_operations.cluster_folder import (
     BACKUP_KEY,
     DATA,
@@ -55,11 +57,11 @@ def former_keys(keys: Sequence[EncryptedKey], in_use: Collection[bytes]) -> list
 class KeySource:
     """Where receipt keys come from: a backup or their folder, and the key that opens it."""
 
-    backups: Path
+    backups: Source
     key: Path
 
     @classmethod
-    def find(cls, directory: Path, backups: Path | None, key: Path | None) -> "KeySource | None":
+    def find(cls, directory: Path, backups: Source | None, key: Path | None) -> "KeySource | None":
         """Fill in the defaults of the cluster in `directory`. Return None if it has no backups."""
         beside = directory.resolve().parent / DEFAULT_NAME
         found = cls(backups or beside, key or directory / BACKUP_KEY)
@@ -69,16 +71,19 @@ class KeySource:
     def read(self, profile: Profile, names: Collection[str]) -> dict[str, bytes]:
         """Return the private keys (PEM) of those nodes that the backups have. Raises LocalError."""
         identity, ids = load_identity(self.key), (profile.cluster_id, *profile.former_ids)
-        files = [self.backups]
-        if self.backups.is_dir():
-            files = [each.path for each in find_backups(self.backups) if each.is_of(ids)]
+        source = self.backups
+        if isinstance(source, Path) and not source.is_dir():
+            readers = {source: partial(read_archive, source)}
+        else:
+            own = (each for each in backups_in(source) if each.is_of(ids))
+            readers = {each.path: partial(read_stored, source, each) for each in own}
         found: dict[str, bytes] = {}
         errors: list[LocalError] = []
-        for file in files:
+        for file, read in readers.items():
             if found.keys() >= set(names):
                 break
             try:
-                for key in read_archive(file, identity).receipt_keys:
+                for key in read(identity).receipt_keys:
                     if key.node in names and key.node not in found and key.cluster_id in ids:
                         found[key.node] = decrypt_key(key, identity, file)
             except LocalError as error:  # an older backup may do

@@ -4,7 +4,9 @@ The file is only a cache: every backup is complete without it.
 """
 
 import json
+import secrets
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import timedelta
 from pathlib import Path
@@ -16,6 +18,7 @@ from quorate_common.files.reading import MIB
 from quorate_operations.backups.archive import EncryptedKey
 
 FILE_NAME = "quorate-schedule.json"
+ID_FILE = "quorate-scheduler.id"
 MIN_INTERVAL, MAX_INTERVAL = timedelta(seconds=1), timedelta(days=31)
 MAX_KEEP = timedelta(days=3660)
 
@@ -55,3 +58,14 @@ def save_schedule(folder: Path, schedule: Schedule, keys: Sequence[EncryptedKey]
         "receipt_keys": [key.as_json() for key in keys],
     }
     write_file(folder / FILE_NAME, json.dumps(table, indent=2).encode())
+
+
+def scheduler_id(folder: Path) -> str:
+    """Return the id of the folder's scheduler. It lasts if the folder can be written."""
+    with suppress(LocalError, ValueError):
+        if known := bytes.fromhex(read_file(folder / ID_FILE, limit=64).decode()):
+            return known.hex()
+    new = secrets.token_hex(8)
+    with suppress(LocalError):
+        write_file(folder / ID_FILE, new.encode())
+    return new

@@ -1,204 +1,234 @@
-"""Making scheduled backups.
+"""When backups are made and copied off-site, and what the nodes are told of that.
 
 Rule 1: a backup is made at the start, after each interval, when the forgetting counter has risen,
 and when a node has a receipt key that the last backup lacks.
-Rule 2: older backups are deleted, and the nodes are told, only after the new one is verified.
-Rule 3: backups of unrelated clusters are never deleted. After a loss, an empty cluster may well
-start beside the only copy of the real one.
-Rule 4: no failure ends the schedule. The cluster's folder is read anew for each backup, so renewed
+Rule 2: no failure ends the schedule. The cluster's folder is read anew for each backup, so renewed
 certificates and a new profile need no restart.
+Rule 3: making, copying and reporting are separate tasks, so a slow target delays nothing else.
+Rule 4: of several schedulers, the one with the greatest name whose copying works does it. The nodes
+tell them which that is. Those with the desk's files have the greater names.
 """
 
 import asyncio
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from pathlib import Path
+from functools import partial
+from itertools import count
 from typing import NoReturn
 
-from quorate_client import AsyncClient, Client, Profile, QuorateError
-from quorate_client.files.io import read_file
-from quorate_common.files.staging import PRIVATE_FOLDER
-from quorate_operations.backups.archive import ArchiveWriter, EncryptedKey
-from quorate_operations.backups.desk import SITE_SETTINGS, desk_files, registrar_files
-from quorate_operations.backups.folder import (
-    INCOMING,
-    StoredBackup,
-    accept_incoming,
-    list_backups,
-    remove_unfinished,
-)
-from quorate_operations.backups.keys import load_recipient
-from quorate_operations.backups.pruning import expired
-from quorate_operations.backups.receipt_keys import former_keys, merge_keys
-from quorate_operations.backups.schedule import Schedule, load_schedule, save_schedule
-from quorate_operations.cluster_folder import (
-    BACKUP_RECIPIENT,
-    WEB_SETTINGS,
-    file_errors,
-    lock_folder,
-)
-from quorate_operations.pki.inventory import unfinished_sealed_elections
-from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
+from quorate_client import AsyncClient, ElectionState, LocalError, Profile, QuorateError
+from quorate_office.backup_status import BackupStatus
+from quorate_office.disk_space import space_of
+from quorate_operations.backups.copier import INTERIM, ClusterView, Copier, CopyMade, Sources
+from quorate_operations.backups.maker import BackupMade, BackupMaker, Connection
+from quorate_operations.backups.off_site import note_problem
+from quorate_operations.backups.schedule import scheduler_id
+from quorate_operations.backups.target import Target
+from quorate_proto.v1.cluster_pb2 import NodeStatus, OffSiteCopy, ReportSchedulerRequest
+
+__all__ = ["BackupMade", "CopyFailed", "CopyMade", "Scheduler"]
 
 POLL_S = 5.0
 """Between two looks at the cluster. A close is followed by a backup within two of them."""
 RETRY_S = 15.0
+REPORT_POLLS, PROBE_POLLS, RETRY_POLLS, VOTING_POLLS = 6, 8, 4, 2
+"""The polls between reports to the nodes, listings of the target, attempts after a failed copy, and
+listings of the elections."""
+MAX_PROBLEM_BYTES = 600
+ONCE = "0"
+"""The id and name of a scheduler that makes one backup. Every other name is greater."""
+
+
+class CopyFailed(QuorateError):  # noqa: N818 - named as the client's errors are
+    """The off-site target was not brought up to date. The local backups are not affected."""
+
+
+Report = Callable[[BackupMade | CopyMade | QuorateError], None]
 
 
 @dataclass(frozen=True, slots=True)
-class BackupMade:
-    """A verified backup, the nodes whose receipt keys it has, and the backups that it replaced."""
+class Scheduler(BackupMaker):
+    """Makes backups on a schedule, and copies them to the target `off_site`."""
 
-    backup: StoredBackup
-    receipt_keys: tuple[str, ...]
-    deleted: tuple[Path, ...]
-    warnings: tuple[str, ...]
-
-
-@dataclass(frozen=True, slots=True)
-class Scheduler:
-    """Backs up the cluster whose profile is in `cluster` into `folder`."""
-
-    cluster: Path
-    folder: Path
-    recipient_file: Path
-    schedule: Schedule
     timeout_s: float = 30.0
     poll_s: float = POLL_S
+    off_site: Target | None = None
 
-    def prepare(self) -> None:
-        """Make the folder. Raises LocalError if a file that every backup needs is unusable."""
-        Profile.load(self.cluster)
-        load_recipient(self.recipient_file)
-        with file_errors(f"{self.folder} cannot be used as a folder of backups"):
-            self.folder.mkdir(PRIVATE_FOLDER, parents=True, exist_ok=True)
+    async def run(self, report: Report) -> None:
+        """Make and copy backups until cancelled. A failure that repeats is reported once."""
+        with suppress(LocalError):  # the first backup reports it
+            self.prepare()
+        run = _Run(self, scheduler_id(self.folder), report)
+        async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(self._repeat(run.back_up, run.backup_failed))
+            tasks.create_task(self._repeat(run.keep_reporting))
+            if run.copier is not None:
+                tasks.create_task(self._repeat(partial(run.keep_copying, run.copier)))
+            else:
+                note_problem(self.folder, "")
 
-    async def run(self, report: Callable[[BackupMade | QuorateError], None]) -> NoReturn:
-        """Make backups until cancelled. A failure that repeats is reported once."""
-        failure = ""
+    async def once(self, report: Report = lambda _: None) -> BackupMade:
+        """Make one backup, and raise QuorateError if that fails. `report` learns of its copy."""
+        profile = Profile.load(self.cluster)
+        async with AsyncClient(profile, timeout_s=self.timeout_s) as client:
+            cluster = Connection(client, profile, await client.cluster_status())
+            made = await self.back_up(cluster)
+            run = _Run(self, ONCE, report)
+            if run.copier is not None:
+                await run.copy(run.copier, cluster)
+                await client.report_scheduler(run.state())
+            return made
+
+    async def _repeat(
+        self,
+        work: Callable[[Connection], Awaitable[None]],
+        failed: Callable[[QuorateError], None] = lambda _: None,
+    ) -> NoReturn:
         while True:
             try:
                 profile = Profile.load(self.cluster)
                 async with AsyncClient(profile, timeout_s=self.timeout_s) as client:
-                    nodes = (status := await client.cluster_status()).nodes
-                    made = await self._back_up(client, profile, status)
-                    failure = ""
-                    report(made)
-                    await self._wait_until_due(client, made.backup, _offered_keys(nodes))
-            except Exception as error:  # noqa: BLE001 - rule 4
-                if str(error) != failure:
-                    report(error if isinstance(error, QuorateError) else QuorateError(repr(error)))
-                failure = str(error)
+                    await work(Connection(client, profile, await client.cluster_status()))
+            except Exception as error:  # noqa: BLE001 - rule 2
+                failed(error if isinstance(error, QuorateError) else QuorateError(repr(error)))
                 await asyncio.sleep(min(RETRY_S, self.schedule.every.total_seconds()))
 
-    async def once(self) -> BackupMade:
-        """Make one backup. Raises QuorateError."""
-        profile = Profile.load(self.cluster)
-        async with AsyncClient(profile, timeout_s=self.timeout_s) as client:
-            return await self._back_up(client, profile, await client.cluster_status())
 
-    async def _wait_until_due(
-        self, client: AsyncClient, last: StoredBackup, offered: set[tuple[bytes, str]]
-    ) -> None:
-        every_s, since = self.schedule.every.total_seconds(), datetime.now(UTC)
+class _Run:
+    """The tasks of a running scheduler, and what they share."""
+
+    def __init__(self, scheduler: Scheduler, own_id: str, report: Report) -> None:
+        self._scheduler, self._id, self._report = scheduler, own_id, report
+        schedule, target = scheduler.schedule, scheduler.off_site
+        self._name = ONCE if own_id == ONCE else f"{2 if schedule.desk_folder else 1}-{own_id}"
+        self.copier = Copier(target, scheduler.folder, schedule, own_id) if target else None
+        self._problem, self._copy = "", OffSiteCopy()
+        self._has_tried, self._has_changed = asyncio.Event(), asyncio.Event()
+        self._is_voting = False
+        self._voting_seen: datetime | None = None
+
+    async def back_up(self, cluster: Connection) -> None:
+        """Make a backup, and return when the next is due."""
+        made = await self._scheduler.back_up(cluster)
+        self._set_problem("")
+        self._report(made)
+        every_s, since = self._scheduler.schedule.every.total_seconds(), datetime.now(UTC)
+        poll_s, offered = self._scheduler.poll_s, _offered_keys(cluster.status.nodes)
         # By the wall clock, which goes on while a laptop sleeps, and may be set back.
         while 0 <= (age_s := (datetime.now(UTC) - since).total_seconds()) < every_s:
-            await asyncio.sleep(min(self.poll_s, every_s - age_s))
-            nodes = (await client.cluster_status()).nodes
-            if any(node.forgotten > last.forgotten for node in nodes):
-                await asyncio.sleep(self.poll_s)  # an erasure also changes the desk's files
+            await asyncio.sleep(min(poll_s, every_s - age_s))
+            nodes = (await cluster.client.cluster_status()).nodes
+            if any(node.forgotten > made.backup.forgotten for node in nodes):
+                await asyncio.sleep(poll_s)  # an erasure also changes the desk's files
                 return
             if _offered_keys(nodes) - offered:
                 return
 
-    async def _back_up(
-        self, client: AsyncClient, profile: Profile, status: GetClusterStatusResponse
-    ) -> BackupMade:
-        self.prepare()
-        recipient, folder = load_recipient(self.recipient_file), self.folder
-        own_ids = (status.cluster_id, profile.cluster_id, *profile.former_ids)
-        all_ids = tuple(dict.fromkeys((*own_ids, *profile.restored_from)))
-        with lock_folder(folder):
-            remove_unfinished(folder)
-            earlier = [key for key in load_schedule(folder)[1] if key.cluster_id in own_ids]
-            keys = await _gather_keys(client, profile, status, earlier, str(recipient))
-            with ArchiveWriter(folder / INCOMING, recipient) as writer:
-                await client.stream_backup(writer)
-                sha256 = writer.finish(all_ids, keys, self._officers_files(profile))
-            new = accept_incoming(folder, writer.header, sha256, datetime.now(UTC))
-            deleted = self._prune(new, all_ids)
-            save_schedule(folder, self.schedule, keys)
-        usable = [key for key in keys if key.recipient == str(recipient)]
-        await client.record_backup(self.schedule.every, [key.public_key for key in usable])
-        names = tuple(sorted({key.node for key in usable}))
-        warnings = (*_missing_keys(status.nodes, usable), *self._missing_registrar(profile))
-        return BackupMade(new, names, deleted, warnings)
+    def backup_failed(self, error: QuorateError) -> None:
+        if _shortened(error) != self._problem:
+            self._report(error)
+        self._set_problem(_shortened(error))
 
-    def _desk_profile(self, own: Profile) -> Profile:
-        cluster = self.schedule.desk_cluster
-        return own if cluster is None else Profile.load(cluster)
+    def _set_problem(self, problem: str) -> None:
+        if problem != self._problem or not self._has_tried.is_set():
+            self._has_changed.set()
+        self._problem = problem
+        self._has_tried.set()
 
-    def _officers_files(self, profile: Profile) -> Iterator[tuple[str, bytes]]:
-        if self.schedule.desk_folder is not None:
-            yield from desk_files(self.schedule.desk_folder)
-            yield from registrar_files(self._desk_profile(profile))
-            if (self.cluster / WEB_SETTINGS).is_file():
-                yield SITE_SETTINGS, read_file(self.cluster / WEB_SETTINGS)
+    def state(self) -> ReportSchedulerRequest:
+        return ReportSchedulerRequest(
+            scheduler=self._id,
+            problem=self._problem,
+            disk=space_of(self._scheduler.folder),
+            off_site=None if self.copier is None else self._copy,
+        )
 
-    def _missing_registrar(self, profile: Profile) -> Iterator[str]:
-        is_expected = self.schedule.desk_folder is not None and not profile.lab
-        if is_expected and not any(registrar_files(self._desk_profile(profile))):
-            yield "the backup lacks the registrar's key; name its folder with --desk-cluster"
+    async def keep_reporting(self, cluster: Connection) -> NoReturn:
+        await self._has_tried.wait()
+        while True:
+            self._has_changed.clear()
+            await cluster.client.report_scheduler(self.state())
+            with suppress(TimeoutError):
+                async with asyncio.timeout(REPORT_POLLS * self._scheduler.poll_s):
+                    await self._has_changed.wait()
+            await cluster.client.cluster_status()  # fails if the client must be made anew
 
-    def _prune(self, new: StoredBackup, cluster_ids: Sequence[str]) -> tuple[Path, ...]:
-        own = [each for each in list_backups(self.folder) if each.is_of(cluster_ids)]
-        paths = tuple(each.path for each in expired(own, new, self.schedule.keep))
-        for path in paths:
-            with file_errors(f"{path} cannot be deleted"):
-                path.unlink(missing_ok=True)
-        return paths
+    async def keep_copying(self, copier: Copier, cluster: Connection) -> None:
+        await self._has_tried.wait()
+        clock, poll_s = asyncio.get_running_loop().time, self._scheduler.poll_s
+        next_round, has_failed = clock(), False
+        for poll in count():
+            cluster = replace(cluster, status=await cluster.client.cluster_status())
+            if poll % VOTING_POLLS == 0:
+                await self._look_for_voting(cluster.client)
+            known = BackupStatus.of(cluster.status.nodes).off_site
+            if known is not None and known.copier > self._name:  # rule 4
+                self._set_copy(OffSiteCopy())
+                next_round = clock()
+            elif clock() >= next_round or (not has_failed and copier.is_due(self._view(cluster))):
+                started = clock()
+                has_failed = not await self.copy(copier, cluster)
+                next_round = started + poll_s * (RETRY_POLLS if has_failed else PROBE_POLLS)
+            elif not has_failed:
+                self._set_copy(self._working_copy(copier))
+            await asyncio.sleep(poll_s)
+
+    async def copy(self, copier: Copier, cluster: Connection) -> bool:
+        """Run a round of copying, and return whether it worked."""
+        scheduler = self._scheduler
+        desk = partial(scheduler.pack_desk, cluster.profile)
+        sources = Sources(
+            partial(scheduler.make_interim, cluster),
+            desk if scheduler.schedule.desk_cluster else None,
+        )
+        try:
+            made = await copier.run_round(self._view(cluster), sources)
+        except LocalError as error:
+            if _shortened(error) != self._copy.problem:
+                self._report(CopyFailed(str(error)))
+            self._set_copy(OffSiteCopy(problem=_shortened(error)))
+            return False
+        self._set_copy(self._working_copy(copier))
+        if made is not None:
+            self._report(made)
+        return True
+
+    async def _look_for_voting(self, client: AsyncClient) -> None:
+        with suppress(QuorateError, TimeoutError):  # without a majority, nobody votes
+            async with asyncio.timeout(POLL_S):
+                states = {each.state async for each in client.list_elections(page_size=1000)}
+            was_voting, self._is_voting = self._is_voting, ElectionState.OPEN in states
+            if was_voting or self._is_voting:
+                self._voting_seen = datetime.now(UTC)
+
+    def _view(self, cluster: Connection) -> ClusterView:
+        return ClusterView(
+            cluster.own_ids,
+            cluster.restored_from,
+            max(node.forgotten for node in cluster.status.nodes),
+            self._voting_seen,
+            is_backup_failing=bool(self._problem),
+        )
+
+    def _working_copy(self, copier: Copier) -> OffSiteCopy:
+        copy, every = OffSiteCopy(copier=self._name), self._scheduler.schedule.every
+        copy.interval.FromTimedelta(min(every, INTERIM) if self._is_voting else every)
+        if copier.newest is not None:
+            copy.time.FromDatetime(copier.newest.made)
+        return copy
+
+    def _set_copy(self, copy: OffSiteCopy) -> None:
+        if copy != self._copy:
+            self._copy = copy
+            self._has_changed.set()
+            note_problem(self._scheduler.folder, copy.problem)
+
+
+def _shortened(error: QuorateError) -> str:
+    return str(error).encode(errors="replace")[:MAX_PROBLEM_BYTES].decode(errors="ignore")
 
 
 def _offered_keys(nodes: Sequence[NodeStatus]) -> set[tuple[bytes, str]]:
     return {(node.receipt_key, node.backup_recipient) for node in nodes if node.backup_recipient}
-
-
-async def _gather_keys(
-    client: AsyncClient,
-    profile: Profile,
-    status: GetClusterStatusResponse,
-    earlier: Sequence[EncryptedKey],
-    recipient: str,
-) -> list[EncryptedKey]:
-    """Return the keys for a backup, by the rules in `receipt_keys`."""
-    in_use = {node.name: node.receipt_key for node in status.nodes}
-    fetched = (
-        EncryptedKey(status.cluster_id, it.node_name, it.receipt_key, it.recipient, it.encrypted)
-        for it in await client.get_receipt_keys()
-        if it.recipient == recipient and in_use.get(it.node_name) == it.receipt_key
-    )
-    keys = merge_keys(earlier, fetched)
-    if former := former_keys(keys, in_use.values()):
-        named = await asyncio.to_thread(_keys_of_unfinished_elections, profile)
-        return [key for key in keys if key not in former or key.public_key in named]
-    return keys
-
-
-def _keys_of_unfinished_elections(profile: Profile) -> set[bytes]:
-    with Client(profile) as client:
-        return {node.key for each in unfinished_sealed_elections(client) for node in each.nodes}
-
-
-def _missing_keys(nodes: Sequence[NodeStatus], keys: Sequence[EncryptedKey]) -> Iterator[str]:
-    for node in nodes:
-        held = {key.public_key for key in keys if key.node == node.name}
-        if node.receipt_key in held or (held and not node.reachable):
-            continue
-        if not node.reachable:
-            why = "it does not answer"
-        elif not node.HasField("forgotten"):
-            why = "upgrade that node"
-        else:
-            why = f"it needs this {BACKUP_RECIPIENT} beside its node.toml, and an open officer port"
-        yield f"the backup lacks the receipt key of {node.name}: {why}"

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from quorate_client import Client, QuorateError
 from quorate_client.validation import format_duration
-from quorate_office.backup_status import BackupStatus
+from quorate_office.backup_status import BackupStatus, OffSiteStatus
 from quorate_operations.cluster_folder import BACKUP_RECIPIENT
 from quorate_operations.doctor.cluster_checks import CALL_TIMEOUT_S
 from quorate_operations.doctor.model import Finding, Target, fact, note, skipped, warning
@@ -22,6 +22,11 @@ def check_backups(target: Target) -> Iterator[Finding]:
         yield skipped("backups", "only officers can see when the last one was made")
         return
     status = BackupStatus.of(nodes)
+    if status.problem:
+        what, todo = f"the last backup failed: {status.problem}", "it is tried again by itself"
+        yield warning("backup-failed", "backups", what, todo)
+    if status.off_site is not None:
+        yield _off_site(status.off_site)
     if status.last is None:
         what, todo = "no scheduled backup was made yet", "quorate backups run backups"
         yield note("backup-none", "backups", what, todo)
@@ -37,3 +42,18 @@ def check_backups(target: Target) -> Iterator[Finding]:
         what = f"no backup has the receipt key of {', '.join(lacking)}"
         todo = f"copy the cluster's {BACKUP_RECIPIENT} beside each node.toml; a backup follows"
         yield warning("backup-lacks-key", "backups", what, todo)
+
+
+def _off_site(status: OffSiteStatus) -> Finding:
+    if status.problem:
+        what = f"backups are not copied off-site: {status.problem}"
+        todo = "test the target with `quorate backups check-target`"
+        return warning("off-site-failed", "backups", what, todo)
+    if status.last is None:
+        what = "no backup was copied off-site yet"
+        return note("off-site-none", "backups", what, "wait a minute, and ask again")
+    what = f"the newest off-site backup is {format_duration(status.age)} old"
+    if status.is_overdue:
+        todo = "see that `quorate backups run` runs, and read its log"
+        return warning("off-site-old", "backups", what, todo)
+    return fact("off-site-recent", "backups", what)

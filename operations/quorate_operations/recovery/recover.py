@@ -34,7 +34,7 @@ from quorate_common.files.staging import NewContent, staging_folder
 from quorate_common.files.writing import LOST_AND_FOUND, sync_folder
 from quorate_operations.backups.desk import files_to_restore, write_desk
 from quorate_operations.backups.keys import load_identity
-from quorate_operations.backups.source import open_backup, with_desk
+from quorate_operations.backups.source import Source, open_backup, with_desk
 from quorate_operations.cluster_folder import (
     ARCHIVES,
     BOOTSTRAP_MARKER,
@@ -245,7 +245,7 @@ class Restored:
 
 
 def restore(  # noqa: PLR0913 - one argument per option
-    file: Path,
+    file: Source,
     directory: Path,
     plan: Plan,
     *,

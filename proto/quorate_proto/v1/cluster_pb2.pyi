@@ -222,9 +222,14 @@ class LastBackup(_message.Message):
     TIME_FIELD_NUMBER: _builtins.int
     INTERVAL_FIELD_NUMBER: _builtins.int
     OFF_SITE_FIELD_NUMBER: _builtins.int
+    PROBLEM_FIELD_NUMBER: _builtins.int
+    DISK_FIELD_NUMBER: _builtins.int
+    REPORT_TIME_FIELD_NUMBER: _builtins.int
+    problem: _builtins.str
+    """why a scheduler's last backup failed; empty: none did"""
     @_builtins.property
     def time(self) -> _timestamp_pb2.Timestamp:
-        """when it was verified, by this node's clock"""
+        """when it was verified, by this node's clock; unset: none yet"""
 
     @_builtins.property
     def interval(self) -> _duration_pb2.Duration:
@@ -234,16 +239,27 @@ class LastBackup(_message.Message):
     def off_site(self) -> Global___OffSiteCopy:
         """unset: no off-site target is set up"""
 
+    @_builtins.property
+    def disk(self) -> Global___DiskSpace:
+        """the fullest of the schedulers' disks"""
+
+    @_builtins.property
+    def report_time(self) -> _timestamp_pb2.Timestamp:
+        """when a scheduler last reported the three fields above"""
+
     def __init__(
         self,
         *,
         time: _timestamp_pb2.Timestamp | None = ...,
         interval: _duration_pb2.Duration | None = ...,
         off_site: Global___OffSiteCopy | None = ...,
+        problem: _builtins.str = ...,
+        disk: Global___DiskSpace | None = ...,
+        report_time: _timestamp_pb2.Timestamp | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "off_site", b"off_site", "time", b"time"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["disk", b"disk", "interval", b"interval", "off_site", b"off_site", "report_time", b"report_time", "time", b"time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "off_site", b"off_site", "time", b"time"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["disk", b"disk", "interval", b"interval", "off_site", b"off_site", "problem", b"problem", "report_time", b"report_time", "time", b"time"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -258,8 +274,11 @@ class OffSiteCopy(_message.Message):
     TIME_FIELD_NUMBER: _builtins.int
     INTERVAL_FIELD_NUMBER: _builtins.int
     PROBLEM_FIELD_NUMBER: _builtins.int
+    COPIER_FIELD_NUMBER: _builtins.int
     problem: _builtins.str
     """why the last attempt failed, without credentials; empty: it worked"""
+    copier: _builtins.str
+    """the scheduler whose copying works; those with a lesser name leave it to that one"""
     @_builtins.property
     def time(self) -> _timestamp_pb2.Timestamp:
         """of the newest backup that was verified there; unset: none yet"""
@@ -274,10 +293,11 @@ class OffSiteCopy(_message.Message):
         time: _timestamp_pb2.Timestamp | None = ...,
         interval: _duration_pb2.Duration | None = ...,
         problem: _builtins.str = ...,
+        copier: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "time", b"time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["interval", b"interval", "problem", b"problem", "time", b"time"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["copier", b"copier", "interval", b"interval", "problem", b"problem", "time", b"time"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -412,3 +432,56 @@ class GetNodeStatusResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___GetNodeStatusResponse: _TypeAlias = GetNodeStatusResponse  # noqa: Y015
+
+@_typing.final
+class ReportSchedulerRequest(_message.Message):
+    """At most 2 KiB. The node merges the reports of all schedulers into its LastBackup."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SCHEDULER_FIELD_NUMBER: _builtins.int
+    PROBLEM_FIELD_NUMBER: _builtins.int
+    DISK_FIELD_NUMBER: _builtins.int
+    OFF_SITE_FIELD_NUMBER: _builtins.int
+    scheduler: _builtins.str
+    """an id that lasts across restarts"""
+    problem: _builtins.str
+    """why its last backup failed; empty: it worked"""
+    @_builtins.property
+    def disk(self) -> Global___DiskSpace:
+        """of its folder"""
+
+    @_builtins.property
+    def off_site(self) -> Global___OffSiteCopy:
+        """unset: it has no target; empty: it has not tried yet, or leaves copying to another"""
+
+    def __init__(
+        self,
+        *,
+        scheduler: _builtins.str = ...,
+        problem: _builtins.str = ...,
+        disk: Global___DiskSpace | None = ...,
+        off_site: Global___OffSiteCopy | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["disk", b"disk", "off_site", b"off_site"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["disk", b"disk", "off_site", b"off_site", "problem", b"problem", "scheduler", b"scheduler"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ReportSchedulerRequest: _TypeAlias = ReportSchedulerRequest  # noqa: Y015
+
+@_typing.final
+class ReportSchedulerResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ReportSchedulerResponse: _TypeAlias = ReportSchedulerResponse  # noqa: Y015

@@ -44,6 +44,11 @@ class ClusterServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_cluster__pb2.GetNodeStatusRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_cluster__pb2.GetNodeStatusResponse.FromString,
                 _registered_method=True)
+        self.ReportScheduler = channel.unary_unary(
+                '/quorate.v1.ClusterService/ReportScheduler',
+                request_serializer=quorate__proto_dot_v1_dot_cluster__pb2.ReportSchedulerRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_cluster__pb2.ReportSchedulerResponse.FromString,
+                _registered_method=True)
 
 
 class ClusterServiceServicer:
@@ -64,6 +69,13 @@ class ClusterServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ReportScheduler(self, request, context):
+        """Tells this node how a backup scheduler is doing. Each calls it twice a minute. For operators.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_ClusterServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -76,6 +88,11 @@ def add_ClusterServiceServicer_to_server(servicer, server):
                     servicer.GetNodeStatus,
                     request_deserializer=quorate__proto_dot_v1_dot_cluster__pb2.GetNodeStatusRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_cluster__pb2.GetNodeStatusResponse.SerializeToString,
+            ),
+            'ReportScheduler': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReportScheduler,
+                    request_deserializer=quorate__proto_dot_v1_dot_cluster__pb2.ReportSchedulerRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_cluster__pb2.ReportSchedulerResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -132,6 +149,33 @@ class ClusterService:
             '/quorate.v1.ClusterService/GetNodeStatus',
             quorate__proto_dot_v1_dot_cluster__pb2.GetNodeStatusRequest.SerializeToString,
             quorate__proto_dot_v1_dot_cluster__pb2.GetNodeStatusResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ReportScheduler(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.ClusterService/ReportScheduler',
+            quorate__proto_dot_v1_dot_cluster__pb2.ReportSchedulerRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_cluster__pb2.ReportSchedulerResponse.FromString,
             options,
             channel_credentials,
             insecure,

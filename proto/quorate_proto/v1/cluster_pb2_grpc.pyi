@@ -37,6 +37,8 @@ class ClusterServiceStub:
     """
     GetNodeStatus: _grpc.UnaryUnaryMultiCallable[_cluster_pb2.GetNodeStatusRequest, _cluster_pb2.GetNodeStatusResponse]
     """Returns this node's own status, with the same restriction."""
+    ReportScheduler: _grpc.UnaryUnaryMultiCallable[_cluster_pb2.ReportSchedulerRequest, _cluster_pb2.ReportSchedulerResponse]
+    """Tells this node how a backup scheduler is doing. Each calls it twice a minute. For operators."""
 
 @_typing.type_check_only
 class ClusterServiceAsyncStub(ClusterServiceStub):
@@ -47,6 +49,8 @@ class ClusterServiceAsyncStub(ClusterServiceStub):
     """
     GetNodeStatus: _aio.UnaryUnaryMultiCallable[_cluster_pb2.GetNodeStatusRequest, _cluster_pb2.GetNodeStatusResponse]  # type: ignore[assignment]
     """Returns this node's own status, with the same restriction."""
+    ReportScheduler: _aio.UnaryUnaryMultiCallable[_cluster_pb2.ReportSchedulerRequest, _cluster_pb2.ReportSchedulerResponse]  # type: ignore[assignment]
+    """Tells this node how a backup scheduler is doing. Each calls it twice a minute. For operators."""
 
 class ClusterServiceServicer(metaclass=_abc_1.ABCMeta):
     @_abc_1.abstractmethod
@@ -66,5 +70,13 @@ class ClusterServiceServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_cluster_pb2.GetNodeStatusResponse, _abc.Awaitable[_cluster_pb2.GetNodeStatusResponse]]:
         """Returns this node's own status, with the same restriction."""
+
+    @_abc_1.abstractmethod
+    def ReportScheduler(
+        self,
+        request: _cluster_pb2.ReportSchedulerRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_cluster_pb2.ReportSchedulerResponse, _abc.Awaitable[_cluster_pb2.ReportSchedulerResponse]]:
+        """Tells this node how a backup scheduler is doing. Each calls it twice a minute. For operators."""
 
 def add_ClusterServiceServicer_to_server(servicer: ClusterServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -40,6 +40,7 @@ from quorate_proto.v1 import (
     roll_pb2,
     sealed_pb2,
 )
+from quorate_proto.v1.cluster_pb2 import ReportSchedulerRequest
 from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_proto.v1.store_pb2 import CommitRecordsRequest
 from quorate_record.formats.definition import Definition as SealedDefinition
@@ -130,6 +131,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "submit_action_once": (("thaw", {"id": "A"}), {}),
     "put_opening": ((bytes(32), {"layer-1/weight-1.json": b"", "layer-1/weight-1.list": b""}), {}),
     "record_backup": ((timedelta(hours=1), ()), {}),
+    "report_scheduler": ((ReportSchedulerRequest(),), {}),
     "stream_backup": ((None,), {}),
     "put_note": (("here", {}), {}),
     "change_electorate": ((bytes(16), ()), {}),
