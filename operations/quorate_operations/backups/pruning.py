@@ -66,7 +66,7 @@ def inherited(
     latest = {each.cluster: each.made for each in sorted(predecessors)}
     for each in predecessors:
         silence = now - max(latest[each.cluster], since)
-        if silence >= (if_open if each.plain_election_open or each.is_interim else otherwise):
+        if silence >= (if_open if each.plain_election_open else otherwise):
             yield each
 
 

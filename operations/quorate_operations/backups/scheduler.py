@@ -92,7 +92,7 @@ class Scheduler(BackupMaker):
                 async with AsyncClient(profile, timeout_s=self.timeout_s) as client:
                     await work(Connection(client, profile, await client.cluster_status()))
             except Exception as error:  # noqa: BLE001 - rule 2
-                failed(error if isinstance(error, QuorateError) else QuorateError(repr(error)))
+                failed(_as_quorate_error(error))
                 await asyncio.sleep(min(RETRY_S, self.schedule.every.total_seconds()))
 
 
@@ -185,10 +185,11 @@ class _Run:
         )
         try:
             made = await copier.run_round(self._view(cluster), sources)
-        except LocalError as error:
-            if _shortened(error) != self._copy.problem:
-                self._report(CopyFailed(str(error)))
-            self._set_copy(OffSiteCopy(problem=_shortened(error)))
+        except Exception as error:  # noqa: BLE001 - rule 2
+            failure = CopyFailed(str(_as_quorate_error(error)))
+            if _shortened(failure) != self._copy.problem:
+                self._report(failure)
+            self._set_copy(OffSiteCopy(problem=_shortened(failure)))
             return False
         self._set_copy(self._working_copy(copier))
         if made is not None:
@@ -224,6 +225,10 @@ class _Run:
             self._copy = copy
             self._has_changed.set()
             note_problem(self._scheduler.folder, copy.problem)
+
+
+def _as_quorate_error(error: Exception) -> QuorateError:
+    return error if isinstance(error, QuorateError) else QuorateError(repr(error))
 
 
 def _shortened(error: QuorateError) -> str:
