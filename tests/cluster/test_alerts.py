@@ -170,8 +170,8 @@ def test_a_refused_recipient_is_not_failing_mail_but_a_refused_sender_is(cluster
         return [each.reason for each in watch_of(desk).troubles(None) if each.reason]
 
     assert problems_after("RCPT", SENDER, "550 5.1.1 no such user") == []
-    [problem] = problems_after("MAIL", "", "550 5.7.1 account suspended")
-    assert "account suspended" in problem
+    [problem] = problems_after("MAIL", "", f"550 5.7.1 suspended; not sent to {SENDER}")
+    assert problem.endswith("suspended; not sent to ...")
 
 
 @pytest.mark.long

@@ -1,5 +1,6 @@
 """Whether the mail account works, as one process has last seen it."""
 
+import re
 import time
 from collections.abc import Callable
 from typing import NamedTuple
@@ -33,10 +34,12 @@ class MailHealth:
         if self.failure is None or self.failure.is_of_probe:
             self.failure = Failure(problem, time.monotonic(), is_of_probe=True) if problem else None
 
-    def note(self, attempt: Attempt) -> None:
-        """Take a mail's outcome into account."""
+    def note(self, attempt: Attempt, recipient: str) -> None:
+        """Take a mail's outcome into account. The recipient, who may be a voter, is not kept."""
         if attempt.outcome in OF_ACCOUNT:
-            self.failure = Failure(attempt.reply, time.monotonic(), is_of_probe=False)
+            redacted, found = re.subn(f"(?i){re.escape(recipient)}", "...", attempt.reply)
+            reason = redacted if found else attempt.reply  # which may have a code
+            self.failure = Failure(reason, time.monotonic(), is_of_probe=False)
         elif attempt.outcome != Outcome.UNKNOWN:
             self.failure = None
 
@@ -50,7 +53,7 @@ class WatchedTransport(NamedTuple):
     def send(self, recipient: str, content: bytes, before_body: Callable[[], None]) -> Attempt:
         """See `Transport`."""
         attempt = self.transport.send(recipient, content, before_body)
-        self.health.note(attempt)
+        self.health.note(attempt, recipient)
         return attempt
 
     def close(self) -> None:

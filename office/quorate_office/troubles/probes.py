@@ -2,7 +2,7 @@
 
 import ssl
 from contextlib import suppress
-from datetime import datetime
+from datetime import UTC, datetime
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from urllib.parse import urlsplit
 
@@ -17,6 +17,7 @@ from quorate_office.troubles.rule import Validity
 
 TIMEOUT_S = 10.0
 _SUCCESS = range(200, 300)
+_ENDLESS = Validity(datetime.min.replace(tzinfo=UTC), datetime.max.replace(tzinfo=UTC))
 
 
 def ca_end(profile: Profile) -> datetime | None:
@@ -38,19 +39,21 @@ def _ends(pem: bytes) -> list[datetime]:
 
 
 def site_validity(site: str) -> Validity | None:
-    """Return the lifetime of a site's certificate, or None if it shows none. Nothing is sent."""
+    """Return the lifetime of a site's certificate, or None if it does not answer."""
+    if (parts := urlsplit(site)).scheme != "https":
+        return _ENDLESS
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # an expired certificate must be read too
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    with suppress(OSError, ValueError):
-        if (parts := urlsplit(site)).scheme == "https":
-            host = parts.hostname or ""
-            connection = HTTPSConnection(host, parts.port, timeout=TIMEOUT_S, context=context)
-            with deadline(connection, TIMEOUT_S):
-                connection.connect()
-                shown = connection.sock.getpeercert(binary_form=True)
-            found = x509.load_der_x509_certificate(shown or b"")
-            return Validity(found.not_valid_before_utc, found.not_valid_after_utc)
-    return None
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # so nothing is sent
+    host = parts.hostname or ""
+    connection = HTTPSConnection(host, parts.port, timeout=TIMEOUT_S, context=context)
+    try:
+        with deadline(connection, TIMEOUT_S):
+            connection.connect()
+            shown = connection.sock.getpeercert(binary_form=True)
+        found = x509.load_der_x509_certificate(shown or b"")
+    except (OSError, ValueError):
+        return None
+    return Validity(found.not_valid_before_utc, found.not_valid_after_utc)
 
 
 def call_heartbeat(url: str, timeout_s: float = TIMEOUT_S) -> None:

@@ -267,3 +267,4 @@ def test_the_sites_certificate_is_read_even_if_it_is_not_trusted(tmp_path):
     assert start < datetime.now(UTC) < end
     assert paths == []
     assert probes.site_validity(f"https://127.0.0.1:{port}") is None
+    assert find_troubles(replace(WELL, site=probes.site_validity("http://127.0.0.1"))) == []
