@@ -16,7 +16,7 @@ from quorate_cli.output.times import format_iso
 from quorate_client import Client, NotDone, QuorateError
 from quorate_client.status_check import cross_check
 from quorate_client.validation import format_duration
-from quorate_office.backup_status import BackupStatus
+from quorate_office.backup_status import BackupStatus, OffSiteStatus
 from quorate_office.disk_space import describe_space, is_low
 from quorate_office.sealed.signers import SigningNodes
 from quorate_operations.members.change import signing_nodes
@@ -84,10 +84,7 @@ def status(
     leader = next((n.name for n in cluster.nodes if n.reachable and n.role == Role.ROLE_LEADER), "")
     backups = BackupStatus.of(cluster.nodes)
     if not settings.json:
-        console.warn(*officer_expiry_warnings(settings.profile()))
-        if backups.is_overdue:
-            age = format_duration(backups.age)
-            console.warn(f"the last scheduled backup is {age} old; see `quorate doctor`")
+        console.warn(*officer_expiry_warnings(settings.profile()), *_backup_warnings(backups))
     if settings.json:
         console.print_json(
             {
@@ -98,6 +95,8 @@ def status(
                 "nodes": [_document(node) for node in cluster.nodes],
                 "last_backup_time": backups.last and format_iso(backups.last),
                 "backup_overdue": backups.is_overdue,
+                "backup_problem": backups.problem or None,
+                "off_site": backups.off_site and _off_site_document(backups.off_site),
                 "sealed_elections": None
                 if unchecked
                 else [{**asdict(each), "stuck": each.is_stuck} for each in sealed],
@@ -112,6 +111,28 @@ def status(
         ready, voters = _ready(cluster), len(_voters(cluster))
         message = f"{ready} of {voters} nodes are ready, which is not a majority"
         raise NotDone(f"{message}; wait with --wait, or look at the logs of the others")
+
+
+def _backup_warnings(backups: BackupStatus) -> Iterator[str]:
+    if backups.is_overdue:
+        age = format_duration(backups.age)
+        yield f"the last scheduled backup is {age} old; see `quorate doctor`"
+    if backups.problem:
+        yield f"the last scheduled backup failed: {backups.problem}"
+    if backups.disk is not None and is_low(backups.disk):
+        yield f"the folder of backups: {describe_space(backups.disk)}"
+    if (copy := backups.off_site) and copy.problem:
+        yield f"the last off-site copy failed: {copy.problem}"
+    elif copy and copy.is_overdue:
+        yield f"the last off-site copy is {format_duration(copy.age)} old; see `quorate doctor`"
+
+
+def _off_site_document(copy: OffSiteStatus) -> dict[str, object]:
+    return {
+        "time": copy.last and format_iso(copy.last),
+        "overdue": copy.is_overdue,
+        "problem": copy.problem or None,
+    }
 
 
 def _sealed(

@@ -19,8 +19,8 @@ LOOKS = 7
 """A minute from the first to the last."""
 _LOOKS_TO_BEGIN = {
     Kind.NODE_NOT_READY: 13,
-    Kind.BACKUPS: 13,  # a failed backup is tried again
-    Kind.OFF_SITE: 13,
+    Kind.BACKUPS: 10,  # a failed backup is tried again
+    Kind.OFF_SITE: 10,
     Kind.NO_BACKUP: 91,  # an operator may still be setting them up
 }
 _ALONG, _OVERDUE = 1 / 3, 1.25

@@ -153,6 +153,7 @@ def _of_disks(facts: Facts, ongoing: Collection[Key]) -> Iterator[Trouble]:
     nodes = facts.nodes or ()
     disks = {
         Key(Kind.DESK_DISK, facts.machine): facts.disk,
+        Key(Kind.BACKUP_DISK): BackupStatus.of(nodes).disk,
         **{Key(Kind.NODE_DISK, node.name): node.disk for node in nodes if node.HasField("disk")},
     }
     for key, disk in disks.items():
@@ -161,13 +162,14 @@ def _of_disks(facts: Facts, ongoing: Collection[Key]) -> Iterator[Trouble]:
 
 
 def _of_backups(facts: Facts) -> Iterator[Trouble]:
+    if not facts.has_majority:  # then none can be made, which is no news
+        return
     status = BackupStatus.of(facts.nodes or ())
-    copy = status.off_site
-    if status.is_overdue:
-        yield Trouble(Key(Kind.BACKUPS), time=status.last)
-    elif status.last is None and facts.expects_backups and facts.has_majority:
+    if status.problem or status.is_overdue:
+        yield Trouble(Key(Kind.BACKUPS), time=status.last, reason=status.problem)
+    elif status.last is None and facts.expects_backups:
         yield Trouble(Key(Kind.NO_BACKUP), is_urgent=False)
-    if copy is not None and (copy.problem or (copy.last and not copy.is_current)):
+    if (copy := status.off_site) is not None and (copy.problem or copy.is_overdue):
         yield Trouble(Key(Kind.OFF_SITE), is_urgent=False, time=copy.last, reason=copy.problem)
 
 

@@ -75,6 +75,8 @@ CASES = [
     (backed_up(2 * HOUR), []),
     (backed_up(3 * HOUR), [Kind.BACKUPS]),
     (replace(WELL, expects_backups=True), [Kind.NO_BACKUP]),
+    (backed_up(problem="no space"), [Kind.BACKUPS]),
+    (backed_up(disk=disk(0)), [Kind.BACKUP_DISK]),
     (backed_up(off_site={}), []),
     (backed_up(off_site={"problem": "refused"}), [Kind.OFF_SITE]),
     (backed_up(off_site={"time": NOW - DAY, "interval": HOUR}), [Kind.OFF_SITE]),
