@@ -66,10 +66,13 @@ class SmtpTransport:
         self._body_sent, self._recipient = False, recipient
         if self._mails >= MAILS_PER_CONNECTION:
             self.close()
+        may_have_expired = self._smtp is not None and self._login.renew is not None
         try:
             return self._transact(self._smtp or self._open(), recipient, content, before_body)
         except _NegativeReplyError as negative:
-            self._reset(negative.attempt.outcome)
+            self._reset(outcome := negative.attempt.outcome)
+            if outcome == Outcome.BLOCKED and may_have_expired and not self._body_sent:
+                return self.send(recipient, content, before_body)  # with a new login
             return negative.attempt
         except (OSError, UnicodeError) as error:  # smtplib's and ssl's errors are OSErrors
             self._drop()

@@ -169,6 +169,14 @@ def test_tokens_are_renewed_when_due_or_refused(microsoft, folder, monkeypatch):
     assert microsoft.renewals == load_sign_in(folder).renewals == 3
 
 
+def test_a_session_that_outlives_its_token_logs_in_again(microsoft, folder):
+    sign_in(folder)
+    microsoft.smtp.script["MAIL", ""] += [None, "530 5.7.57 Client not authenticated to send mail"]
+    with closing(SmtpTransport(Organisation.load(folder).mail, login_in(folder))) as transport:
+        for _ in range(2):
+            assert transport.send(ADA, b"\r\n", lambda: None).outcome == Outcome.SENT
+
+
 def test_a_sign_in_is_kept_alive_and_says_when_it_has_lapsed(microsoft, folder, monkeypatch):
     sign_in(folder)
     change(folder, rate=5)
