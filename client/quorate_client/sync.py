@@ -216,6 +216,7 @@ class Client:
     take_over_election = _blocking(AsyncClient.take_over_election)
     list_freezes = _blocking(AsyncClient.list_freezes)
     list_held_elections = _blocking(AsyncClient.list_held_elections)
+    list_restores = _blocking(AsyncClient.list_restores)
     resume_election = _blocking(AsyncClient.resume_election)
     unfreeze_roll = _blocking(AsyncClient.unfreeze_roll)
     unregister_voter = _blocking(AsyncClient.unregister_voter)

@@ -141,6 +141,7 @@ def _read_corrections(election: Election) -> Corrections:
         notices=tuple((each.text, each.time.ToMicroseconds()) for each in made.notices),
         extensions_us=tuple(each.ToMicroseconds() for each in made.extensions),
         closed_early=made.closed_early and not election.meeting,
+        restored_to_us=election.restore.data_time.ToMicroseconds(),
     )
 
 

@@ -157,6 +157,12 @@ class Resume(NamedTuple):
     record: bytes
 
 
+class SettleRestore(NamedTuple):
+    """State that the restore that was made at this time is dealt with."""
+
+    at_us: int
+
+
 class SetRetention(NamedTuple):
     """Set how long a finished election's ballots are kept. 0 means for ever."""
 
@@ -307,6 +313,7 @@ UnsealedAction = (
     | Annul
     | Delete
     | Resume
+    | SettleRestore
     | Erase
     | Setting
     | ElectionAction
@@ -528,6 +535,11 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     "resume": ActionType(
         _("stated that the old servers are gone for good, and resumed %(name)s"),
         lambda f: Resume(_name(f), f.data("record")),
+        since=DataFormat.SEALED_V4,
+    ),
+    "restore-done": ActionType(
+        _("stated that the restore is dealt with"),
+        lambda f: SettleRestore(f.integer("restored")),
         since=DataFormat.SEALED_V4,
     ),
     "retention": ActionType(

@@ -1,5 +1,6 @@
 """`quorate backup`, `restore` and `recover`: backups, and recovery from lost disks."""
 
+from dataclasses import replace
 from datetime import UTC, datetime
 from enum import StrEnum
 from pathlib import Path
@@ -23,7 +24,9 @@ from quorate_cli.linux_only import require_linux
 from quorate_cli.options.backups import (
     BackupsOption,
     ClusterKeyOption,
+    MoreTimeOption,
     backup_source,
+    parse_more_time,
     receipt_keys_for,
     restored_key_lines,
     shown_path,
@@ -135,6 +138,7 @@ def restore(  # noqa: PLR0913  one argument per option
             "DIR",
         ),
     ] = None,
+    more_time: MoreTimeOption = None,
     nodes: NodesOption = None,
     node: NodeOption = None,
     client_port: ClientPortOption = 7401,
@@ -153,7 +157,7 @@ def restore(  # noqa: PLR0913  one argument per option
     resume`. One that was still open is annulled, by you if the backup is from before version 0.3.
     So is one that waited for paper ballots.
 
-    Example: quorate restore backups cluster2 --key backup.key --desk-folder desk2
+    Example: quorate restore backups cluster2 --key backup.key --desk-folder desk2 --more-time 2d
 
     Example: quorate restore off-site cluster2 --key backup.key --desk-folder desk2
 
@@ -161,15 +165,22 @@ def restore(  # noqa: PLR0913  one argument per option
     """
     ports = Ports(client_port, officer_port, peer_port, metrics_port)
     plan = plan_from_options(nodes, node, ports, host, lab=lab)
+    extra = parse_more_time(more_time)
     source, newer = backup_source(file), None
     if compare is not None:
         made = open_backup(source, None if key is None else load_identity(key)).backup
         newer = changes_since(made, summarize_backup(made), Profile.load(compare))
     done = recovery.restore(
-        source, directory, plan, key=key, desk_folder=desk_folder, registrar=registrar
+        source,
+        directory,
+        plan,
+        key=key,
+        desk_folder=desk_folder,
+        registrar=registrar,
+        more_time=extra,
     )
     if not as_json:
-        console.warn(*plan.warnings)
+        console.warn(*plan.warnings, *cut_short_warnings(done))
     document = {
         **cluster.summary_json(directory, plan, done.cluster),
         "backup": {**backup_json(done.backup), **contents_json(done.contents)},
@@ -179,16 +190,45 @@ def restore(  # noqa: PLR0913  one argument per option
         "to_annul": list(done.to_annul),
         "held": list(done.held),
         "uncountable": list(done.uncountable),
+        "extended": list(done.extended),
+        "cut_short": list(done.cut_short),
     }
     lines = [
         *backup_lines(done.backup, f"restored: {done.backup.path}"),
-        *summary_lines(done.contents),
+        *restored_lines(done),
         *sealed_lines(done),
         *desk_lines(done, desk_folder),
         *data_loss_lines(done.backup, newer),
         *cluster.summary_lines(directory, plan, done.cluster),
     ]
     console.print_result(document, *lines, as_json=as_json)
+
+
+def restored_lines(done: Restored) -> list[str]:
+    """Return the summary of a restored state, with the ends that `--more-time` has moved."""
+    until, moved = done.open_until, set(done.extended)
+    elections = tuple(
+        replace(each, end_time=until) if until and each.name in moved else each
+        for each in done.contents.elections
+    )
+    lines = summary_lines(replace(done.contents, elections=elections))
+    return [
+        *lines,
+        "the desk's first page leads officers through the rest, such as telling members",
+    ]
+
+
+def cut_short_warnings(done: Restored) -> list[str]:
+    """Warn of elections that close with only the backup's ballots, and name the cures."""
+    if not done.cut_short:
+        return []
+    names = ", ".join(done.cut_short[:_MAX_LISTED])
+    warning = (
+        f"{names}: voting ended after the backup, so the result may lack ballots. To let members "
+        "cast them again, discard this cluster and restore again with --more-time 2d. Otherwise, "
+        'officers can choose "Hold it again" at the desk'
+    )
+    return [warning]
 
 
 def sealed_lines(done: Restored) -> list[str]:

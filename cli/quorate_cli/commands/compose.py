@@ -10,7 +10,14 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.backup import backup_lines, desk_lines, sealed_lines, summary_lines
+from quorate_cli.commands.backup import (
+    backup_lines,
+    cut_short_warnings,
+    desk_lines,
+    restored_lines,
+    sealed_lines,
+)
+from quorate_cli.options.backups import MoreTimeOption, parse_more_time
 from quorate_cli.options.common import JsonOption, as_usage_error
 from quorate_cli.output import console
 from quorate_client.files.io import write_file
@@ -85,6 +92,7 @@ def compose_init(  # noqa: PLR0913  one argument per option
             "Default: the one in the vault.",
         ),
     ] = None,
+    more_time: MoreTimeOption = None,
     only_renew: Annotated[
         bool,
         typer.Option(
@@ -126,6 +134,8 @@ def compose_init(  # noqa: PLR0913  one argument per option
     """
     with as_usage_error():
         plan = plan_containers(nodes)
+    if more_time is not None and restore is None:
+        raise typer.BadParameter("--more-time needs --restore")
     addresses = Addresses.from_environment(os.environ)
     check_off_site_setting()
     optional = (folder if folder.is_dir() else None for folder in (web, registrar, backups))
@@ -138,9 +148,10 @@ def compose_init(  # noqa: PLR0913  one argument per option
         return
     with _key_file(key) as key_file:
         if restore is not None:
-            restored = mounts.restore(plan, restore, key_file)
+            restored = mounts.restore(plan, restore, key_file, parse_more_time(more_time))
+            console.warn(*cut_short_warnings(restored))
             done += backup_lines(restored.backup, f"restored: {restored.backup.path}")
-            done += [*summary_lines(restored.contents), *sealed_lines(restored)]
+            done += [*restored_lines(restored), *sealed_lines(restored)]
             done += desk_lines(restored, officers)
             done.append("later changes are not in it: repeat those to the roll")
         done += mounts.fill(plan, replace or [], addresses, key_file)

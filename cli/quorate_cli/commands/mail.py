@@ -118,6 +118,18 @@ _add_sending_command(
     """,
 )
 _add_sending_command(
+    "restore",
+    Kind.RESTORE,
+    """Tell the voters that a restore has lost ballots, and how to vote again.
+
+    For the registrar, while voting is open. Give more time first, since the mail states the end.
+    Each voter gets one mail for each restore, with their link and code, whether or not they have
+    voted.
+
+    Example: quorate mail restore board
+    """,
+)
+_add_sending_command(
     "results",
     Kind.RESULTS,
     """Send the published result to the election's voters.

@@ -2,6 +2,8 @@
 
 import os
 from collections.abc import Collection, Mapping
+from contextlib import suppress
+from datetime import timedelta
 from pathlib import Path
 from typing import Annotated
 
@@ -11,6 +13,7 @@ from quorate_cli.options.common import file_name, file_option
 from quorate_cli.options.prompts import ask_secret, in_terminal
 from quorate_cli.output import console
 from quorate_client import LocalError, Profile
+from quorate_client.validation import parse_duration
 from quorate_operations.backups.folder import NAME
 from quorate_operations.backups.off_site import LABEL, OffSiteFolder
 from quorate_operations.backups.receipt_keys import KeySource
@@ -38,6 +41,27 @@ ClusterKeyOption = Annotated[
     Path | None,
     file_option("--key", "The key that opens the backups. Default: the cluster's backup.key."),
 ]
+MoreTimeOption = Annotated[
+    str | None,
+    typer.Option(
+        "--more-time",
+        metavar="DURATION",
+        help="Keep the backup's open plain elections open for at least this long from now, such as "
+        "2d, so that members can cast lost ballots again. Also if their end has passed.",
+    ),
+]
+_MOST_TIME = timedelta(days=365)
+
+
+def parse_more_time(text: str | None) -> timedelta | None:
+    """Return the value of `--more-time`. Raises BadParameter."""
+    if text is None:
+        return None
+    with suppress(ValueError, OverflowError):
+        if timedelta() < (length := parse_duration(text)) <= _MOST_TIME:
+            return length
+    problem = f"must be a duration from 1s to 365d, such as 12h or 2d, got {text!r}"
+    raise typer.BadParameter(problem, param_hint="--more-time")
 
 
 def ask_target() -> Target:

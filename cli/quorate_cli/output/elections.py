@@ -378,6 +378,9 @@ def _turnout_rows(election: Election, definition: Definition) -> Iterator[tuple[
 
 def _correction_rows(election: Election, unit: str) -> Iterator[tuple[str, str]]:
     made = election.corrections
+    if election.HasField("restore"):
+        lost_after = format_time(election.restore.data_time.ToDatetime(UTC))
+        yield "restored", f"to {lost_after}; later ballots count only if they were cast again"
     if made.added:
         yield "added", f"{made.added:,} of at most {made.may_add:,} forgotten members"
     if made.rekeyed:

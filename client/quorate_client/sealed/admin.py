@@ -45,6 +45,7 @@ from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 from quorate_proto.v1 import office_pb2, record_pb2
+from quorate_proto.v1.election_pb2 import Restore
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
 from quorate_proto.v1.record_pb2 import PutOpeningRequest
@@ -198,6 +199,15 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
             as_officer=True,
         )
         return list(answer.names)
+
+    async def list_restores(self) -> list[Restore]:
+        """Return the restores that no officer has dealt with yet, oldest first (any officer)."""
+        answer = await self._query(
+            lambda channel: OfficeServiceStub(channel).ListRestores,
+            office_pb2.ListRestoresRequest(),
+            as_officer=True,
+        )
+        return list(answer.restores)
 
     async def resume_election(self, name: str, *, record: bytes | None) -> ActionResult:
         """State that the cluster from before a restore is gone, and end a hold (registrar).

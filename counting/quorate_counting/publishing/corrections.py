@@ -60,6 +60,16 @@ def _times(
     publication: Publication, gettext: Translate, format_time: FormatTime | None
 ) -> Iterator[str]:
     made, announced_us = publication.corrections, publication.definition.ends_us
+    if made.restored_to_us and format_time:
+        yield gettext(
+            "The servers were restored to the state of {}. Later ballots count only if they were "
+            "cast again."
+        ).format(format_time(made.restored_to_us))
+    elif made.restored_to_us:
+        yield gettext(
+            "The servers were restored to an earlier state. Ballots that this lost count only if "
+            "they were cast again."
+        )
     if made.extensions_us and format_time:
         ends = (announced_us, *made.extensions_us)
         for before, after in pairwise(map(format_time, ends)):
@@ -117,4 +127,4 @@ def corrections_json(publication: Publication) -> dict[str, object]:
         "notices": [{"text": text, "at": at_us} for text, at_us in made.notices],
         "extensions": list(made.extensions_us),
         "closed_early": made.closed_early,
-    }
+    } | ({"restored_to": made.restored_to_us} if made.restored_to_us else {})

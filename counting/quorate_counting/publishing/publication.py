@@ -28,6 +28,7 @@ class Corrections:
         notices: each text on the ballot, with its time.
         extensions_us: each later end that was set.
         closed_early: an officer ended the voting before the last of those ends.
+        restored_to_us: a restore lost the ballots that came after this time; 0 without one.
     """
 
     added: int = 0
@@ -36,6 +37,7 @@ class Corrections:
     notices: tuple[tuple[str, int], ...] = ()
     extensions_us: tuple[int, ...] = ()
     closed_early: bool = False
+    restored_to_us: int = 0
 
     def __bool__(self) -> bool:
         return self != Corrections()

@@ -118,6 +118,7 @@ _KINDS = {
         "ListDrafts",
         "ListFreezes",
         "ListHeldElections",
+        "ListRestores",
         "GetDraft",
         "ListAnswers",
         "GetAttachment",

@@ -46,7 +46,7 @@ from quorate_replication.state.commands import hands, paper
 from quorate_replication.state.commands.officers import needs_newer_format
 from quorate_replication.state.commands.restored import awaits_statement
 from quorate_replication.state.commands.sealed import explain_refusal
-from quorate_replication.state.election import Election
+from quorate_replication.state.election import Election, Restore
 from quorate_replication.state.paper import Mark
 
 DRAFT_BYTES = limits.MAX_NAME_BYTES + MAX_TITLE_BYTES + 50  # the most that a list entry takes
@@ -359,6 +359,10 @@ class AdminApplication:
             lambda state: sorted(it.name for it in state.all_sealed() if awaits_statement(it.box)),
             timeout_s,
         )
+
+    async def restores(self, timeout_s: float) -> tuple[Restore, ...]:
+        """Return the restores that no officer has dealt with yet."""
+        return await self._replica.read_latest(lambda state: state.restores, timeout_s)
 
     async def paper_marks(self, name: str, timeout_s: float) -> Mapping[int, Mark] | None:
         """Return an election's marks by number, or None if there is no such election."""

@@ -57,7 +57,7 @@ from quorate_replication.state.commands.deletion import check_deletion, expire_u
 from quorate_replication.state.commands.electorates import elections_of
 from quorate_replication.state.commands.erasure import has_erased_ballot
 from quorate_replication.state.commands.sealed import may_vote
-from quorate_replication.state.election import Election, holds
+from quorate_replication.state.election import Election, Restore, holds
 from quorate_replication.state.paper import PaperTotals
 from quorate_replication.state.roll.voters import Voter, is_listed
 
@@ -139,6 +139,7 @@ class ElectionView:
     electorate: bytes = b""
     members_only: bool = False
     corrections: Summary | None = None
+    restore: Restore | None = None
     """None in lists."""
     vote_draft: bytes = b""
     """Of a meeting's secret vote, whose definition has its name as the title."""
@@ -247,6 +248,7 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         vote_draft=b"" if vote is None else vote.draft,
         paper=None if election.paper is None else election.paper.totals,
         awaits_paper=election.awaits_paper,
+        restore=election.restore,
         deadline_us=min(election.deadline_us, limits.LATEST_US),
     )
 

@@ -163,6 +163,7 @@ def _election(state: Elections, election: Election) -> dict[str, object]:
         "state": "annulled" if election.annulled_because else closed,
         "end_time": _time(election.end_us),
         "ballots": election.voted.voters,
+        "is_meetings": bool(election.entitled),
     }
 
 

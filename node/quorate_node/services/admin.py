@@ -21,6 +21,7 @@ from quorate_node.services.common import (
     page_token,
     unary_rpc,
 )
+from quorate_node.services.elections import restore_message
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
@@ -136,6 +137,14 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         self._officers.check(context, REGISTRAR, OPERATOR)
         names = await self._application.held_elections(call_timeout(context))
         return pb.ListHeldElectionsResponse(names=names[:MAX_HELD_LISTED])
+
+    @unary_rpc
+    async def ListRestores(
+        self, request: pb.ListRestoresRequest, context: Context
+    ) -> pb.ListRestoresResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        restores = await self._application.restores(call_timeout(context))
+        return pb.ListRestoresResponse(restores=map(restore_message, restores))
 
     @unary_rpc
     async def ListPaperMarks(

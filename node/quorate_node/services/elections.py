@@ -37,6 +37,7 @@ from quorate_proto.v1 import election_pb2_grpc
 from quorate_record.formats.definition import needs_weights
 from quorate_replication import Outcome
 from quorate_replication.state.commands.corrections import Summary
+from quorate_replication.state.election import Restore
 
 MIN_WATCH_INTERVAL_S = 1.0  # so that a watcher cannot time individual ballots
 MAX_WATCH_INTERVAL_S = 5.0  # a heartbeat
@@ -61,6 +62,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         electorate=view.electorate,
         members_only=view.members_only,
         corrections=_corrections(view.corrections),
+        restore=None if view.restore is None else restore_message(view.restore),
     )
     if view.box.definition or view.box.e:
         election.title, election.sealed = view.title, view.box.e
@@ -85,6 +87,11 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         deadline = timestamp(view.deadline_us)
         election.paper.CopyFrom(pb.Paper(awaited=view.awaits_paper, deadline=deadline, **numbers))
     return election
+
+
+def restore_message(restore: Restore) -> pb.Restore:
+    """Return a restore as the API shows it."""
+    return pb.Restore(data_time=timestamp(restore.to_us), restore_time=timestamp(restore.at_us))
 
 
 def _corrections(made: Summary | None) -> pb.Corrections | None:

@@ -52,7 +52,8 @@ class LetterElection:
     `opens_us` is 0 if it opens when announced. `sealed` is its definition if it is sealed.
     `meeting` has the terms of a meeting, whose `ends_us` is 0. `codes` is the kind of codes if it
     has an electorate, and otherwise empty. `read_token` is for links, if it is for members only.
-    `paper` says that it allows paper ballots. `agenda` has a meeting's votes.
+    `paper` says that it allows paper ballots. `agenda` has a meeting's votes. A restore at
+    `restored_at_us` has lost the ballots that came after `restored_to_us`; 0 without one.
     """
 
     name: str
@@ -70,6 +71,8 @@ class LetterElection:
     paper: bool = False
     weight_unit: str = ""
     agenda: Sequence[AgendaItem] = field(default=(), compare=False)
+    restored_to_us: int = 0
+    restored_at_us: int = 0
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
@@ -262,13 +265,18 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
             code="election-over",
             name=name,
         )
-    if not now.election.sealed:
+    if now.election.sealed:
+        sealed = client.get_sealed_election(name)
+        sealed.check()
+        found = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
+        is_trusted = sealed.is_identified
+    else:
         ends_us = now.election.end_time.ToMicroseconds()
-        return LetterElection.of_plain(name, now.definition, ends_us).with_read_token(client), True
-    sealed = client.get_sealed_election(name)
-    sealed.check()
-    found = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
-    return replace(found, name=name).with_read_token(client), sealed.is_identified
+        found, is_trusted = LetterElection.of_plain(name, now.definition, ends_us), True
+    restore = now.election.restore
+    to_us, at_us = restore.data_time.ToMicroseconds(), restore.restore_time.ToMicroseconds()
+    found = replace(found, name=name, restored_to_us=to_us, restored_at_us=at_us)
+    return found.with_read_token(client), is_trusted
 
 
 def is_set_up_in(folder: Path, election: LetterElection) -> bool:

@@ -77,7 +77,7 @@ def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
         "own_words": own_words,
         "notes": "\n".join(filter(None, (notes, agenda))),
         "opening": opening,
-        "when": wording.period(mailing),
+        "when": " ".join([*wording.loss(mailing), wording.period(mailing)]),
         "scan": wording("letter.scan" if len(pages) == 1 else "letter.scan_several"),
         "pages": pages,
         "help": mailing.contact and wording("letter.ask", contact=mailing.contact),

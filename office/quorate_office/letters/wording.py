@@ -162,6 +162,27 @@ TEXTS: Mapping[str, str] = {
     "mail.reminder.done": "If you have already voted, thank you. There is nothing more to do.",
     "mail.extension.subject": "More time to vote: {title}",
     "mail.extension.text": "Voting in “{title}” now ends later than we first said.",
+    "mail.restore.subject": "Please check your vote: {title}",
+    "mail.restore.text": (
+        "Our voting system failed during “{title}”, and we had to restore it from a backup. We "
+        "are sorry for the trouble."
+    ),
+    "restore.lost": (
+        "Ballots that were cast after {time} and before {restored} were lost, even if you have a "
+        "receipt."
+    ),
+    "restore.check": (
+        "Please open your link. If the page says that you have voted, your ballot counts. If it "
+        "shows an empty ballot, or you changed your vote in that time, please vote again. Nobody "
+        "is counted twice."
+    ),
+    "repeat.title": "Repeat: {title}",
+    "repeat.subject": "Please vote again: {title}",
+    "repeat.text": (
+        "Our voting system failed, and we had to restore it from a backup. Ballots in “{title}” "
+        "may have been lost, so we are holding it again. Please vote now, even if you have voted "
+        "before: your earlier ballot does not count here. We are sorry for the trouble."
+    ),
     "mail.addressee": "{name} – {subject}",  # noqa: RUF001 - a dash
     "mail.requested": (
         "Somebody entered your address to have this link sent again. If that was not you, there "
@@ -364,6 +385,19 @@ class Wording:
         else:
             when, paper = self._voting_time(mailing, ballot), "letter.paper"
         return f"{when} {self.plain(paper)}" if ballot.paper else when
+
+    def loss(self, mailing: Mailing) -> list[str]:
+        """Return which ballots a restore has lost and what to do, without markup; often nothing."""
+        if (ballot := mailing.ballot) is None or not ballot.restored_at_us:
+            return []
+        time, restored = (
+            format_time(mailing.local(each), self._language)
+            for each in (ballot.restored_to_us, ballot.restored_at_us)
+        )
+        return [
+            self.plain("restore.lost", time=time, restored=restored),
+            self.plain("restore.check"),
+        ]
 
     def agenda(self, items: Sequence[AgendaItem], fits: Callable[[str], bool]) -> str:
         """Return a meeting's votes, one a line, without markup; "" if there are none.

@@ -52,9 +52,9 @@ class Audience:
     on_paper: frozenset[str] = frozenset()
 
     def occasion(self, kind: Kind) -> str:
-        """Return the `identity` of a new batch. Each later end gets a mail of its own."""
-        is_extension = kind == Kind.EXTENSION
-        return f"{self.identity} {self.election.ends_us}" if is_extension else self.identity
+        """Return the `identity` of a new batch. Each later end or restore gets its own mail."""
+        times = {Kind.EXTENSION: self.election.ends_us, Kind.RESTORE: self.election.restored_at_us}
+        return f"{self.identity} {times[kind]}" if kind in times else self.identity
 
 
 def identity_of(election: Election) -> str:
@@ -83,6 +83,8 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
             _check_open(subject, kind)
             if kind == Kind.EXTENSION:
                 _check_extended(client.get_election_details(name))
+            if kind == Kind.RESTORE:
+                require_restored(subject)
             election, is_verified = election_from_cluster(client, name)
             if kind != Kind.INVITATION and subject.HasField("paper"):
                 on_paper = _marked(client, subject)
@@ -134,6 +136,13 @@ def _check_open(election: Election, kind: Kind) -> None:
     if election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
         problem = f"{name}: voting is over, so nobody is invited or reminded"
         raise local_error(problem, code="mail-over", name=name)
+
+
+def require_restored(election: Election) -> None:
+    """Raise LocalError unless a restore may have lost some of an election's ballots."""
+    if not election.HasField("restore"):
+        problem = f"{election.name}: no restore has lost any of its ballots"
+        raise local_error(problem, code="not-restored", name=election.name)
 
 
 def _check_extended(details: ElectionDetails) -> None:

@@ -151,6 +151,8 @@ class Composer:
 
     def _period(self) -> list[str]:
         period = self._wording.period(self._mailing)
+        if loss := self._wording.loss(self._mailing):  # having voted may no longer be enough
+            return [*loss, period]
         after = {Kind.NOTICE: "mail.notice.next", Kind.REMINDER: "mail.reminder.done"}
         after[Kind.EXTENSION] = after[Kind.REMINDER]
         return [period, *([self._say(after[self._kind])] if self._kind in after else [])]

@@ -59,11 +59,13 @@ class Kind(StrEnum):
     RESULTS = "results"
     EXTENSION = "extension"
     """It says that there is more time to vote."""
+    RESTORE = "restore"
+    """It says that a restore has lost ballots, and how to vote again."""
 
     @property
     def has_code(self) -> bool:
         """Whether the mail lets its reader vote."""
-        return self in {Kind.INVITATION, Kind.REMINDER, Kind.EXTENSION}
+        return self in {Kind.INVITATION, Kind.REMINDER, Kind.EXTENSION, Kind.RESTORE}
 
 
 class State(StrEnum):

@@ -8,6 +8,9 @@ from quorate_common.data_format import DataFormat
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 
+REASON = "the cluster was restored from a backup, which may lack ballots"
+"""Why one without a signed list of ballots is annulled."""
+
 
 def require_resumed(election: SealedElection) -> None:
     """Raise LocalError if a restore keeps an election from being opened, counted or published."""

@@ -20,7 +20,7 @@ import subprocess
 from collections.abc import Collection, Generator, Iterable, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from quorate_client import LocalError, Profile
@@ -119,7 +119,9 @@ class Volumes:
         ]
         return messages or ["no certificate is due: nothing was changed"]
 
-    def restore(self, plan: Plan, backup: Path, backup_key: Path | None) -> Restored:
+    def restore(
+        self, plan: Plan, backup: Path, backup_key: Path | None, more_time: timedelta | None = None
+    ) -> Restored:
         """Create the vault's cluster and the desk's files from a backup; `fill` does the rest.
 
         Raises LocalError, also if the volumes hold a cluster already.
@@ -134,7 +136,12 @@ class Volumes:
                     " backups, so copy those off this machine first"
                 )
             return restore(
-                backup, self.vault / CLUSTER, plan, key=backup_key, desk_folder=self.officers
+                backup,
+                self.vault / CLUSTER,
+                plan,
+                key=backup_key,
+                desk_folder=self.officers,
+                more_time=more_time,
             )
 
     @contextmanager

@@ -175,6 +175,8 @@ class ElectionSummary:
     state: str
     end_time: datetime
     ballots: int
+    is_meetings: bool = False
+    """Whether it is a meeting's vote."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -251,6 +253,7 @@ def parse_summary(table: Mapping[str, Any]) -> StateSummary:
                 each["state"],
                 datetime.fromisoformat(each["end_time"]),
                 each["ballots"],
+                each["is_meetings"],
             )
             for each in table["elections"]
         ),

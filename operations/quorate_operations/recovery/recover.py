@@ -8,6 +8,7 @@ profiles get it and keep the former ones.
 Rule 2: nothing is deleted. The nodes' folders are moved aside, and new ones are renamed into place.
 A failure before that changes nothing.
 Rule 3: every node starts from the same state, including the one whose disk it came from.
+Rule 4: if acknowledged changes may be lost, desks report it as a restore to that disk's last write.
 
 `restore` uses a backup. The new cluster has the same roll, elections and results, but its own id,
 CA and secret. Its nodes never talk to the old ones, and no voter's signature or token is valid in
@@ -20,8 +21,9 @@ import secrets
 import shutil
 import tempfile
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
-from hashlib import file_digest
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime, timedelta
+from hashlib import file_digest, sha256
 from pathlib import Path
 
 from quorate_client import Backup, Client, LocalError, Profile
@@ -52,6 +54,7 @@ from quorate_operations.pki.store import REVOKED
 from quorate_operations.processes.process_table import contents_command
 from quorate_operations.provision import InitialState, NewCluster, Plan, check_target, provision
 from quorate_operations.provision.layout import initial_state_name
+from quorate_operations.recovery.amendment import applied, new_batch, note_restore
 from quorate_operations.recovery.former_keys import FormerKeys
 from quorate_operations.recovery.inspect import (
     BACKUP_SUFFIX,
@@ -107,6 +110,9 @@ def _prepare(staging: Path, directory: Path, found: Survey, cluster_id: str) -> 
     output = run_node_command(contents_command(found.best.data, state))
     if (output["index"], output["term"]) != (found.best.index, found.best.term):
         raise LocalError(f"{found.best.data} has changed meanwhile: run the command again")
+    if found.may_lose_data and found.best.contents and found.best.contents.newest_time:
+        note_restore(batch := new_batch(), found.best.contents.newest_time)
+        state.write_bytes(applied(batch, state.read_bytes()))
     with state.open("rb") as file:
         digest = file_digest(file, "sha256").digest()
     name = initial_state_name(found.best.index, found.best.term, digest)
@@ -236,6 +242,28 @@ class Restored:
     """Those with a signed board, which wait for an officer's statement."""
     uncountable: tuple[str, ...] = ()
     """Those of `held` that are not counted yet, and lack the keys for that."""
+    open_until: datetime | None = None
+    """The earliest end of the plain elections that were open, if they got more time."""
+
+    @property
+    def extended(self) -> tuple[str, ...]:
+        """The names of the plain elections whose end has moved to `open_until`."""
+        return self._ending_before(self.open_until) if self.open_until else ()
+
+    @property
+    def cut_short(self) -> tuple[str, ...]:
+        """Those that have ended since the backup, and so close with only its ballots."""
+        return () if self.open_until else self._ending_before(datetime.now(UTC))
+
+    def _ending_before(self, moment: datetime) -> tuple[str, ...]:
+        made = self.backup.header.made_time.ToDatetime(UTC)
+        return tuple(
+            each.name
+            for each in self.contents.open_elections
+            if made < each.end_time < moment
+            and not each.is_meetings
+            and each.name not in self.contents.unfinished_sealed
+        )
 
     @property
     def to_annul(self) -> tuple[str, ...]:
@@ -252,12 +280,16 @@ def restore(  # noqa: PLR0913 - one argument per option
     key: Path | None = None,
     desk_folder: Path | None = None,
     registrar: Path | None = None,
-    planned: bool = False,  # noqa: ARG001
+    planned: bool = False,
+    more_time: timedelta | None = None,
 ) -> Restored:
     """Create the cluster of `plan` in `directory` from a backup, or the newest in a folder.
 
     `key` opens scheduled backups, and becomes the new cluster's. The desk's files go to
     `desk_folder`. `registrar` is a folder with the old registrar's key, if the backup lacks it.
+    Desks report the restore, unless it is `planned` and so loses nothing. Otherwise, open plain
+    elections stay open for at least `more_time` from now.
+
     Raises LocalError, and creates no cluster, if the backup is damaged or from a newer version, or
     a folder is unusable.
     """
@@ -291,13 +323,18 @@ def restore(  # noqa: PLR0913 - one argument per option
         files = files_to_restore(desk.files if desk else {}, desk_folder, with_registrar=False)
         write_desk(files, desk_folder)
     remaining = set(contents.unfinished_sealed)
+    open_until = None if planned or not more_time else _whole_minute(more_time)
 
-    def amend(state: InitialState, registrar: Identity | None) -> InitialState:
-        state = sealed.amend(state, registrar)
+    def amend(initial: InitialState, registrar: Identity | None) -> InitialState:
+        batch = new_batch()
+        if not planned:
+            note_restore(batch, header.made_time.ToDatetime(UTC), open_until)
+        keys = sealed.add_commands(batch, registrar)
+        state = applied(batch, initial.state)
         if remaining.difference(sealed.held):
-            after = parse_summary(run_node_command(contents_command(), [state.state]))
+            after = parse_summary(run_node_command(contents_command(), [state]))
             remaining.intersection_update(after.unfinished_sealed)  # if the audit log is full
-        return state
+        return replace(initial, state=state, sha256=sha256(state).digest(), keys=keys)
 
     cluster = provision(directory, plan, initial_state, amend)
     annulled = tuple(name for name in contents.unfinished_sealed if name not in remaining)
@@ -310,7 +347,13 @@ def restore(  # noqa: PLR0913 - one argument per option
         annulled,
         sealed.held,
         sealed.uncountable,
+        open_until,
     )
+
+
+def _whole_minute(from_now: timedelta) -> datetime:
+    """Return the first whole minute that is at least so far ahead."""
+    return (datetime.now(UTC) + from_now + timedelta(minutes=1)).replace(second=0, microsecond=0)
 
 
 def changes_since(backup: Backup, contents: StateSummary, profile: Profile) -> StateDifference:

@@ -11,10 +11,7 @@ whole. The registrar annuls its elections, as in that release.
 """
 
 import secrets
-import time
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from hashlib import sha256
 from typing import cast
 
 from cryptography import x509
@@ -28,22 +25,19 @@ from quorate_client import Backup
 from quorate_client.api.audit_log import load_authorities
 from quorate_client.keys import FORMER_REGISTRAR_KEY, OfficerKey
 from quorate_common import age
-from quorate_common.data_format import LATEST_FORMAT
 from quorate_office.sealed.actions import annulment
+from quorate_office.sealed.restored import REASON
 from quorate_operations.cluster_folder import DATA, NODES, RECEIPTS
 from quorate_operations.pki.ca import Identity
-from quorate_operations.processes.process_table import apply_command
-from quorate_operations.provision import InitialState
 from quorate_operations.provision.layout import NewFile
 from quorate_operations.recovery.former_keys import FormerKeys, successors
-from quorate_operations.recovery.inspect import StateSummary, node_command_output
+from quorate_operations.recovery.inspect import StateSummary
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES, action_message
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.signing.roll import signer_of
 from quorate_record.formats.definition import Definition
 
-REASON = "the cluster was restored from a backup, which may lack ballots"
 _RESTORED_UNCHANGED = ("0.1.", "0.2.")
 
 
@@ -83,14 +77,11 @@ class SealedRestore:
         )
         """Those of them that are not counted yet, and lack the keys for that."""
 
-    def amend(self, initial: InitialState, registrar: Identity | None) -> InitialState:
-        """Return the state to start with. `registrar` is the new one, or None in lab mode.
+    def add_commands(self, batch: pb.Batch, registrar: Identity | None) -> tuple[NewFile, ...]:
+        """Add the holds and annulments to a batch, and return the files of the former keys.
 
-        Raises LocalError.
+        `registrar` is the new one, or None in lab mode.
         """
-        if not self._keys:
-            return initial
-        batch = pb.Batch(version=LATEST_FORMAT, clock_us=time.time_ns() // 1000)
         files = set[NewFile]()
         for each in self._contents.unattested:
             definition, keys = each.definition, self._keys[each.definition.e]
@@ -108,11 +99,7 @@ class SealedRestore:
                 _annul(batch, each.definition, former[0] if former else registrar)
         if private := {it.key for keys in self._keys.values() for it in keys.registrars}:
             files.add(NewFile(f"officers/{FORMER_REGISTRAR_KEY}", b"".join(private), secret=True))
-        packed = batch.SerializeToString()
-        state = node_command_output(
-            apply_command(), (len(packed).to_bytes(4), packed, initial.state)
-        )
-        return replace(initial, state=state, sha256=sha256(state).digest(), keys=tuple(files))
+        return tuple(files)
 
     def _is_unfinished(self, definition: Definition) -> bool:
         return definition.title in self._contents.unfinished_sealed

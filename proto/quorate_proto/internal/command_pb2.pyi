@@ -82,6 +82,7 @@ class Command(_message.Message):
     COMMIT_RECORDS_FIELD_NUMBER: _builtins.int
     PUT_COMMIT_PART_FIELD_NUMBER: _builtins.int
     PUT_LEASE_FIELD_NUMBER: _builtins.int
+    NOTE_RESTORE_FIELD_NUMBER: _builtins.int
     BY_FIELD_NUMBER: _builtins.int
     OFFICER_FIELD_NUMBER: _builtins.int
     commit_records: _builtins.bytes
@@ -156,6 +157,10 @@ class Command(_message.Message):
     def hold_election(self) -> Global___HoldElection:
         """since version 6, as are the next three"""
 
+    @_builtins.property
+    def note_restore(self) -> Global___NoteRestore:
+        """since version 6"""
+
     def __init__(
         self,
         *,
@@ -185,14 +190,15 @@ class Command(_message.Message):
         commit_records: _builtins.bytes = ...,
         put_commit_part: _builtins.bytes = ...,
         put_lease: _builtins.bytes = ...,
+        note_restore: Global___NoteRestore | None = ...,
         by: _builtins.bytes = ...,
         officer: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "commit_records", b"commit_records", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "put_commit_part", b"put_commit_part", "put_lease", b"put_lease", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "commit_records", b"commit_records", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "note_restore", b"note_restore", "put_commit_part", b"put_commit_part", "put_lease", b"put_lease", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "by", b"by", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "commit_records", b"commit_records", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "officer", b"officer", "put_commit_part", b"put_commit_part", "put_lease", b"put_lease", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "by", b"by", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "commit_records", b"commit_records", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "note_restore", b"note_restore", "officer", b"officer", "put_commit_part", b"put_commit_part", "put_lease", b"put_lease", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["set_members", "register_voter", "unregister_voter", "create_election", "extend_election", "cast_ballot", "withdraw_election", "set_creators", "act", "record_result", "enter_signer", "put_roll_batch", "replace_keys", "cast_sealed", "attest", "put_step", "put_note", "put_voter_details", "put_relay", "put_relay_file", "check_in", "expire_election", "hold_election", "commit_records", "put_commit_part", "put_lease"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["set_members", "register_voter", "unregister_voter", "create_election", "extend_election", "cast_ballot", "withdraw_election", "set_creators", "act", "record_result", "enter_signer", "put_roll_batch", "replace_keys", "cast_sealed", "attest", "put_step", "put_note", "put_voter_details", "put_relay", "put_relay_file", "check_in", "expire_election", "hold_election", "commit_records", "put_commit_part", "put_lease", "note_restore"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -254,6 +260,37 @@ class Act(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___Act: _TypeAlias = Act  # noqa: Y015
+
+@_typing.final
+class NoteRestore(_message.Message):
+    """Notes that later changes are lost, in the cluster and in each unfinished election. Only `quorate restore` and
+    `quorate recover` apply it, to the initial state.
+    """
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    TO_US_FIELD_NUMBER: _builtins.int
+    AT_US_FIELD_NUMBER: _builtins.int
+    OPEN_UNTIL_US_FIELD_NUMBER: _builtins.int
+    to_us: _builtins.int
+    """as in RestoreState (snapshot.proto), as is the next"""
+    at_us: _builtins.int
+    open_until_us: _builtins.int
+    """open plain elections end no earlier; 0 changes no end"""
+    def __init__(
+        self,
+        *,
+        to_us: _builtins.int = ...,
+        at_us: _builtins.int = ...,
+        open_until_us: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_us", b"at_us", "open_until_us", b"open_until_us", "to_us", b"to_us"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___NoteRestore: _TypeAlias = NoteRestore  # noqa: Y015
 
 @_typing.final
 class HoldElection(_message.Message):

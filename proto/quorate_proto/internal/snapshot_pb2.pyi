@@ -57,6 +57,7 @@ class SnapshotRecord(_message.Message):
     ELECTORATE_FIELD_NUMBER: _builtins.int
     RETIRED_ELECTORATE_FIELD_NUMBER: _builtins.int
     ROLL_CALL_FIELD_NUMBER: _builtins.int
+    RESTORE_FIELD_NUMBER: _builtins.int
     roster: _builtins.bytes
     """since version 4: a Roster (command.proto)"""
     roll_row: _builtins.bytes
@@ -137,6 +138,10 @@ class SnapshotRecord(_message.Message):
     def roll_call(self) -> Global___AnswerChunk:
         """since version 7; `voter_name` is the member's number, with 16 digits"""
 
+    @_builtins.property
+    def restore(self) -> Global___RestoreState:
+        """since version 7: one that no officer has dealt with yet"""
+
     def __init__(
         self,
         *,
@@ -171,12 +176,13 @@ class SnapshotRecord(_message.Message):
         electorate: Global___ElectorateRecord | None = ...,
         retired_electorate: _builtins.bytes = ...,
         roll_call: Global___AnswerChunk | None = ...,
+        restore: Global___RestoreState | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "electorate", b"electorate", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "restore", b"restore", "retention_s", b"retention_s", "retired_electorate", b"retired_electorate", "roll_call", b"roll_call", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part", "electorate", "retired_electorate", "roll_call", "restore"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -520,6 +526,7 @@ class ElectionState(_message.Message):
     CORRECTIONS_FIELD_NUMBER: _builtins.int
     PAPER_FIELD_NUMBER: _builtins.int
     ENTERED_FIELD_NUMBER: _builtins.int
+    RESTORE_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     request_id: _builtins.bytes
@@ -573,6 +580,10 @@ class ElectionState(_message.Message):
     def paper(self) -> Global___PaperState:
         """since version 7, as is the next; if its definition allows paper ballots"""
 
+    @_builtins.property
+    def restore(self) -> Global___RestoreState:
+        """since version 7: the latest that may have lost some of its ballots"""
+
     def __init__(
         self,
         *,
@@ -597,14 +608,39 @@ class ElectionState(_message.Message):
         corrections: Global___CorrectionsState | None = ...,
         paper: Global___PaperState | None = ...,
         entered: _builtins.int = ...,
+        restore: Global___RestoreState | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "contest", b"contest", "corrections", b"corrections", "deletion", b"deletion", "eligible", b"eligible", "paper", b"paper", "sealed", b"sealed"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "contest", b"contest", "corrections", b"corrections", "deletion", b"deletion", "eligible", b"eligible", "paper", b"paper", "restore", b"restore", "sealed", b"sealed"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "annulled_because", b"annulled_because", "born_closed", b"born_closed", "choices", b"choices", "contest", b"contest", "corrections", b"corrections", "creator", b"creator", "creator_since", b"creator_since", "deletion", b"deletion", "electorate", b"electorate", "eligible", b"eligible", "end_us", b"end_us", "entered", b"entered", "extensions", b"extensions", "groups", b"groups", "late_extensions", b"late_extensions", "name", b"name", "paper", b"paper", "request_id", b"request_id", "sealed", b"sealed", "tally", b"tally"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["access", b"access", "annulled_because", b"annulled_because", "born_closed", b"born_closed", "choices", b"choices", "contest", b"contest", "corrections", b"corrections", "creator", b"creator", "creator_since", b"creator_since", "deletion", b"deletion", "electorate", b"electorate", "eligible", b"eligible", "end_us", b"end_us", "entered", b"entered", "extensions", b"extensions", "groups", b"groups", "late_extensions", b"late_extensions", "name", b"name", "paper", b"paper", "request_id", b"request_id", "restore", b"restore", "sealed", b"sealed", "tally", b"tally"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ElectionState: _TypeAlias = ElectionState  # noqa: Y015
+
+@_typing.final
+class RestoreState(_message.Message):
+    """See quorate.v1.Restore."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    TO_US_FIELD_NUMBER: _builtins.int
+    AT_US_FIELD_NUMBER: _builtins.int
+    to_us: _builtins.int
+    at_us: _builtins.int
+    def __init__(
+        self,
+        *,
+        to_us: _builtins.int = ...,
+        at_us: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_us", b"at_us", "to_us", b"to_us"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___RestoreState: _TypeAlias = RestoreState  # noqa: Y015
 
 @_typing.final
 class PaperState(_message.Message):

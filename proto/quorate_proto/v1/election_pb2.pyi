@@ -336,6 +336,7 @@ class Election(_message.Message):
     MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
     CORRECTIONS_FIELD_NUMBER: _builtins.int
     PAPER_FIELD_NUMBER: _builtins.int
+    RESTORE_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -407,6 +408,10 @@ class Election(_message.Message):
     def paper(self) -> Global___Paper:
         """set exactly if its definition allows paper ballots"""
 
+    @_builtins.property
+    def restore(self) -> Global___Restore:
+        """the latest that may have lost some of its ballots; unset if there was none"""
+
     def __init__(
         self,
         *,
@@ -434,14 +439,45 @@ class Election(_message.Message):
         members_only: _builtins.bool = ...,
         corrections: Global___Corrections | None = ...,
         paper: Global___Paper | None = ...,
+        restore: Global___Restore | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "paper", b"paper", "turnout", b"turnout"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "open_time", b"open_time", "paper", b"paper", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "open_time", b"open_time", "paper", b"paper", "restore", b"restore", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___Election: _TypeAlias = Election  # noqa: Y015
+
+@_typing.final
+class Restore(_message.Message):
+    """A restore from a backup, or a recovery that may have lost changes."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    DATA_TIME_FIELD_NUMBER: _builtins.int
+    RESTORE_TIME_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def data_time(self) -> _timestamp_pb2.Timestamp:
+        """what came later is lost"""
+
+    @_builtins.property
+    def restore_time(self) -> _timestamp_pb2.Timestamp:
+        """when the operator made the new cluster"""
+
+    def __init__(
+        self,
+        *,
+        data_time: _timestamp_pb2.Timestamp | None = ...,
+        restore_time: _timestamp_pb2.Timestamp | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["data_time", b"data_time", "restore_time", b"restore_time"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["data_time", b"data_time", "restore_time", b"restore_time"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Restore: _TypeAlias = Restore  # noqa: Y015
 
 @_typing.final
 class Corrections(_message.Message):

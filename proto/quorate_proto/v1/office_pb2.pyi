@@ -8,6 +8,7 @@ from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from quorate_proto.v1 import election_pb2 as _election_pb2
 import builtins as _builtins
 import sys
 import typing as _typing
@@ -694,6 +695,43 @@ class ListHeldElectionsResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ListHeldElectionsResponse: _TypeAlias = ListHeldElectionsResponse  # noqa: Y015
+
+@_typing.final
+class ListRestoresRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListRestoresRequest: _TypeAlias = ListRestoresRequest  # noqa: Y015
+
+@_typing.final
+class ListRestoresResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    RESTORES_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def restores(self) -> _containers.RepeatedCompositeFieldContainer[_election_pb2.Restore]:
+        """the latest 20, oldest first"""
+
+    def __init__(
+        self,
+        *,
+        restores: _abc.Iterable[_election_pb2.Restore] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["restores", b"restores"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListRestoresResponse: _TypeAlias = ListRestoresResponse  # noqa: Y015
 
 @_typing.final
 class PutRecordRequest(_message.Message):

@@ -64,6 +64,11 @@ class OfficeServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsResponse.FromString,
                 _registered_method=True)
+        self.ListRestores = channel.unary_unary(
+                '/quorate.v1.OfficeService/ListRestores',
+                request_serializer=quorate__proto_dot_v1_dot_office__pb2.ListRestoresRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListRestoresResponse.FromString,
+                _registered_method=True)
         self.PutRecord = channel.stream_unary(
                 '/quorate.v1.OfficeService/PutRecord',
                 request_serializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordRequest.SerializeToString,
@@ -135,6 +140,10 @@ class OfficeServiceServicer:
         resume     {"name", "record": hash or ""}                     States that the old cluster is gone for good, and
         adopts its newest record (see PutRecord), or states
         that there is none.
+
+        This one needs data format 6 too.
+        restore-done  {"restored": time}                              States that the restores up to the one with this
+        `restore_time` are dealt with.
 
         These need data format 6 (docs/internals/electorates.md). For a sealed election, which must have an electorate,
         "election" takes the place of "name" in the first two.
@@ -257,6 +266,13 @@ class OfficeServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListRestores(self, request, context):
+        """Lists the restores that wait for the action "restore-done". For officers of any role.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def PutRecord(self, request_iterator, context):
         """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar.
         """
@@ -303,6 +319,11 @@ def add_OfficeServiceServicer_to_server(servicer, server):
                     servicer.ListHeldElections,
                     request_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsResponse.SerializeToString,
+            ),
+            'ListRestores': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListRestores,
+                    request_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListRestoresRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_office__pb2.ListRestoresResponse.SerializeToString,
             ),
             'PutRecord': grpc.stream_unary_rpc_method_handler(
                     servicer.PutRecord,
@@ -477,6 +498,33 @@ class OfficeService:
             '/quorate.v1.OfficeService/ListHeldElections',
             quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsRequest.SerializeToString,
             quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListRestores(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.OfficeService/ListRestores',
+            quorate__proto_dot_v1_dot_office__pb2.ListRestoresRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_office__pb2.ListRestoresResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -88,6 +88,10 @@ class OfficeServiceStub:
                                                                   adopts its newest record (see PutRecord), or states
                                                                   that there is none.
 
+    This one needs data format 6 too.
+    restore-done  {"restored": time}                              States that the restores up to the one with this
+                                                                  `restore_time` are dealt with.
+
     These need data format 6 (docs/internals/electorates.md). For a sealed election, which must have an electorate,
     "election" takes the place of "name" in the first two.
     notice     {"name", "text": 1 to 500 bytes}                   Shows a text on the ballot, before the end. At most 20.
@@ -180,6 +184,8 @@ class OfficeServiceStub:
     """Lists the elections that keep the roll frozen, oldest first. For officers of any role."""
     ListHeldElections: _grpc.UnaryUnaryMultiCallable[_office_pb2.ListHeldElectionsRequest, _office_pb2.ListHeldElectionsResponse]
     """Lists the sealed elections that wait for the action "resume". For officers of any role."""
+    ListRestores: _grpc.UnaryUnaryMultiCallable[_office_pb2.ListRestoresRequest, _office_pb2.ListRestoresResponse]
+    """Lists the restores that wait for the action "restore-done". For officers of any role."""
     PutRecord: _grpc.StreamUnaryMultiCallable[_office_pb2.PutRecordRequest, _office_pb2.PutRecordResponse]
     """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
     ListPaperMarks: _grpc.UnaryUnaryMultiCallable[_office_pb2.ListPaperMarksRequest, _office_pb2.ListPaperMarksResponse]
@@ -244,6 +250,10 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     resume     {"name", "record": hash or ""}                     States that the old cluster is gone for good, and
                                                                   adopts its newest record (see PutRecord), or states
                                                                   that there is none.
+
+    This one needs data format 6 too.
+    restore-done  {"restored": time}                              States that the restores up to the one with this
+                                                                  `restore_time` are dealt with.
 
     These need data format 6 (docs/internals/electorates.md). For a sealed election, which must have an electorate,
     "election" takes the place of "name" in the first two.
@@ -337,6 +347,8 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     """Lists the elections that keep the roll frozen, oldest first. For officers of any role."""
     ListHeldElections: _aio.UnaryUnaryMultiCallable[_office_pb2.ListHeldElectionsRequest, _office_pb2.ListHeldElectionsResponse]  # type: ignore[assignment]
     """Lists the sealed elections that wait for the action "resume". For officers of any role."""
+    ListRestores: _aio.UnaryUnaryMultiCallable[_office_pb2.ListRestoresRequest, _office_pb2.ListRestoresResponse]  # type: ignore[assignment]
+    """Lists the restores that wait for the action "restore-done". For officers of any role."""
     PutRecord: _aio.StreamUnaryMultiCallable[_office_pb2.PutRecordRequest, _office_pb2.PutRecordResponse]  # type: ignore[assignment]
     """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
     ListPaperMarks: _aio.UnaryUnaryMultiCallable[_office_pb2.ListPaperMarksRequest, _office_pb2.ListPaperMarksResponse]  # type: ignore[assignment]
@@ -404,6 +416,10 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         resume     {"name", "record": hash or ""}                     States that the old cluster is gone for good, and
                                                                       adopts its newest record (see PutRecord), or states
                                                                       that there is none.
+
+        This one needs data format 6 too.
+        restore-done  {"restored": time}                              States that the restores up to the one with this
+                                                                      `restore_time` are dealt with.
 
         These need data format 6 (docs/internals/electorates.md). For a sealed election, which must have an electorate,
         "election" takes the place of "name" in the first two.
@@ -527,6 +543,14 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_office_pb2.ListHeldElectionsResponse, _abc.Awaitable[_office_pb2.ListHeldElectionsResponse]]:
         """Lists the sealed elections that wait for the action "resume". For officers of any role."""
+
+    @_abc_1.abstractmethod
+    def ListRestores(
+        self,
+        request: _office_pb2.ListRestoresRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_office_pb2.ListRestoresResponse, _abc.Awaitable[_office_pb2.ListRestoresResponse]]:
+        """Lists the restores that wait for the action "restore-done". For officers of any role."""
 
     @_abc_1.abstractmethod
     def PutRecord(

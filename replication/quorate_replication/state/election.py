@@ -87,6 +87,22 @@ class Deletion(NamedTuple):
     withheld_weight: int = 0
 
 
+class Restore(NamedTuple):
+    """A restore: the time of the data that it brought back, and its own."""
+
+    to_us: int
+    at_us: int
+
+    def save(self) -> pb.RestoreState:
+        """Return its part of a snapshot."""
+        return pb.RestoreState(to_us=self.to_us, at_us=self.at_us)
+
+    @classmethod
+    def load(cls, record: pb.RestoreState) -> Self:
+        """Read it from a snapshot."""
+        return cls(record.to_us, record.at_us)
+
+
 @dataclass(slots=True)
 class Corrections:
     """What officers have changed since the announcement, apart from the end."""
@@ -163,6 +179,8 @@ class Election(Generic[Box_co]):
     """None unless its definition allows paper ballots."""
     entered: int = 0
     """The ballots that `participation` lacks: unsealed papers, or hands."""
+    restore: Restore | None = None
+    """The latest that may have lost some of its ballots."""
 
     def copy(self) -> Self:
         """Return an independent copy. Large maps are copied on write."""
@@ -195,7 +213,8 @@ class Election(Generic[Box_co]):
     @property
     def listed_bytes(self) -> int:
         """An upper bound on its size in a list response."""
-        return self.text_bytes + len((self.creator + self.annulled_because).encode()) + 80
+        fixed = 80 if self.restore is None else 120
+        return self.text_bytes + len((self.creator + self.annulled_because).encode()) + fixed
 
     @property
     def voted(self) -> Headcount:

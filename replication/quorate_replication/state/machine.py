@@ -17,6 +17,7 @@ from quorate_replication.state.commands import (
     meetings,
     office_store,
     restored,
+    restores,
     sealed,
 )
 from quorate_replication.state.commands.officers import apply_action
@@ -175,6 +176,8 @@ class Elections(StateStore):
                 return self.relays.put_file(command.put_relay_file)
             case "hold_election" if batch.version >= DataFormat.SEALED_V4:
                 return restored.hold(self, command.hold_election)
+            case "note_restore" if batch.version >= DataFormat.SEALED_V4:
+                return restores.note(self, command.note_restore)
             case _:
                 return Outcome.MALFORMED
 

@@ -40,7 +40,7 @@ from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_p
 from quorate_replication.state.clock import ClusterClock
 from quorate_replication.state.collections import SortedView
 from quorate_replication.state.commands.meetings import attach
-from quorate_replication.state.election import Corrections, Deletion, Election, Eligible
+from quorate_replication.state.election import Corrections, Deletion, Election, Eligible, Restore
 from quorate_replication.state.limits import (
     PARTICIPANTS_PER_RECORD,
     SNAPSHOT_VERSION,
@@ -86,6 +86,7 @@ _RECORD_ORDER = {
     "store": 19,
     "store_chunk": 20,
     "store_part": 21,
+    "restore": 22,
 }
 _ONCE = {"clock", "roster", "creators", "signed_roll", "forgotten", "retention_s", "store"}
 _OF_A_ROLL = ("voter", "signed_roll", "roll_row")
@@ -146,6 +147,8 @@ class SnapshotLoader:
                 self.state.forgetting.recorded = record.forgotten
             case "retention_s":
                 self.state.retention_s = record.retention_s
+            case "restore":
+                self.state.restores += (Restore.load(record.restore),)
             case "store" | "store_chunk" | "store_part":
                 self.state.office.load(record)
             case "election":
@@ -272,6 +275,7 @@ class SnapshotLoader:
             deletion=_deletion(record.deletion) if record.HasField("deletion") else None,
             paper=Paper.load(record.paper) if record.HasField("paper") else None,
             entered=record.entered,
+            restore=Restore.load(record.restore) if record.HasField("restore") else None,
         )
         self.state.add_election(self._election)
 
@@ -529,6 +533,8 @@ def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
     if frozen.retention_s:
         yield _frame(pb.SnapshotRecord(retention_s=frozen.retention_s))
     yield from map(_frame, frozen.office.records())
+    for restore in frozen.restores:
+        yield _frame(pb.SnapshotRecord(restore=restore.save()))
 
 
 def _election_frames(election: Election) -> Iterator[bytes]:
@@ -619,6 +625,7 @@ def _election_record(election: Election) -> pb.ElectionState:
         corrections=election.corrections.save(),
         paper=None if election.paper is None else election.paper.save(),
         entered=election.entered,
+        restore=None if election.restore is None else election.restore.save(),
     )
     election.box.save(record)
     if election.eligible is not None:

@@ -23,7 +23,7 @@ from quorate_replication.state.collections import (
     SortedView,
     paginate,
 )
-from quorate_replication.state.election import Box_co, Deletion, Election, holds
+from quorate_replication.state.election import Box_co, Deletion, Election, Restore, holds
 from quorate_replication.state.electorates import Electorates, FrozenElectorate
 from quorate_replication.state.eligible import EligibleTracker
 from quorate_replication.state.forgetting import Forgetting
@@ -69,6 +69,7 @@ class FrozenElections:
     """The part of it that does not follow from the elections."""
     electorates: tuple[FrozenElectorate, ...] = ()
     retired_electorates: tuple[bytes, ...] = ()
+    restores: tuple[Restore, ...] = ()
 
     def dismantle(self) -> Iterator[None]:
         """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
@@ -100,6 +101,8 @@ class StateStore:
         self.creators = Creators()
         self.retention_s = 0
         """How long a finished election's ballots are kept; 0 means for ever."""
+        self.restores: tuple[Restore, ...] = ()
+        """Those that no officer has dealt with yet, oldest first."""
         self.withdrawals = Withdrawals()
         self.audit_log = AuditLog()
         self.drafts = SortedMap[bytes]()
@@ -359,6 +362,7 @@ class StateStore:
             forgotten_by_commands=self.forgetting.recorded,
             electorates=tuple(each.freeze() for each in self.electorates),
             retired_electorates=tuple(self.electorates.retired),
+            restores=self.restores,
         )
 
     def is_closed(self, election: Election) -> bool:

@@ -51,6 +51,7 @@ from quorate_replication.state.commands import (
     meetings,
     paper,
     restored,
+    restores,
     sealed,
 )
 from quorate_replication.state.commands.audit_rows import action_row, can_name_officer, chain_of
@@ -102,7 +103,7 @@ def apply_action(state: StateStore, act: pb.Act, batch: pb.Batch) -> Outcome:
 
 
 _NEVER_SHARED = frozenset(
-    {"draft", "notice", "disclose", "drop-electorate"}
+    {"draft", "notice", "disclose", "drop-electorate", "restore-done"}
     | {"meeting-show", "meeting-code", "meeting-hands"}
 )
 _OF_A_MEETINGS_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
@@ -325,6 +326,7 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "retention": deletion.set_retention,
     "erase": erasure.erase,
     "resume": restored.resume,
+    "restore-done": restores.settle,
     "withdraw-candidate": _on_election(decisions.withdraw_candidate),
     "casting-vote": _on_election(decisions.give_casting_vote),
     "notice": _on_election(corrections.post_notice),

@@ -27,6 +27,7 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
+from quorate_office import restores
 from quorate_office.awaited_paper import few_online_warning
 from quorate_office.elections import manage
 from quorate_office.elections.decisions import standing
@@ -83,6 +84,7 @@ async def _show(
     return ctx.render_desk(
         "elections/election.html",
         200 if error is None else 422,
+        affected=await _affected(ctx, found),
         auditors_link=await _auditors_link(ctx, found, site),
         chart=turnout_chart(samples, now) if samples else None,
         done=ctx.query("done"),
@@ -111,6 +113,14 @@ async def _show(
         voting_site=site,
         zone=form_value(ctx.filled, "zone") or ctx.zone,
     )
+
+
+async def _affected(ctx: DeskContext, status: ElectionStatus) -> restores.Affected | None:
+    """Return what a restore means for the election, if it may have lost ballots."""
+    election = status.details.election
+    if not election.HasField("restore") or election.meeting:
+        return None
+    return await ctx.desk.run(lambda client: restores.describe(client, ctx.desk.folder, election))
 
 
 async def _title(ctx: DeskContext, now: ElectionDetails) -> str:

@@ -16,6 +16,7 @@ from quorate_client import (
 )
 from quorate_office import practice
 from quorate_office.organisation import Organisation
+from quorate_office.restores import open_restores
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.restored import held_elections
 from quorate_office.troubles.rule import Kind, Trouble
@@ -97,6 +98,7 @@ async def _overview(
         freezes=await orphaned_freezes(ctx),
         held=held,
         on_hold=await ctx.desk.run(held_elections),
+        restores=await ctx.desk.run(open_restores),
         meetings=await _current_meetings(ctx),
         others=elections[MAX_DETAILED:],
         setups=unannounced_elections(ctx.desk.folder, {each.name for each in announced}),

@@ -1,22 +1,53 @@
-"""The desk's page for the officer's statement after a restore."""
+"""The desk's page after a restore: what it has affected, and the step for each."""
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
+from datetime import UTC, datetime, timedelta
+from functools import partial
 
 from starlette.responses import Response
 
+from quorate_client import Client, MeetingState
+from quorate_office import restores
+from quorate_office.elections import repeating
 from quorate_office.sealed import restored
-from quorate_web.desk.fields import FieldError
+from quorate_web.desk.fields import FieldError, written
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
+MAX_SHOWN = 50
+"""Elections that are shown with their step. Each costs a few calls."""
+
 
 @desk_page
-async def statement(ctx: DeskContext) -> Response:
-    """Ask whether the old cluster is gone, and for its newest records."""
+async def show(ctx: DeskContext) -> Response:
+    """List what the restore has affected."""
     return await _form(ctx)
+
+
+@desk_page
+async def hold_again(ctx: DeskContext) -> Response:
+    """Draft the repeat of an election, and go to the page that opens it."""
+    name = form_value(ctx.filled, "name")
+    repeat = await ctx.desk.run(lambda client: repeating.hold_again(client, ctx.desk.folder, name))
+    if repeat.file and not repeat.is_announced:
+        return redirect("/sealed", file=repeat.file)
+    return redirect("/election" if repeat.is_announced else "/draft", name=repeat.name)
+
+
+@desk_page
+async def settle(ctx: DeskContext) -> Response:
+    """State that the restore which the page showed is dealt with."""
+    found = await ctx.desk.run(restores.open_restores)
+    times = (each.restore_time.ToMicroseconds() for each in found)
+    seen = next((each for each in times if str(each) == form_value(ctx.filled, "restored")), None)
+    if seen is None:  # another officer was first
+        return redirect("/")
+    act = await ctx.desk.run(lambda client: restores.settle(client, seen, act_id=ctx.action_id))
+    return ctx.after_action(act, lambda: redirect("/"))
 
 
 @desk_page
@@ -39,9 +70,35 @@ async def resume(ctx: DeskContext) -> Response:
 
 
 async def _form(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
-    if not (names := await ctx.desk.run(restored.held_elections)):
+    names = await ctx.desk.run(restored.held_elections)
+    found = await ctx.desk.run(restores.open_restores)
+    if not names and not found:
         return redirect("/")
-    status = 422 if errors else 200
+
+    def describe(client: Client) -> tuple[list[restores.Affected], int]:
+        hit = restores.affected_by(client, found)
+        shown = [restores.describe(client, ctx.desk.folder, each) for each in hit[:MAX_SHOWN]]
+        return shown, len(hit) - len(shown)
+
+    affected, more = await ctx.desk.run(describe)
     return ctx.render_desk(
-        "elections/restored.html", status, names=names, errors=errors, filled=ctx.filled
+        "elections/restored.html",
+        422 if errors else 200,
+        affected=affected,
+        errors=errors,
+        filled=ctx.filled,
+        meetings=[it async for it in ctx.client.list_meetings() if it.state != MeetingState.ENDED],
+        more=more,
+        names=names,
+        restores=found,
+        suggested_end=partial(_suggested_end, await ctx.client.cluster_clock(), ctx.zone),
+        zone=ctx.zone,
     )
+
+
+def _suggested_end(now: datetime, zone: str, affected: restores.Affected) -> str:
+    """Return the end that makes up for the time since the backup, in whole days."""
+    ends = affected.election.end_time.ToDatetime(UTC)
+    with suppress(OverflowError):
+        ends += timedelta(days=(now - affected.restored_to).days + 1)
+    return written(ends, zone)

@@ -100,6 +100,12 @@ TEXTS = {
     "restored-record-other": lazy(
         "%(file)s is a record of %(name)s. Choose only one for each election that is on hold."
     ),
+    "not-restored": lazy("No restore has lost any ballots of %(name)s."),
+    "repeat-not-due": lazy(
+        "%(name)s is still open, or is a meeting's vote. It cannot be held again here."
+    ),
+    "repeat-file-taken": lazy("The file %(file)s is in the way. Discard that draft first."),
+    "repeat-refused": lazy("The servers have refused the draft: %(reason)s"),
     "restored-record-refused": lazy("%(name)s stays on hold: %(reason)s"),
     "ca-changed": lazy(
         "The servers have new certificates, which this election does not know. Discard the draft,"

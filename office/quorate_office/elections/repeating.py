@@ -1,0 +1,154 @@
+"""Holding an election again, after a restore may have lost some of its ballots.
+
+The repeat is a draft like any other, so it is opened with the usual checks, and a secret ballot
+gets a new key. Its name and dates follow from the first election, so every step is safe to repeat.
+"""
+
+from contextlib import suppress
+from dataclasses import replace
+from itertools import count
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import (
+    ActionOutcome,
+    Client,
+    ElectionDetails,
+    ElectionState,
+    LocalError,
+    SealedElection,
+    WrittenElection,
+)
+from quorate_client.errors import local_error
+from quorate_common.files.parsing import parse_toml
+from quorate_counting.decision import with_candidates
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_office.election_toml import format_election_file
+from quorate_office.elections import drafting, manage
+from quorate_office.letters.wording import Wording
+from quorate_office.mail.audience import require_restored
+from quorate_office.mail.compose import MAX_SUBJECT_CHARS
+from quorate_office.mail.queue import Kind, MailQueue
+from quorate_office.organisation import Organisation
+from quorate_office.runoff import sealed_terms
+from quorate_office.sealed.election_files import file_for, load_setup
+from quorate_office.sealed.restored import REASON
+from quorate_proto.signing.confusables import MAX_NAME_BYTES
+from quorate_proto.v1.election_pb2 import Election
+
+DAY_US = 86_400_000_000
+_RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
+
+
+class Repeat(NamedTuple):
+    """The repeat of an election. `file` is the name of a sealed one's file."""
+
+    name: str
+    is_announced: bool = False
+    file: str = ""
+
+
+def find_repeat(client: Client, folder: Path, first: Election) -> Repeat | None:
+    """Return the draft or the election that `hold_again` has made of one."""
+    repeat = _next_repeat(client, folder, first)
+    if repeat.is_announced:
+        return repeat
+    if not first.sealed:
+        return repeat if drafting.draft_or_empty(client, repeat.name).name else None
+    with suppress(LocalError):
+        if load_setup(folder, repeat.file)[1].name == repeat.name:
+            return repeat
+    return None
+
+
+def hold_again(client: Client, folder: Path, name: str) -> Repeat:
+    """Draft an election's repeat, with an invitation that gives the reason, unless there is one.
+
+    It has the same ballot, rules and groups, without the candidates who had withdrawn. Raises
+    NotFound and LocalError.
+    """
+    details = client.get_election_details(name)
+    first = details.election
+    require_restored(first)
+    sealed = client.get_sealed_election(name, e=first.sealed) if first.sealed else None
+    if first.meeting or (first.state in _RUNNING and not (sealed and sealed.is_on_hold)):
+        problem = f"{name}: it is still open, or is a meeting's vote, so it is not held again"
+        raise local_error(problem, code="repeat-not-due", name=name)
+    if sealed and first.state in _RUNNING:  # a restore leaves that to officers in an old backup
+        manage.annul(client, folder, name, REASON)
+    if found := find_repeat(client, folder, first):
+        return found
+    repeat, wording = _next_repeat(client, folder, first), _wording(folder)
+    title = details.definition.title
+    own_title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=title))
+    definition = replace(_definition(client, details, sealed), title=own_title)
+    with MailQueue.open(folder) as queue:
+        subject, text = (wording.plain(f"repeat.{it}", title=title) for it in ("subject", "text"))
+        queue.set_words(repeat.name, Kind.INVITATION, subject[:MAX_SUBJECT_CHARS], text)
+    terms = sealed and sealed_terms(sealed.definition)
+    _save(client, folder, WrittenElection(repeat.name, definition, terms))
+    return repeat
+
+
+def _wording(folder: Path) -> Wording:
+    return Wording(Organisation.load(folder).language)
+
+
+def _shortened(text: str, room: int = 0) -> str:
+    return text.encode()[: MAX_NAME_BYTES - room].decode(errors="ignore").rstrip()
+
+
+def _next_repeat(client: Client, folder: Path, first: Election) -> Repeat:
+    """Return the first of its names that no election from before the restore has."""
+    stem = f"repeat-{first.name}"
+    if first.sealed:  # members read its name as its title
+        stem = _wording(folder).plain("repeat.title", title=first.name)
+    stem, restored_us = _shortened(stem, room=8), first.restore.restore_time.ToMicroseconds()
+    for number in count(1):
+        name = stem if number == 1 else f"{stem}-{number}"
+        there = drafting.election_or_empty(client, name)
+        if not there.name or there.announce_time.ToMicroseconds() > restored_us:
+            break
+    return Repeat(name, bool(there.name), file_for(folder, name).name if first.sealed else "")
+
+
+def _definition(
+    client: Client, details: ElectionDetails, sealed: SealedElection | None
+) -> Definition:
+    """Return the first definition with new dates: as long, and ending at the same time of day."""
+    first, now_us = details.definition, int(client.cluster_clock().timestamp() * 1e6)
+    opens_us, ends_us = first.opens_us, first.ends_us
+    if opens_us <= now_us:
+        began_us = opens_us or details.election.announce_time.ToMicroseconds() or ends_us
+        earliest_us = now_us + max(ends_us - began_us, DAY_US)
+        opens_us, ends_us = 0, earliest_us + (ends_us - earliest_us) % DAY_US
+    questions = tuple(_standing(details, each) for each in first.questions)
+    definition = replace(first, questions=questions, opens_us=opens_us, ends_us=ends_us)
+    if sealed is None:
+        return definition
+    # With an electorate, a question is weighted unless it says otherwise, whatever the weights.
+    is_weighted = bool(first.codes) and any(each.weighted is None for each in questions)
+    return replace(definition, turnout="everyone", weighted=first.weighted or is_weighted)
+
+
+def _standing(details: ElectionDetails, question: Question) -> Question:
+    gone = details.withdrawn.get(question.id, ())
+    left = [each for each in question.candidates if each not in gone]
+    return with_candidates(question, left) if gone and left else question
+
+
+def _save(client: Client, folder: Path, written: WrittenElection) -> None:
+    name = written.name
+    if written.sealed is not None:
+        table = parse_toml(format_election_file(name, written.definition, written.sealed))
+        try:
+            drafting.save_sealed(client, folder, written, table)
+        except FileExistsError as error:
+            problem = f"{error.args[0]}: already exists; remove it"
+            raise local_error(problem, code="repeat-file-taken", file=error.args[0]) from None
+        return
+    outcome = drafting.save_draft(client, folder, written, replaces=b"").act.outcome
+    if outcome not in {ActionOutcome.DONE, ActionOutcome.DRAFT_CHANGED}:  # another officer's stays
+        problem = f"{name}: the cluster has refused the draft: {outcome.name}"
+        raise local_error(problem, code="repeat-refused", reason=outcome.name)

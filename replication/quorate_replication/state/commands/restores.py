@@ -1,0 +1,58 @@
+"""What the state remembers of a restore, so that officers and members learn of it.
+
+Rule 1: the cluster lists a restore until an officer states that it is dealt with.
+Rule 2: an election that may have lost ballots keeps the latest such restore for good.
+Rule 3: no row about it enters a record. The old cluster's record may still be adopted; see
+`restored`.
+"""
+
+from quorate_proto.internal import command_pb2 as pb
+from quorate_record.action_types import SettleRestore
+from quorate_replication.state import limits
+from quorate_replication.state.audit_log import UNPUBLISHED
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.audit_rows import log_event
+from quorate_replication.state.election import Election, Restore, holds
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.store import StateStore
+
+MAX_RESTORES = 20
+
+
+def note(state: StateStore, command: pb.NoteRestore) -> Outcome:
+    """Note a restore, and give the open plain elections the time that the operator asks for."""
+    restore, until_us = Restore(command.to_us, command.at_us), command.open_until_us
+    if not all(map(limits.is_time, (*restore, until_us))):
+        return Outcome.MALFORMED
+    state.restores = (*state.restores, restore)[-MAX_RESTORES:]
+    for found in [each for each in state.in_order() if _is_unfinished(state, each, restore)]:
+        election = state.mutable(found)
+        if election.box.is_sealed or election.box.opens_us <= restore.at_us:
+            election.restore = restore
+        is_open = not state.is_closed(election) and election.end_us > restore.to_us
+        if is_open and not (election.box.is_sealed or election.entitled):
+            _extend(state, election, restore, until_us)
+    return Outcome.ACCEPTED
+
+
+def _is_unfinished(state: StateStore, election: Election, restore: Restore) -> bool:
+    if election.annulled_because:
+        return False
+    if holds(election, SealedBox):
+        return election.box.ballots is None
+    return not state.is_over(election) and election.closes_us > restore.to_us
+
+
+def _extend(state: StateStore, election: Election, restore: Restore, end_us: int) -> None:
+    if election.extend(b"restore %d" % restore.at_us, end_us) is Outcome.ACCEPTED:
+        state.end_moved(election)
+        fields = {"ends": end_us, "name": election.name}
+        log_event(state, "extend", fields, restore.at_us, chain=UNPUBLISHED)
+
+
+def settle(state: StateStore, action: SettleRestore, *_: object) -> Outcome:
+    """Forget the restore that the officer has seen, and those before it."""
+    times = [each.at_us for each in state.restores]
+    if action.at_us in times:
+        state.restores = state.restores[times.index(action.at_us) + 1 :]
+    return Outcome.ACCEPTED
