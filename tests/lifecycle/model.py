@@ -59,6 +59,7 @@ class Election:
     `fixed` has, for each member whose vote was fixed at the opening, who casts it and its weight.
     `ballots` has the choice and the weight of each acknowledged ballot, by member.
     `announced` has the result as it was first published.
+    `is_hit`: the last restore may have lost ballots, and officers have not made up for it.
     With `has_electorate`, it is `fixed` for good, and `codes` stands for its own codes, by member.
     With `paper_days` it takes papers, until so long after its end. `marks` has the weight of each
     member who votes on paper. Counted papers, and the hands of a show of hands, are `ballots` too.
@@ -91,11 +92,16 @@ class Election:
     marks: dict = field(default_factory=dict)
     late_marks: int = 0
     is_restored: bool = False
+    is_hit: bool = False
     is_roll_call: bool = False
     is_by_hands: bool = False
 
     def __repr__(self):
         return self.id
+
+    @property
+    def title(self):
+        return self.name.replace("repeat-", "Repeat: ")
 
     @property
     def is_sealed(self):
@@ -218,6 +224,10 @@ class Meeting:
     deleted_roll_calls: int = 0
 
     def __repr__(self):
+        return self.name
+
+    @property
+    def title(self):
         return self.name
 
     def rights(self, person):
@@ -352,9 +362,12 @@ class Club:
             if each.stage == "awaiting" and each.ends + timedelta(days=each.paper_days) <= now:
                 each.finish_paper([])
 
-    def restore(self, now):
+    def restore(self, now, open_until=None):
         """Continue from a backup. Later ballots are lost, so open sealed elections are annulled."""
         for each in self.elections:
+            each.is_hit = each.takes_marks and not each.meeting
+            if open_until and each.is_hit and each.stage == "open" and not each.is_sealed:
+                each.ends = max(each.ends, open_until)
             each.stage = "annulled" if each.is_sealed and each.takes_marks else each.stage
             each.is_restored = True
         if self.meeting:

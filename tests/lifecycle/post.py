@@ -106,9 +106,10 @@ class Post:
             assert len(readers) == 1, f"no member reads {text.splitlines()[0]!r} at {address}"
             [person] = readers
             if link := re.search(r"https://\S+#\S*code=\S+", text):
-                [occasion] = [each for each in club.occasions if each.name in subject]
+                titled = subject.replace("Please vote again: ", "Repeat: ")
+                [occasion] = [it for it in club.occasions if it.title in titled]
                 self._hand_over(person, occasion, link[0], text, words_of(text_of(mail, "html")))
-                if not re.search("Reminder|More time", subject):
+                if not re.search("Reminder|More time|check your vote", subject):
                     sent = occasion.name, self._world.code_of(person, occasion), address
                     assert sent not in club.mailed, f"{person} is invited to {occasion} twice"
                     club.mailed.add(sent)

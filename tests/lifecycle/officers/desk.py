@@ -197,6 +197,18 @@ class Desk(CommandLine):
         self._send(
             "/draft/write", given, if_asked=rare, button={"do": "save", "groups": election.groups}
         )
+        self._open_draft(election)
+
+    def hold_again(self, first, repeat):
+        self._open("/restored")
+        self._send("/restored/again", name=first.name)
+        self._open_draft(repeat)
+
+    def settle_restore(self):
+        self._open("/restored")
+        self._send("/restored/done")
+
+    def _open_draft(self, election):
         if not election.is_sealed:
             self._send("/draft/announce")
             return

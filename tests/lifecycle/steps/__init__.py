@@ -35,5 +35,8 @@ FREQUENCIES = {
     recovery.back_up: 1,
     recovery.restore: 1,
 }
-_NEVER_DRAWN = members.found, paper.mark, paper.lose_desk, recovery.wind_up
+_NEVER_DRAWN = (
+    *(members.found, paper.mark, paper.lose_desk),
+    *(recovery.restore_with_more_time, recovery.make_up, recovery.wind_up),
+)
 STEPS = {each.__name__: each for each in (*FREQUENCIES, *_NEVER_DRAWN)}
