@@ -302,8 +302,8 @@ MeetingAction = (
     ChangeStage | PutVote | OpenVote | GiveProxy | RevokeProxy | ShowVote | ShowCode | ShowOfHands
 )
 """The actions that change an existing meeting, whose `name` and id they have."""
-Setting = SetCreators | SetRetention
-"""The actions that change a setting of the cluster."""
+Setting = SetCreators | SetRetention | SettleRestore
+"""The actions that are about the whole cluster."""
 UnsealedAction = (
     PutDraft
     | Announce
@@ -313,7 +313,6 @@ UnsealedAction = (
     | Annul
     | Delete
     | Resume
-    | SettleRestore
     | Erase
     | Setting
     | ElectionAction

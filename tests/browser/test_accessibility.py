@@ -4,10 +4,16 @@
 """
 
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser
 
+from quorate_operations.recovery.recover import restore
+from support.cluster import LocalCluster
 from support.pages import Council
 from support.pages.accessibility import barriers, too_wide
 from support.pages.officer import SEALED, open_desk, tour_of_desk
@@ -67,6 +73,26 @@ def test_no_page_of_the_desk_keeps_an_officer_out(
         assert page.locator("h1").count() == 1, name
     assert not window.complaints
     window.context.close()
+
+
+@pytest.mark.usefixtures("desk")
+def test_no_page_after_a_restore_keeps_an_officer_out(
+    council: Council, chromium: Browser, held: Elections, tmp_path: Path
+) -> None:
+    backup = council.office(lambda client: client.backup(tmp_path / "backup"))
+    cluster = LocalCluster(tmp_path / "cluster", nodes=1, make=partial(restore, backup.path))
+    with ExitStack() as stack, ThreadPoolExecutor(1) as thread:  # Playwright has this one's loop
+        thread.submit(stack.enter_context, cluster).result()
+        here, _, secret = stack.enter_context(open_desk(tmp_path)).partition("/#")
+        for locale, check in LOCALES.items():
+            window = Window(chromium, here, locale=locale)
+            window.open("/").fill("#secret", secret)
+            window.press("#door button")
+            window.press("a.button[href='/restored']")
+            assert not check(window.page, f"desk {locale}/after a restore")
+            window.open(f"/election?name={held.open}")
+            assert not check(window.page, f"desk {locale}/election, restored")
+            window.context.close()
 
 
 def test_the_check_finds_a_barrier_that_only_one_shape_has(chromium: Browser) -> None:

@@ -67,6 +67,9 @@ def test_a_new_cluster_from_a_backup_has_everything_and_is_another_one(
     with new, Client(new.folder) as client:
         new.same_digest()
         assert client.cluster_status().cluster_id != backup.header.cluster_id
+        [noted] = client.list_restores()
+        assert noted.data_time == backup.header.made_time
+        assert client.get_election("lunch").restore == noted
         checked = client.check_ballot("lunch", voter="ann", ballot_id=old.ballot)
         assert checked.outcome == CheckBallotOutcome.COUNTED
         assert client.cast_ballot("lunch", "b", by=old.ann).outcome == ALREADY_CAST
@@ -76,7 +79,9 @@ def test_a_new_cluster_from_a_backup_has_everything_and_is_another_one(
 def test_a_new_disk_gets_what_the_cluster_began_with(old: Old, tmp_path: Path) -> None:
     with Client(old.cluster.folder) as client:
         backup = client.backup(tmp_path / "b")
-    with LocalCluster(tmp_path / "new", make=partial(restore, backup.path)) as new:
+    with LocalCluster(tmp_path / "new", make=partial(restore, backup.path, planned=True)) as new:
+        with Client(new.folder) as client:
+            assert not client.list_restores(), "a planned move is reported as a loss"
         new.kill("n1")
         new.wipe("n1")
         new.start("n1", "--replace")
@@ -116,6 +121,7 @@ def test_a_cluster_is_recovered_from_the_disk_that_is_left(old: Old, tmp_path: P
     cluster.same_digest()
     with Client(cluster.folder) as client:
         assert client.cluster_status().cluster_id == done.cluster_id
+        assert client.list_restores() == [client.get_election("lunch").restore]
         newer = changes_since(backup, summarize_backup(backup), Profile.load(cluster.folder))
         assert newer == (0, 0, 0, True), "who may create elections has changed since"
         assert client.backup(backup.path).header.cluster_id == done.cluster_id

@@ -29,7 +29,9 @@ from quorate_counting.definition import Definition
 from quorate_office.meetings import secret, votes
 from quorate_office.publishing import fetch_publication
 from quorate_office.relay.trustee import RelayLink
+from quorate_office.runoff import sealed_terms
 from quorate_office.sealed.actions import annulment, confirmation, opening_extension, publication
+from quorate_office.sealed.election_files import load_setup
 from quorate_operations.backups.schedule import Schedule
 from quorate_operations.backups.scheduler import Scheduler
 from quorate_operations.compose import Volumes
@@ -252,6 +254,17 @@ def test_without_keys_a_record_changes_only_by_adoption(old, tmp_path, quorate):
             assert record(client, name) == old.records[name]
             assert f"it is {stage}, but its record" in quorate("election", "status", name)
             assert "The record ends at the backup" in desk.open(f"/election?name={name}")
+
+        assert "It must be held again" in desk.open("/election?name=open")
+        pages = [desk.browser.post("/restored/again", data={"name": "open"}) for _ in range(2)]
+        assert {each.url.params["file"] for each in pages} == {"Repeat-open.toml"}
+        first, repeat = old.held["open"].definition, load_setup(tmp_path, "Repeat-open.toml")[1]
+        assert (repeat.definition.questions, repeat.sealed) == (
+            first.questions,
+            sealed_terms(first),
+        )
+        for name in ("plain", "published"):  # one is still open, and one has all its ballots
+            assert desk.browser.post("/restored/again", data={"name": name}).status_code == 422
 
 
 def trustee_link(client, site, definition):

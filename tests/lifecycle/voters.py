@@ -4,6 +4,7 @@ import json
 import re
 import secrets
 from base64 import b32encode
+from urllib.parse import unquote_plus
 
 from quorate_client import VoterKey
 from quorate_proto.signing.codes import derive_card_code
@@ -50,7 +51,8 @@ class Voter:
             return None
         assert "<h1>My elections" in page, Reader(page).text
         self._seen = self._world.installation, self._world.now.date()
-        return set(re.findall(r'class="button" href="/(?:ballot|booth/)\?name=([^"]+)"', page))
+        names = re.findall(r'class="button" href="/(?:ballot|booth/)\?name=([^"]+)"', page)
+        return set(map(unquote_plus, names))
 
     def meeting_ballots(self, meeting):
         """Return the forms of the ballots that the meeting's page has."""

@@ -86,7 +86,7 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     with MailQueue.open(folder) as queue:
         subject, text = (wording.plain(f"repeat.{it}", title=title) for it in ("subject", "text"))
         queue.set_words(repeat.name, Kind.INVITATION, subject[:MAX_SUBJECT_CHARS], text)
-    terms = sealed and sealed_terms(sealed.definition)
+    terms = None if sealed is None else sealed_terms(sealed.definition)
     _save(client, folder, WrittenElection(repeat.name, definition, terms))
     return repeat
 
@@ -105,11 +105,11 @@ def _next_repeat(client: Client, folder: Path, first: Election) -> Repeat:
     if first.sealed:  # members read its name as its title
         stem = _wording(folder).plain("repeat.title", title=first.name)
     stem, restored_us = _shortened(stem, room=8), first.restore.restore_time.ToMicroseconds()
-    for number in count(1):
-        name = stem if number == 1 else f"{stem}-{number}"
-        there = drafting.election_or_empty(client, name)
-        if not there.name or there.announce_time.ToMicroseconds() > restored_us:
+    name, numbers = stem, count(2)
+    while (there := drafting.election_or_empty(client, name)).name:
+        if there.announce_time.ToMicroseconds() > restored_us:
             break
+        name = f"{stem}-{next(numbers)}"
     return Repeat(name, bool(there.name), file_for(folder, name).name if first.sealed else "")
 
 

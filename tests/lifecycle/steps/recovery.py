@@ -121,7 +121,8 @@ def _hold_again(world, choose, first):
     own = {"title": "", "opens_us": 0, "ends_us": 1}
     assert replace(after.definition, **own) == replace(before.definition, **own), "other rules"
     repeat.ends = after.election.end_time.ToDatetime(UTC)
-    assert repeat.ends.time() == first.ends.time() and repeat.ends > world.now + timedelta(days=1)
+    assert repeat.ends.time() == first.ends.time(), "it ends at another time of day"
+    assert repeat.ends > world.now + timedelta(days=1), "it ends too soon"
     preview = world.installation.browser.get("/mail", params={"election": name}).text
     assert "so we are holding it again" in preview, "the invitation gives no reason"
     begin_voting(world, choose, repeat)

@@ -5,6 +5,7 @@ import tarfile
 from pathlib import Path
 
 import pytest
+import time_machine
 
 from quorate_client.files.backup import BackupWriter
 from quorate_proto.v1.backup_pb2 import BackupHeader
@@ -61,6 +62,20 @@ def test_a_restored_cluster_lists_what_it_lacks_and_who_needs_new_files(
     assert (told["backup"]["cluster_id"], told["backup"]["ballots"]) == ("0ld", 1)
     assert told["cluster_id"] != "0ld"
     assert told["lost"] is None
+
+
+@pytest.mark.usefixtures("backup")
+def test_an_election_that_ended_since_the_backup_gets_a_warning_or_more_time(
+    terminal: Terminal,
+) -> None:
+    with time_machine.travel((END + HOUR) / 1e6):
+        _, err = terminal.run("restore", "b", "new", *PORTS)
+        assert "budget, soon over: voting ended after the backup" in " ".join(err.split())
+        assert "--more-time" in err
+        told = json.loads(terminal.run("restore", "b", "open", "--more-time=2d", "--json")[0])
+    assert (told["extended"], told["cut_short"]) == (["budget", "soon over"], [])
+    for wrong in ("0s", "2", "366d", "9" * 30 + "w"):
+        assert "365d" in terminal.run("restore", "b", "no", "--more-time", wrong, exit_code=2)[1]
 
 
 @pytest.mark.usefixtures("backup")
