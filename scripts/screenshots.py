@@ -291,6 +291,7 @@ def main() -> None:
     if chromium is None:
         sys.exit("error: Chromium is not installed (Debian's package is chromium)")
     os.environ.pop("QUORATE_CLUSTER", None)
+    os.environ["QUORATE_UNCHECKED_DOMAINS"] = "example.org"
     with (
         tempfile.TemporaryDirectory() as directory,
         chdir(directory),

@@ -26,6 +26,9 @@ seeds.load_profile()
 TESTS = Path(__file__).parent
 TOOLS = TESTS.parent / ".cache/tools/bin"  # of scripts/install-test-tools
 FAILURE_LINES = 60
+MADE_UP_DOMAINS = (
+    "example.org,example.com,example.net,example,invalid,test"  # no desk asks for them
+)
 IGNORED = ignored()  # before anything is changed
 # Tests of real processes, which a busy machine can make late. Not chaos or the simulation: there, a
 # run that does not end is a finding.
@@ -76,6 +79,7 @@ def pytest_configure(config: pytest.Config) -> None:
     told: dict[str, list[int]] = getattr(config, "workerinput", {})
     ignore_alone(told.get("ignored", IGNORED))
     os.environ["PATH"] = f"{TOOLS}{os.pathsep}{os.environ['PATH']}"
+    os.environ["QUORATE_UNCHECKED_DOMAINS"] = MADE_UP_DOMAINS
     if "QUORATE_SECOND_TRY" in os.environ:
         config.pluginmanager.import_plugin("support.second_try")
 

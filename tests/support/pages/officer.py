@@ -72,6 +72,8 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
         "/roll/progress?plan=gone": "import, lost",
         "/going-public": "going public",
         "/hall": "hall",
+        "/off-site-backups": "off-site backups",
+        "/preflight": "check before opening",
         "/nothing": "no such page",
     }.items():
         window.open(path)

@@ -75,6 +75,10 @@ def test_the_checklist_leads_from_nothing_to_the_invitations(desk, cluster):
     enrol(cluster, practice.GROUP)
     assert next_task(desk) == ["/roll"]
     enrol(cluster, "full")
+    assert next_task(desk) == ["/going-public"]
+    desk.post("/settings", data=CLUB | {"site": "http://127.0.0.1:7900"})
+    assert next_task(desk) == ["/going-public"]
+    desk.post("/settings", data=CLUB | {"site": "vote.example.org"})
     assert next_task(desk) == ["/draft/templates"]
     cluster.drafts["lunch"] = LUNCH
     assert next_task(desk) == ["/draft?name=lunch"]

@@ -8,6 +8,7 @@ from starlette.routing import Mount, Route
 from quorate_web.desk import auth
 from quorate_web.desk.auth import AuthMiddleware, DeskSecret
 from quorate_web.desk.elections import routes as elections
+from quorate_web.desk.hosting import routes as hosting
 from quorate_web.desk.mail import routes as mail
 from quorate_web.desk.meetings import routes as meetings
 from quorate_web.desk.members import routes as members
@@ -37,6 +38,7 @@ ROUTES = [
     *meetings.ROUTES,
     *paper.ROUTES,
     *mail.ROUTES,
+    *hosting.ROUTES,
     *settings.ROUTES,
     *sharing.ROUTES,
     Route(RESPONSE_PATH, answer),

@@ -210,6 +210,8 @@ class Readiness:
         self._lock = asyncio.Lock()
         self._checked_s = float("-inf")
         self._ready = False
+        self.cluster = b""
+        """The id by which the roll names its cluster, once a node has answered."""
 
     async def is_ready(self) -> bool:
         """Return whether the cluster answers."""
@@ -222,7 +224,7 @@ class Readiness:
     async def _ask(self) -> bool:
         try:
             async with asyncio.timeout(READY_TIMEOUT_S):
-                await self._client.get_roll_head(cached=False)
+                self.cluster = (await self._client.get_roll_head(cached=False)).cluster
         except (QuorateError, TimeoutError):
             return False
         return True

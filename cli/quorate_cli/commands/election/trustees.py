@@ -14,7 +14,9 @@ from quorate_cli.options.mailer import mailer_beside
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
+from quorate_cli.output.mail import warn_of_local_links
 from quorate_client import Client, LocalError, NotDone, Unknown
+from quorate_common.address import is_local_url
 from quorate_office.mail import Mailer
 from quorate_office.relay.officer import POLL_S, Progress, TrusteeRelay
 from quorate_office.relay.turns import Task
@@ -83,6 +85,8 @@ def trustees(  # noqa: PLR0913 - one argument per option
             site = url or relay.contacts().site or mailer.organisation.site
             if not site:
                 raise typer.BadParameter("give the voting site's address", param_hint="--url")
+            if addresses and is_local_url(site):
+                warn_of_local_links(site)
             relay.invite(client, site, addresses)
         if renewed is not None:
             relay.renew_link(client, renewed)

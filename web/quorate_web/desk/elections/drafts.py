@@ -47,6 +47,7 @@ from quorate_web.desk.elections.question_form import details_in
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError
+from quorate_web.desk.hosting.preflight import preflight_for
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -292,12 +293,14 @@ async def find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]
 
 async def _draft(ctx: DeskContext, found: Draft, status: int = 200) -> Response:
     definition, sizes = definition_of(found), await count_groups(ctx)
+    page = f"/draft?{urlencode({'name': found.name})}"
     return ctx.render_desk(
         "elections/draft.html",
         status,
         definition=definition,
         draft=found,
         hash=to_base64(found.definition_hash),
+        preflight=await preflight_for(ctx, definition.groups, page),
         preview=preview_ballot(fields_of(found.name, definition, ctx.zone)),
         rules=stated_rules(ctx, definition),
         unsure=status != 200,  # noqa: PLR2004 - HTTP

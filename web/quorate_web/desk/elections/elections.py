@@ -44,6 +44,7 @@ from quorate_web.desk.elections.relay_state import progress_of, relay_of, truste
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import turnout_chart
 from quorate_web.desk.fields import FieldError, FormError, moment_of, written
+from quorate_web.desk.hosting.preflight import preflight_for
 from quorate_web.desk.mail.mail_state import sender_of, site_for
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -81,6 +82,9 @@ async def _show(
     )
     relay = relay_of(ctx.desk, found.sealed) if found.next_step == "trustees" else None
     site = site_for(ctx.desk, ctx.desk.organisation, now.election.groups).rstrip("/")
+    runoff = await _runoff(ctx, publication) if publication and found.needs_runoff else None
+    opens_runoff = runoff and not found.sealed and not found.has_runoff and not now.election.meeting
+    here = f"/election?{urlencode({'name': name})}"
     return ctx.render_desk(
         "elections/election.html",
         200 if error is None else 422,
@@ -101,11 +105,12 @@ async def _show(
         missing=await _missing(ctx, found),
         outcomes=sections(publication, ctx.gettext) if publication else [],
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
+        preflight=await preflight_for(ctx, now.election.groups, here) if opens_runoff else None,
         progress=await progress_of(ctx.desk, relay),
         setup_file=relay.setup.file.name if relay else "",
         trustee_page_hash=trustee_page_hash,
         quorums=_quorums(now),
-        runoff=await _runoff(ctx, publication) if publication and found.needs_runoff else None,
+        runoff=runoff,
         share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
         standing=_standing(ctx, now),
         title=await _title(ctx, now),

@@ -14,6 +14,7 @@ from quorate_client import (
     NotFound,
     QuorateError,
 )
+from quorate_common.address import is_local_url
 from quorate_office import practice
 from quorate_office.organisation import Organisation
 from quorate_office.restores import open_restores
@@ -23,6 +24,7 @@ from quorate_office.troubles.rule import Kind, Trouble
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
+from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page
@@ -44,6 +46,7 @@ class Checklist(NamedTuple):
 
     organisation: bool
     members: bool
+    hosting: bool
     election: bool
     invitations: bool
 
@@ -76,9 +79,11 @@ async def _overview(
     detailed = [status for status in found if status is not None]
     real = [each for each in detailed if not practice.is_practice(each.details.election.groups)]
     held = [each for each in real if each.state != "ANNULLED"]
+    site = site_for(ctx.desk, ctx.desk.organisation, ())
     checklist = Checklist(
         organisation=bool(ctx.desk.organisation.name),
         members=await _has_members(ctx),
+        hosting=bool(site) and not is_local_url(site),
         election=bool(held),
         invitations=any(each.next_step not in {"signatures", "invite"} for each in held),
     )

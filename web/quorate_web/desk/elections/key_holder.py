@@ -31,6 +31,7 @@ from quorate_web.desk.elections.key_backup import (
 )
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.fields import FieldError
+from quorate_web.desk.hosting.preflight import preflight_for
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
@@ -67,6 +68,7 @@ async def _show_draft(
     key, lacks_key = setups.key_of(setup), setups.lacks_key(setup)
     if ctx.query("saved") and not key and not lacks_key:
         errors = [_UNSAVED]
+    here = f"/secret?{urlencode({'file': file})}"
     return ctx.render_desk(
         "elections/key_holder.html",
         status,
@@ -77,6 +79,7 @@ async def _show_draft(
         has_key=bool(key),
         lacks_key=lacks_key,
         is_frozen=setup.definition() is not None,
+        preflight=await preflight_for(ctx, written.definition.groups, here, is_secret=True),
         preview=preview_ballot(fields_of(written.name, written.definition, ctx.zone)),
         problem=problem,
         refusal=await backup_refusal(ctx, key),

@@ -1,9 +1,6 @@
-"""The desk's first steps: the practice election, and how to put the voting site on the internet."""
+"""Desk views for the practice election."""
 
-import shlex
-import sys
 from functools import partial
-from pathlib import Path
 
 from starlette.responses import Response
 
@@ -39,13 +36,3 @@ async def end(ctx: DeskContext) -> Response:
     """End the practice."""
     await ctx.desk.run(partial(practice.end, folder=ctx.desk.folder))
     return redirect("/")
-
-
-@desk_page
-async def going_public(ctx: DeskContext) -> Response:
-    """Explain how members can reach the voting site from their own devices."""
-    program = Path(sys.executable).with_name("quorate")  # `make start` does not put it on the PATH
-    command = [program if program.exists() else program.name, "start", ctx.desk.settings.cluster]
-    return ctx.render_desk(
-        "elections/going_public.html", start_command=shlex.join(map(str, command))
-    )

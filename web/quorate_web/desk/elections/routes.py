@@ -97,7 +97,6 @@ ROUTES = [
     Route("/practice/begin", practice.begin, methods=_POST),
     Route("/practice/secret", practice.draft_secret_ballot, methods=_POST),
     Route("/practice/end", practice.end, methods=_POST),
-    Route("/going-public", practice.going_public),
     Route("/hall", hall.hall),
     Route("/settings/creators", creators.show),
     Route("/settings/creators", creators.save, methods=_POST),

@@ -41,6 +41,7 @@ from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.fields import FieldError
+from quorate_web.desk.hosting.preflight import preflight_for
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.refusals import NO_FILE, DeskError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -152,6 +153,7 @@ async def show_setup(
     )
     has_electorate = written.definition.has_electorate(sealed=True)
     needed, command = _COMMANDS.get(step, ("", ""))
+    here = f"/sealed?{urlencode({'file': file})}"
     return ctx.render_desk(
         "elections/sealed.html",
         status,
@@ -163,6 +165,7 @@ async def show_setup(
         file=file,
         filled=ctx.filled,
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
+        preflight=await preflight_for(ctx, written.definition.groups, here, is_secret=True),
         progress=await progress_of(ctx.desk, TrusteeRelay(setup.file)),
         site_url=site_for(ctx.desk, ctx.desk.organisation, ()),
         folder=ctx.desk.folder,

@@ -6,6 +6,7 @@ has a figure of an open vote but the number of ballots: the nodes give out no ot
 
 from collections.abc import Callable
 from functools import partial
+from urllib.parse import urlencode
 
 from starlette.responses import Response
 
@@ -29,6 +30,7 @@ from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
 from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
+from quorate_web.desk.hosting.preflight import preflight_for
 from quorate_web.desk.mail.mail_state import mail_state, site_for
 from quorate_web.desk.meetings.meeting_request import (
     back_to,
@@ -102,6 +104,10 @@ async def chair(ctx: DeskContext) -> Response:
     items = {vote.name: await _item(ctx, meeting, vote) for vote in meeting.votes}
     current, upcoming = votes.current_vote(meeting), votes.upcoming_vote(meeting)
     is_planned = meeting.state == MeetingState.PLANNED
+    here, terms = f"/meeting?{urlencode({'name': meeting.name})}", meeting.terms
+    preflight = None
+    if is_planned:
+        preflight = await preflight_for(ctx, terms.groups, here, is_secret=bool(terms.charter))
     return show(
         ctx,
         "chair.html",
@@ -118,6 +124,7 @@ async def chair(ctx: DeskContext) -> Response:
         missing=await read_missing(ctx, meeting),
         needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
         on_screen=_on_screen(ctx, meeting),
+        preflight=preflight,
         roll_call=await read_roll_call(ctx, meeting),
         suits_hands=lambda vote: not objection_to_hands(meeting, vote),
         upcoming=upcoming and items[upcoming.name],

@@ -6,6 +6,7 @@ from starlette.requests import Request
 from starlette.responses import FileResponse, PlainTextResponse, Response
 from starlette.staticfiles import NotModifiedResponse
 
+from quorate_office.preflight.findings import CLUSTER_HEADER
 from quorate_web.server.middleware.security import cors_headers
 from quorate_web.server.request import RequestContext, page
 from quorate_web.server.settings import LOGO_TYPES
@@ -33,7 +34,9 @@ async def alive(_request: Request) -> Response:
 async def ready(request: Request) -> Response:
     """Report to another page or a load balancer whether ballots can be cast here now."""
     headers = cors_headers(request, request.app.state.site.settings.urls)
-    if await request.app.state.readiness.is_ready():
+    readiness = request.app.state.readiness
+    if await readiness.is_ready():
+        headers[CLUSTER_HEADER] = readiness.cluster.hex()
         return PlainTextResponse("ready\n", headers=headers)
     return PlainTextResponse("no node answers\n", 503, headers)
 

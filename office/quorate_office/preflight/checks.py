@@ -1,0 +1,173 @@
+"""The three tests before opening. Each blocks, and raises QuorateError if no node answers."""
+
+import os
+import socket
+import ssl
+from collections.abc import Callable
+from contextlib import closing
+from http import HTTPStatus
+from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from ipaddress import ip_address
+from urllib.parse import urlsplit
+
+from quorate_client import Client, LocalError
+from quorate_common.address import is_local_url
+from quorate_common.messages import Message, message_of
+from quorate_office.backup_status import BackupStatus
+from quorate_office.mail.mailer import Mailer
+from quorate_office.mail.replies import clean_reply
+from quorate_office.preflight.findings import CLUSTER_HEADER, Finding, Verdict, failed
+from quorate_office.tls import system_context
+
+UNCHECKED_DOMAINS = "QUORATE_UNCHECKED_DOMAINS"
+"""The environment variable with the domains that no test contacts, separated by commas."""
+TIMEOUT_S = 8.0
+"""Of one step. Mail servers take some seconds on purpose to refuse a password."""
+_LAN_DOMAINS = (".local", ".lan", ".home.arpa", ".fritz.box")
+_EXPIRED, _OTHER_NAME = {10}, {62, 64}  # OpenSSL's X509_V_ERR_*
+
+
+def check_site(
+    url: str, connect: Callable[[], Client], *, is_secret: bool = False, is_lan: bool = False
+) -> Finding:
+    """Test that this cluster's voting site answers at the address that invitations will hold.
+
+    `is_lan` says that it is served to the local network only, whatever its name.
+    """
+    url, parts = url.rstrip("/"), urlsplit(url)
+    if not url:
+        return failed(Message("the voting site has no address", code="check-site-missing"))
+    if is_local_url(url):
+        problem = f"{url} works on this computer only"
+        return failed(Message(problem, code="check-site-loopback", address=url))
+    if is_secret and parts.scheme != "https":
+        problem = f"a secret ballot needs HTTPS, which {url} lacks"
+        return failed(Message(problem, code="check-site-plain", address=url))
+    if skipped := _skip(parts.hostname or ""):
+        return skipped
+    try:
+        answer = _ask_ready(url)
+    except (OSError, HTTPException, UnicodeError) as error:
+        return failed(_describe_failure(parts.netloc, error))
+    with connect() as client:
+        cluster = client.get_roll_head().cluster
+    if wrong := _describe_wrong_site(url, answer, cluster):
+        return failed(wrong)
+    if is_lan or _is_lan_host(parts.hostname or ""):
+        text = f"{url} answers, in the local network only"
+        return Finding(Verdict.LAN_ONLY, Message(text, code="check-site-lan", address=url))
+    return Finding(Verdict.PASSED, Message(f"{url} answers", code="check-site-ok", address=url))
+
+
+def _ask_ready(url: str) -> HTTPResponse:
+    """Return the status and the headers of `/ready`. A redirect is not followed."""
+    parts = urlsplit(url)
+    connection = (
+        HTTPSConnection(parts.netloc, timeout=TIMEOUT_S, context=system_context())
+        if parts.scheme == "https"
+        else HTTPConnection(parts.netloc, timeout=TIMEOUT_S)
+    )
+    with closing(connection):
+        connection.request("GET", f"{parts.path}/ready")
+        with connection.getresponse() as answer:
+            return answer
+
+
+def _describe_wrong_site(url: str, answer: HTTPResponse, cluster: bytes) -> Message | None:
+    if answer.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+        problem = f"{url} takes no ballots: the answer is {answer.status}"
+        return Message(problem, code="check-site-down", address=url, status=answer.status)
+    if answer.status == HTTPStatus.MISDIRECTED_REQUEST:
+        problem = f"the server at {url} is not set up for that name"
+        return Message(problem, code="check-site-misdirected", address=url)
+    if answer.status != HTTPStatus.OK or CLUSTER_HEADER not in answer.headers:
+        problem = f"{url} is another website, or a voting site of an earlier version"
+        return Message(problem, code="check-site-foreign", address=url)
+    if answer.headers[CLUSTER_HEADER] != cluster.hex():
+        problem = f"{url} is the voting site of another cluster"
+        return Message(problem, code="check-site-other-cluster", address=url)
+    return None
+
+
+def _is_lan_host(host: str) -> bool:
+    """Judge by the name alone: on its own server, a public name often has a private address."""
+    try:
+        return not ip_address(host).is_global
+    except ValueError:
+        return "." not in host or host.endswith(_LAN_DOMAINS)
+
+
+def check_mail(mailer: Mailer) -> Finding:
+    """Test that the mail server takes the account's login. No mail is sent."""
+    account = mailer.organisation.mail
+    if not account.is_set_up:
+        return failed(Message("no mail account is set up", code="check-mail-missing"))
+    if skipped := _skip(account.host):
+        return skipped
+    try:
+        mailer.check_login(TIMEOUT_S)
+    except (OSError, UnicodeError) as error:
+        return failed(_describe_failure(account.host, error))
+    except LocalError as error:
+        if isinstance(reply := message_of(error), Message):
+            return failed(reply)
+        problem = f"{account.host} takes no mail: {reply}"
+        return failed(Message(problem, code="check-mail-closed", host=account.host, reply=reply))
+    text = f"{account.host} accepts the account"
+    return Finding(Verdict.PASSED, Message(text, code="check-mail-ok", host=account.host))
+
+
+def check_backup(connect: Callable[[], Client]) -> Finding:
+    """Test that a recent backup was verified on another machine."""
+    with connect() as client:
+        status = BackupStatus.of(client.cluster_status().nodes)
+    copy = status.off_site
+    if copy is None and status.last is None:
+        return failed(Message("no backup has been made", code="check-backup-none"))
+    if copy is None:
+        return failed(Message("no off-site target is set up", code="check-backup-no-target"))
+    if copy.is_current:
+        message = Message("a recent backup is off-site", code="check-backup-ok")
+        return Finding(Verdict.PASSED, message, copy.last)
+    if copy.problem:
+        problem = f"copying backups fails: {copy.problem}"
+        message = Message(problem, code="check-backup-failing", reason=copy.problem)
+    elif copy.last is None:
+        message = Message("no backup has arrived off-site", code="check-backup-not-arrived")
+    else:
+        message = Message("the last off-site backup is old", code="check-backup-stale")
+    return Finding(Verdict.FAILED, message, copy.last)
+
+
+def _skip(host: str) -> Finding | None:
+    """Return the finding for a host that the operator has exempted."""
+    domains = os.environ.get(UNCHECKED_DOMAINS, "").lower().replace(",", " ").split()
+    if not any(f".{host}".endswith(f".{domain}") for domain in domains):
+        return None
+    text = f"{host} is exempt by {UNCHECKED_DOMAINS}"
+    return Finding(Verdict.SKIPPED, Message(text, code="check-skipped", host=host))
+
+
+def _describe_failure(host: str, error: BaseException) -> Message:
+    """Name the cause of a connection's failure. smtplib wraps a timeout in an error of its own."""
+    if isinstance(error, socket.gaierror):
+        return Message(f"the name {host} is not found", code="check-no-name", host=host)
+    if isinstance(error, ConnectionRefusedError):
+        return Message(f"{host} refuses the connection", code="check-refused", host=host)
+    if isinstance(error, TimeoutError) or isinstance(error.__context__, TimeoutError):
+        return Message(f"the connection to {host} timed out", code="check-timeout", host=host)
+    if isinstance(error, ssl.SSLError):
+        return _describe_tls_failure(host, error)
+    reason = clean_reply(getattr(error, "strerror", "") or str(error))
+    return Message(f"{host}: {reason}", code="check-broken", host=host, reason=reason)
+
+
+def _describe_tls_failure(host: str, error: ssl.SSLError) -> Message:
+    if not isinstance(error, ssl.SSLCertVerificationError):
+        return Message(f"{host} offers no TLS", code="check-no-tls", host=host)
+    whose, number = f"the certificate of {host}", getattr(error, "verify_code", 0)
+    if number in _EXPIRED:
+        return Message(f"{whose} has expired", code="check-expired", host=host)
+    if number in _OTHER_NAME:
+        return Message(f"{whose} is for another name", code="check-other-name", host=host)
+    return Message(f"{whose} is not trusted", code="check-untrusted", host=host)

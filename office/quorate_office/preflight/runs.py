@@ -1,0 +1,82 @@
+"""Runs the tests before opening side by side, and remembers their findings.
+
+Rule 1. Each test has a thread of its own, and counts as timed out after DEADLINE_S.
+Rule 2. A finding is reused until it is old, or its settings change.
+Rule 3. A refused login is repeated only on request, since a few of them can lock the account.
+"""
+
+import time
+from collections.abc import Callable, Hashable, Mapping
+from dataclasses import dataclass, field
+from threading import Event, Lock, Thread
+from typing import NamedTuple
+
+from quorate_client import LocalError, QuorateError
+from quorate_common.messages import Message, message_of
+from quorate_office.preflight.findings import Finding, Topic, failed
+
+DEADLINE_S = 10.0
+MAX_RUNS = 16
+"""That are remembered. The least recently used is forgotten first."""
+MAX_AGE_S: Mapping[Topic, float] = {Topic.SITE: 30, Topic.MAIL: 300, Topic.BACKUP: 10}
+
+
+class Probe(NamedTuple):
+    """A test, and the settings that its finding depends on."""
+
+    settings: Hashable
+    test: Callable[[], Finding]
+
+
+@dataclass(slots=True)
+class Run:
+    """One execution of a test."""
+
+    began_s: float = field(default_factory=time.monotonic)
+    _ended: Event = field(default_factory=Event)
+    _finding: Finding | None = None
+
+    def execute(self, test: Callable[[], Finding]) -> None:
+        """Run the test in this thread."""
+        try:
+            self._finding = test()
+        except LocalError as error:
+            self._finding = failed(message_of(error))
+        except QuorateError:
+            self._finding = failed(Message("the nodes do not answer", code="check-no-cluster"))
+        finally:
+            self._ended.set()
+
+    def finding(self, wait_s: float = 0) -> Finding | None:
+        """Return the finding, or None while the test runs. `wait_s` counts from its beginning."""
+        self._ended.wait(self.began_s + min(wait_s, DEADLINE_S) - time.monotonic())
+        if self._finding is None and time.monotonic() >= self.began_s + DEADLINE_S:
+            return failed(Message("the test timed out", code="check-deadline"))
+        return self._finding
+
+    def is_due(self, max_age_s: float, *, again: bool) -> bool:
+        """Return whether the test has ended, and should run once more."""
+        if again or self._finding is None:
+            return self._ended.is_set()
+        is_refused = getattr(self._finding.message, "code", "") == "mail-login-refused"
+        return not is_refused and time.monotonic() > self.began_s + max_age_s
+
+
+class Preflight:
+    """Runs the tests side by side, and remembers their findings. Any thread may use it."""
+
+    def __init__(self) -> None:
+        self._runs = dict[tuple[Topic, Hashable], Run]()
+        self._lock = Lock()
+
+    def start(self, topic: Topic, probe: Probe, *, again: bool = False) -> Run:
+        """Return a test's recent run, or begin one. With `again`, only a running one is kept."""
+        with self._lock:
+            run = self._runs.pop((topic, probe.settings), None)
+            if run is None or run.is_due(MAX_AGE_S[topic], again=again):
+                run = Run()
+                Thread(target=run.execute, args=(probe.test,), name=topic, daemon=True).start()
+            self._runs[topic, probe.settings] = run
+            if len(self._runs) > MAX_RUNS:
+                del self._runs[next(iter(self._runs))]
+            return run

@@ -1,0 +1,315 @@
+"""The check before opening, against a real voting site and a real mail server, both with TLS."""
+
+import html
+import re
+import socket
+import ssl
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from threading import Thread
+
+import pytest
+import uvicorn
+from aiosmtpd.smtp import AuthResult
+from starlette.responses import PlainTextResponse, RedirectResponse
+from starlette.testclient import TestClient
+
+from quorate_client import NotDone
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_office import practice
+from quorate_office.mail import Mailer
+from quorate_office.mail_account import MailAccount
+from quorate_office.organisation import Organisation, change_settings
+from quorate_office.preflight import checks, runs
+from quorate_office.preflight.checks import check_backup, check_mail, check_site
+from quorate_office.preflight.findings import CLUSTER_HEADER, Verdict
+from quorate_proto.v1.cluster_pb2 import NodeStatus
+from quorate_web.desk.app import make_desk
+from quorate_web.desk.auth import DeskSecret
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
+from support.cluster import free_ports
+from support.fake_admin_cluster import OfficeStandIn
+from support.fake_voter_cluster import StandIn
+from support.mail_server import MailServer
+from support.pages.https import write_certificate
+
+pytestmark = pytest.mark.filterwarnings("ignore:Session.login_data is deprecated")
+
+HERE, HOST, LAN_HOST = "http://127.0.0.1", "vote.club.test", "laptop.local"
+NOON = datetime(2030, 1, 1, 12, tzinfo=UTC)
+LUNCH = Definition("Lunch", (Question("q1", "What?", ("a", "b"), "plurality"),), ("full",), 2**51)
+
+
+@pytest.fixture(scope="module")
+def keys(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("keys")
+    write_certificate(folder, [HOST, LAN_HOST])
+    return folder / "web.pem", folder / "web.key"
+
+
+@pytest.fixture(autouse=True)
+def network(monkeypatch, keys):
+    """Trust the certificate, and let three names lead to this machine. No other is found."""
+    resolve = socket.getaddrinfo
+
+    def only_ours(host, *arguments, **options):
+        if host not in {HOST, LAN_HOST, f"other.{HOST}", "127.0.0.1"}:
+            raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        return resolve("127.0.0.1", *arguments, **options)
+
+    monkeypatch.setattr(socket, "getaddrinfo", only_ours)
+    monkeypatch.setenv("SSL_CERT_FILE", str(keys[0]))
+    monkeypatch.delenv(checks.UNCHECKED_DOMAINS)
+
+
+@pytest.fixture
+def cluster():
+    cluster = OfficeStandIn()
+    cluster.drafts["lunch"] = LUNCH
+    return cluster
+
+
+@pytest.fixture
+def connect(cluster, tmp_path):
+    return cluster.office(tmp_path).connect
+
+
+@contextmanager
+def desk_of(site):
+    key = DeskSecret()
+    with TestClient(make_desk(site, key), HERE) as browser:
+        browser.headers["Origin"] = HERE
+        browser.post("/open", data={"secret": key.secret}, follow_redirects=False)
+        yield browser
+
+
+@pytest.fixture
+def desk(cluster, tmp_path):
+    with desk_of(cluster.office(tmp_path)) as browser:
+        yield browser
+
+
+@contextmanager
+def serving(app, certificate=None, key=None):
+    options = {"ws": "none", "lifespan": "off", "log_config": None, "interface": "asgi3"}
+    server = uvicorn.Server(
+        uvicorn.Config(app, ssl_certfile=certificate, ssl_keyfile=key, **options)
+    )
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        thread = Thread(target=server.run, args=([listener],))
+        thread.start()
+        try:
+            yield listener.getsockname()[1]
+        finally:
+            server.should_exit = True
+            thread.join()
+
+
+def voting_site(nodes=None, names=(HOST, LAN_HOST)):
+    urls = [f"https://{name}" for name in names]
+    settings = Settings(cluster=Path("cluster.toml"), site_urls=urls, behind_proxy=True)
+    return make_app(settings, (nodes or StandIn(("a", "b"), "?")).client)
+
+
+@pytest.fixture
+def mail_server(keys):
+    """Takes the password "right". `logins` has those that were tried."""
+    context, logins = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH), []
+    context.load_cert_chain(*keys)
+
+    def authenticate(*arguments):
+        logins.append(arguments[-1].password.decode())
+        return AuthResult(success=logins[-1] == "right", handled=False)
+
+    with MailServer(tls_context=context, authenticator=authenticate) as server:
+        server.logins = logins
+        yield server
+
+
+def set_up(folder, mail_port, password="right", site=""):  # noqa: S107
+    account = MailAccount(f"smtp://{HOST}:{mail_port}", "ida", "vote@example.org")
+    change_settings(folder, lambda _: Organisation(site=site, mail=account), password=password)
+
+
+def rows(page):
+    """Return the text of each test, with the addresses that it links to."""
+    found = re.findall(r'<li id="preflight-(\w+)">(.*?)</li>', page.text, re.DOTALL)
+    plain = {topic: re.sub(r'<a href="(.*?)">|<.*?>', r"\1", row) for topic, row in found}
+    return {topic: html.unescape(row) for topic, row in plain.items()}
+
+
+def result(desk, **fields):
+    """Press the check's button, as a browser without scripts does."""
+    return desk.post("/preflight", data={"page": "/draft?name=lunch", **fields})
+
+
+def report_backup(cluster, copy_age=None, problem=None):
+    node = NodeStatus(clock=NOON, last_backup={"time": NOON, "interval": timedelta(hours=1)})
+    if problem is not None:
+        node.last_backup.off_site.problem = problem
+    if copy_age is not None:
+        node.last_backup.off_site.time.FromDatetime(NOON - copy_age)
+        node.last_backup.off_site.interval.FromTimedelta(timedelta(hours=1))
+    cluster.nodes = [node]
+
+
+def test_all_three_pass_and_no_mail_is_sent(desk, cluster, keys, mail_server, tmp_path):
+    report_backup(cluster, timedelta(minutes=5))
+    with serving(voting_site(), *keys) as port:
+        set_up(tmp_path, mail_server.port, site=f"https://{HOST}:{port}")
+        page = result(desk)
+    assert page.url.path == "/draft"
+    assert ["Works" in row for row in rows(page).values()] == [True] * 3
+    assert (mail_server.logins, mail_server.mails) == (["right"], [])
+    assert "These tests run on this computer" in page.text
+
+
+def test_each_failure_links_its_cure_and_the_election_opens_regardless(cluster, tmp_path):
+    with desk_of(replace(cluster.office(tmp_path), served_site=f"{HERE}:7900")) as desk:
+        page = result(desk)
+        found = rows(page)
+        assert "works on this computer only" in found["site"]
+        assert "Printed letters work without" in found["mail"]
+        cures = {"site": "/going-public", "mail": "/settings/mail", "backup": "/off-site-backups"}
+        for topic, cure in cures.items():
+            assert cure in found[topic]
+            assert desk.get(cure).status_code == 200
+        seen = html.unescape(re.findall(r'name="hash" value="(.*?)"', page.text)[0])
+        desk.post("/draft/announce", data={"name": "lunch", "hash": seen, "sure": "yes"})
+    assert "lunch" in cluster.elections
+
+
+def test_a_practice_has_no_check(desk, cluster):
+    cluster.drafts["lunch"] = replace(LUNCH, groups=(practice.GROUP,))
+    assert rows(desk.get("/draft?name=lunch")) == {}
+
+
+def test_the_form_returns_only_to_pages_of_the_check(desk):
+    assert result(desk, page="//elsewhere.example/draft?path=x").url.path == "/preflight"
+
+
+def test_reloading_repeats_no_refused_login(desk, mail_server, tmp_path, monkeypatch):
+    monkeypatch.setattr(runs, "MAX_AGE_S", dict.fromkeys(runs.MAX_AGE_S, 0))
+    set_up(tmp_path, mail_server.port, "wrong")
+    for _ in range(3):
+        assert "Check the user name and password" in rows(result(desk))["mail"]
+    assert mail_server.logins == ["wrong"]
+    result(desk, again="yes")
+    assert mail_server.logins == ["wrong"] * 2
+
+
+def test_a_new_password_is_tested_at_once(desk, mail_server, tmp_path):
+    set_up(tmp_path, mail_server.port, "wrong")
+    result(desk)
+    set_up(tmp_path, mail_server.port)
+    assert "Works" in rows(result(desk))["mail"]
+    assert mail_server.logins == ["wrong", "right"]
+
+
+def test_servers_that_hang_hold_up_no_page(desk, tmp_path, monkeypatch):
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        port = silent.getsockname()[1]
+        set_up(tmp_path, port, site=f"https://{HOST}:{port}")
+        monkeypatch.setattr(checks, "TIMEOUT_S", 600)
+        monkeypatch.setattr(runs, "DEADLINE_S", 600)
+        page = desk.get("/draft?name=lunch")
+        assert ["Checking…" in rows(page)[topic] for topic in ("site", "mail")] == [True] * 2
+        assert ">Refresh<" in page.text
+        silent.settimeout(60)
+        with silent.accept()[0], silent.accept()[0]:  # both are under way at once
+            monkeypatch.setattr(runs, "DEADLINE_S", 0)
+            assert "timed out" in rows(desk.get("/draft?name=lunch"))["mail"]
+
+
+@pytest.mark.parametrize(
+    ("answer", "code"),
+    [
+        (PlainTextResponse("This domain is for sale"), "check-site-foreign"),
+        (PlainTextResponse("ready\n"), "check-site-foreign"),  # as a hosted desk does
+        (RedirectResponse("https://parked.example"), "check-site-foreign"),
+        (
+            PlainTextResponse("ready\n", 200, {CLUSTER_HEADER: "ab" * 16}),
+            "check-site-other-cluster",
+        ),
+        (PlainTextResponse("Bad gateway", 502), "check-site-down"),
+        (voting_site(names=["elsewhere.example"]), "check-site-misdirected"),
+    ],
+)
+def test_only_this_clusters_site_passes(answer, code, keys, connect):
+    with serving(answer, *keys) as port:
+        assert check_site(f"https://{HOST}:{port}/", connect).message.code == code
+
+
+def test_a_site_without_nodes_fails(keys, connect):
+    nodes = StandIn(("a", "b"), "?")
+    nodes.error = NotDone("no majority")
+    with serving(voting_site(nodes), *keys) as port:
+        assert check_site(f"https://{HOST}:{port}", connect).message.code == "check-site-down"
+
+
+def test_a_local_network_is_named_and_needs_https_for_a_secret_ballot(keys, connect):
+    with serving(voting_site()) as plain, serving(voting_site(), *keys) as secure:
+        assert [
+            check_site(url, connect, is_secret=is_secret).verdict
+            for url in (f"http://{LAN_HOST}:{plain}", f"https://{LAN_HOST}:{secure}")
+            for is_secret in (False, True)
+        ] == [Verdict.LAN_ONLY, Verdict.FAILED, Verdict.LAN_ONLY, Verdict.LAN_ONLY]
+
+
+@pytest.mark.long
+def test_a_failed_connection_names_its_cause(keys, connect, mail_server, tmp_path, monkeypatch):
+    def causes(host, site_port, mail_port):
+        account = MailAccount(f"smtp://{host}:{mail_port}", sender="vote@example.org")
+        mail = check_mail(Mailer(tmp_path, Organisation(mail=account)))
+        return {mail.message.code, check_site(f"https://{host}:{site_port}", connect).message.code}
+
+    with ExitStack() as stack:
+        ports = stack.enter_context(serving(voting_site(), *keys)), mail_server.port
+        silent = stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
+        assert causes("typo.club.test", *ports) == {"check-no-name"}
+        assert causes(HOST, *[free_ports(1)] * 2) == {"check-refused"}
+        assert causes(f"other.{HOST}", *ports) == {"check-other-name"}
+        monkeypatch.delenv("SSL_CERT_FILE")
+        assert causes(HOST, *ports) == {"check-untrusted"}
+        monkeypatch.setattr(checks, "TIMEOUT_S", 0.05)
+        assert causes(HOST, silent, silent) == {"check-timeout"}
+        monkeypatch.setenv(checks.UNCHECKED_DOMAINS, "example.org, club.test")
+        assert causes(HOST, silent, silent) == {"check-skipped"}
+
+
+@pytest.mark.parametrize(
+    ("copy_age", "problem", "code"),
+    [
+        (None, None, "check-backup-no-target"),
+        (None, "", "check-backup-not-arrived"),
+        (None, "connection refused", "check-backup-failing"),
+        (timedelta(minutes=5), "no space", "check-backup-failing"),
+        (timedelta(days=1), "", "check-backup-stale"),
+        (timedelta(minutes=5), "", "check-backup-ok"),
+    ],
+)
+def test_each_state_of_the_backups_has_its_sentence(copy_age, problem, code, cluster, connect):
+    assert check_backup(connect).message.code == "check-backup-none"
+    report_backup(cluster, copy_age, problem)
+    assert check_backup(connect).message.code == code
+
+
+@pytest.mark.parametrize(
+    ("hosted", "variable", "hosting", "backups"),
+    [
+        (False, "", " move you@server --domain", "--off-site"),
+        (True, "QUORATE_DESK_PORT", "QUORATE_DOMAIN=", "QUORATE_BACKUP_OFF_SITE="),
+        (True, "", "Ask the person who runs your server", "quorate_backup_off_site:"),
+    ],
+)
+def test_the_cures_fit_the_installation(hosted, variable, hosting, backups, tmp_path, monkeypatch):  # noqa: PLR0913, PLR0917
+    if variable:
+        monkeypatch.setenv(variable, "7800")
+    site = replace(OfficeStandIn().office(tmp_path), served_site=f"{HERE}:7900", hosted=hosted)
+    with desk_of(site) as desk:
+        assert hosting in desk.get("/going-public").text
+        assert backups in desk.get("/off-site-backups").text

@@ -1,0 +1,1 @@
+"""The check before opening, and the pages that explain hosting and off-site backups."""
