@@ -137,7 +137,7 @@ services:
       - bash
       - -c
       - >-
-        trap exit TERM;
+        trap 'exit 0' TERM;
         while true; do
         printf -v today '%(%F)T';
         [ "$$today" = "$$checked" ] || { quorate compose init --only-renew && checked=$$today; };

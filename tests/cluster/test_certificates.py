@@ -28,6 +28,7 @@ from quorate_operations.deploy import bundle
 from quorate_operations.doctor import run_checks
 from quorate_operations.doctor.model import Level
 from quorate_operations.pki.ca_rotation import rotate_ca
+from quorate_operations.pki.due import renew_due
 from quorate_operations.pki.inventory import list_certificates
 from quorate_operations.pki.issue import issue_officer, renew
 from quorate_operations.pki.revoke import revoke
@@ -35,6 +36,7 @@ from quorate_operations.pki.store import CertificateStore
 from support import programs
 from support.cluster import LocalCluster, eventually
 from support.monitoring import get
+from support.pages.scriptless_officer import officer_at_desk
 from support.pages.web_server import WebServer, vote_on_page
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -132,6 +134,26 @@ def test_a_web_server_that_missed_a_new_ca_says_so_and_takes_it_without_a_restar
         eventually(lambda: "former files stay in use" in web.log.read_text(), "half is refused")
         web.copy_files(cluster.folder)
         vote_on_page(web.address, cluster.folder)
+
+
+def test_running_nodes_and_a_plain_desk_take_up_an_unattended_renewal(
+    cluster: LocalCluster,
+) -> None:
+    def desk_works() -> bool:
+        return officer.browser.get("/log").is_success
+
+    def has_taken_up(name: str) -> bool:
+        own = next(each for each in client.cluster_status().nodes if each.name == name).certificates
+        return bool(own.revoked) and own.end.ToDatetime(dt.UTC) > later
+
+    later = now() + dt.timedelta(days=3640)
+    with officer_at_desk(cluster.folder.parent) as officer, Client(cluster.folder) as client:
+        assert desk_works()
+        assert renew_due(cluster.folder, later)
+        revoke(cluster.folder, ["registrar"], now(), replaced_only=True)  # as if it had expired
+        for name in cluster.names:
+            eventually(partial(has_taken_up, name), f"{name} has its new files")
+        eventually(desk_works, "the desk uses its new certificate")
 
 
 def is_cut_off(cluster: LocalCluster, name: str) -> bool:

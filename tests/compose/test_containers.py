@@ -16,6 +16,14 @@ pytestmark = needs_engine
 
 OWN = {"backup.pub", "ca.pem", "cluster.secret", "data", "node.key", "node.pem", "node.toml"}
 USER = "10001:10001"
+EXPIRE = """
+from datetime import timedelta
+from quorate_cli.main import main
+from quorate_operations.pki import ca, due
+ca.LEAF_LIFETIME = ca.CA_LIFETIME = timedelta(hours=-1)
+due.DUE_WITHIN = timedelta.max
+raise SystemExit(main(["compose", "init", "--only-renew"]))
+"""
 
 
 def test_up_returns_when_the_cluster_has_a_leader(running: Project) -> None:
@@ -81,6 +89,21 @@ def test_a_node_that_crashes_is_started_again(project: Project) -> None:
         TIMEOUT_S,
     )
     project.wait_ready("n3")
+
+
+def test_a_reboot_without_init_renews_expired_certificates(project: Project) -> None:
+    project.compose("up", "--no-start", "--no-deps", "renew")
+    nodes = [project.container(name) for name in project.names]
+    docker("kill", *nodes)
+    project.compose("run", "--rm", "-T", "--entrypoint", "python3", "init", "-c", EXPIRE)
+    docker("start", *nodes)
+    eventually(lambda: "has expired" in project.log("n1"), "n1 cannot start", TIMEOUT_S)
+    docker("start", project.container("renew"))
+    project.wait_ready()
+    assert "n1, n2, n3, operator, registrar" in project.log("renew")
+    assert project.inspect("renew")["HostConfig"]["NetworkMode"] == "none"
+    docker("stop", project.container("renew"))
+    assert project.inspect("renew")["State"]["ExitCode"] == 0
 
 
 @pytest.mark.usefixtures("variables")
