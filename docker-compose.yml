@@ -157,8 +157,8 @@ services:
     <<: *tool
     profiles: [restore]
     build: *build
-    entrypoint: ["quorate", "compose", "init", "--nodes", "3"]
-    command: ["--restore", "off-site", "--key", "-"]
+    entrypoint: quorate compose init --nodes 3 --restore off-site --key -
+    command: []
     environment:
       <<: [*settings, *off-site]
     networks: [access]

@@ -41,6 +41,11 @@ def docker(*arguments: str) -> str:
     return run("docker", *arguments).stdout.strip()
 
 
+def host_address() -> str:
+    """Return this machine's address for containers, which call it `host.docker.internal`."""
+    return docker("network", "inspect", "bridge", "--format={{(index .IPAM.Config 0).Gateway}}")
+
+
 def thaw(container: str) -> None:
     """Let a container run, by its whole id and past the engine, where this user may (cgroup v1).
 

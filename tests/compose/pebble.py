@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from compose.engine import docker
+from compose.engine import host_address
 from support.cluster import eventually, free_ports
 from support.pages.https import write_certificate
 
@@ -30,10 +30,9 @@ def pebble(folder: Path) -> Generator[dict[str, str]]:
         pytest.skip("needs Pebble: Debian's package pebble")
     first = free_ports(6)
     acme, management, http, https, dns, dns_management = range(first, first + 6)
-    gateway = docker("network", "inspect", "bridge", "--format={{(index .IPAM.Config 0).Gateway}}")
     write_certificate(folder, [HOST])
     settings = {
-        "listenAddress": f"{gateway}:{acme}",
+        "listenAddress": f"{host_address()}:{acme}",
         "managementListenAddress": f"127.0.0.1:{management}",
         "certificate": "web.pem",
         "privateKey": "web.key",

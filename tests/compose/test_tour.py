@@ -6,6 +6,7 @@ that happens while the tour's election is open, so nobody waits for its end.
 
 import json
 import re
+import shutil
 import socket
 import ssl
 import sys
@@ -17,13 +18,15 @@ from urllib.request import urlopen
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-from compose.engine import ROOT, can_wait, compose_command, docker, needs_engine, run
-from compose.pebble import pebble
+from compose.engine import ROOT, can_wait, compose_command, docker, host_address, needs_engine, run
+from compose.pebble import HOST, pebble
 from compose.project import LABEL, TIMEOUT_S, WEB, Project
 from quorate_client import Client
 from quorate_office.accounts.store import AccountStore
+from quorate_office.backup_status import BackupStatus
 from support.booth_voter import Visitor
 from support.cluster import eventually
+from support.off_site import sftp_server
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
 from support.pages.hosted_desk import enrol
 from support.pages.https import DOMAIN
@@ -78,10 +81,21 @@ def in_the_desk(project: Project) -> str:
 
 
 @pytest.fixture(scope="module")
-def project(new_project):
+def target(tmp_path_factory):
+    """An off-site target that is dead until a test starts it. `setting` is its line in `.env`."""
+    server = sftp_server(tmp_path_factory.mktemp("target"), host=host_address())
+    server.setting = {"QUORATE_BACKUP_OFF_SITE": server.url.replace(server.host, HOST)}
+    yield server
+    if server.process is not None:
+        server.stop()
+
+
+@pytest.fixture(scope="module")
+def project(new_project, target):
     """The tour's server, in place of the shared one. Both have voted, and the election is open."""
     assert tour().count("quorate vote ") == 2
     with new_project() as project:
+        project.environment |= target.setting
         mine = tour()[: tour().index(RESULT)]
         mine = mine.replace("PROJECT_NAME=quorate\n", f"PROJECT_NAME={project.name}\n")
         # Nobody waits five minutes. Four commands must fit in: as long as the five before took on
@@ -126,6 +140,16 @@ def test_without_a_domain_the_pages_and_the_desk_are_for_this_machine(project: P
         project.compose("run", "--rm", "-T", "cli", "desk", "status", "--json").stdout
     )
     assert (desk["state"], desk["recoverable"]) == ("current", True)
+
+
+def test_a_dead_target_lets_up_succeed_and_the_desk_sees_it(project: Project, target) -> None:
+    def off_site():
+        with Client(project.profile) as client:
+            return BackupStatus.of(client.cluster_status().nodes).off_site
+
+    eventually(lambda: (seen := off_site()) and seen.problem, "the nodes know", TIMEOUT_S)
+    project.wait_healthy("backups", "renew")
+    target.start()
 
 
 def test_each_server_has_only_what_it_needs(project: Project) -> None:
@@ -275,22 +299,26 @@ def officers_in(project, service, path):
     return AccountStore(copy).current().officers
 
 
-def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_project):
+def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_project, target):
     ending = tour()[tour().index(RESULT) :].removesuffix(DOWN)
     printed = paste(project, in_the_desk(project) + ending)
     assert re.search(r"Barbara\s+1\b.*Radia \(again\)\s+1\b", printed, re.DOTALL), printed
     docker("exec", project.container("backups"), "quorate", "backups", "run", "/backups", "--once")
-    for words in ("> backup.key", "> backups.tar"):
-        paste(project, block(words, "going-public.md"))
+    paste(project, block("> backup.key", "going-public.md") + block("> backups.tar"))
     officers = officers_in(project, "desk", "/home/quorate")
     paste(project, DOWN)
     assert not project.containers()
     assert not docker("volume", "ls", "--quiet", "--filter", f"name={project.name}_")
 
-    with new_project(nodes=5) as fresh:
+    with new_project() as from_copy:
         for name in ("backup.key", "backups.tar"):
-            (project.folder / name).rename(fresh.folder / name)
-        paste(fresh, block("--restore").removesuffix(UP))
+            shutil.copy(project.folder / name, from_copy.folder)
+        assert "restored: /backups/" in paste(from_copy, block("< backups.tar"))
+
+    with new_project(nodes=5) as fresh:
+        fresh.environment |= target.setting
+        shutil.copy(project.folder / "backup.key", fresh.folder)
+        assert "restored: off-site/" in paste(fresh, block("restore < backup.key").removesuffix(UP))
         fresh.start()
         assert officers_in(fresh, "init", "/officers") == officers != []
         docker("kill", *map(fresh.container, ("n1", "n5")))

@@ -18,6 +18,7 @@ class Server:
     """A context manager. `url` is the off-site setting, and `root` the folder with its files."""
 
     def __init__(self, folder, command, port, url, environment=None):
+        self.host = "127.0.0.1"
         self.url, self.port, self.root = url, port, folder / "files/backups"
         self._folder, self._command = folder, list(map(str, command))
         self._environment = {"PATH": os.environ["PATH"], "HOME": str(folder), **(environment or {})}
@@ -45,7 +46,7 @@ class Server:
     def _listens(self):
         assert self.process.poll() is None, (self._folder / "log").read_text()
         with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+            return probe.connect_ex((self.host, self.port)) == 0
 
 
 def s3_server(folder):
@@ -72,23 +73,25 @@ def s3_server(folder):
     return Server(folder, command, first, url)
 
 
-def sftp_server(folder, *flags):
+def sftp_server(folder, *flags, host="127.0.0.1"):
     """Its host key is made at the first start, under `folder / ".cache"`."""
     _require("ssh-keyscan", "Debian's package openssh-client")
-    return _rclone_server(folder, "sftp", "sftp", flags)
+    return _rclone_server(folder, "sftp", "sftp", flags, host)
 
 
 def webdav_server(folder, *flags):
     return _rclone_server(folder, "webdav", "webdav+http", flags)
 
 
-def _rclone_server(folder, protocol, scheme, flags):
+def _rclone_server(folder, protocol, scheme, flags, host="127.0.0.1"):
     _require("rclone", "Debian's package rclone")
     port = free_ports(1)
-    command = ("rclone", "serve", protocol, "files", f"--addr=127.0.0.1:{port}", *flags)
-    url = f"{scheme}://{USER}:{quote(PASSWORD, safe='')}@127.0.0.1:{port}/backups"
+    command = ("rclone", "serve", protocol, "files", f"--addr={host}:{port}", *flags)
+    url = f"{scheme}://{USER}:{quote(PASSWORD, safe='')}@{host}:{port}/backups"
     settings = {"RCLONE_USER": USER, "RCLONE_PASS": PASSWORD, "RCLONE_DIR_CACHE_TIME": "0s"}
-    return Server(folder, command, port, url, settings)
+    server = Server(folder, command, port, url, settings)
+    server.host = host
+    return server
 
 
 def _require(program, package):

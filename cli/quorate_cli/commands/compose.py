@@ -17,7 +17,12 @@ from quorate_cli.commands.backup import (
     restored_lines,
     sealed_lines,
 )
-from quorate_cli.options.backups import MoreTimeOption, parse_more_time
+from quorate_cli.options.backups import (
+    OFF_SITE_HELP,
+    MoreTimeOption,
+    backup_source,
+    parse_more_time,
+)
 from quorate_cli.options.common import JsonOption, as_usage_error
 from quorate_cli.output import console
 from quorate_client.files.io import write_file
@@ -76,11 +81,12 @@ def compose_init(  # noqa: PLR0913  one argument per option
         ),
     ] = None,
     restore: Annotated[
-        Path | None,
+        str | None,
         typer.Option(
             "--restore",
             metavar="BACKUP",
-            help="Fill empty volumes from this backup, or from the newest one in this folder.",
+            help="Fill empty volumes from this backup, or from the newest one in this folder. "
+            f"{OFF_SITE_HELP}",
         ),
     ] = None,
     key: Annotated[
@@ -148,7 +154,9 @@ def compose_init(  # noqa: PLR0913  one argument per option
         return
     with _key_file(key) as key_file:
         if restore is not None:
-            restored = mounts.restore(plan, restore, key_file, parse_more_time(more_time))
+            restored = mounts.restore(
+                plan, backup_source(restore), key_file, parse_more_time(more_time)
+            )
             console.warn(*cut_short_warnings(restored))
             done += backup_lines(restored.backup, f"restored: {restored.backup.path}")
             done += [*restored_lines(restored), *sealed_lines(restored)]

@@ -49,10 +49,10 @@ def init_service(nodes: int) -> str:
     )
 
 
-def vault_services(nodes: int) -> str:
+def _vault_services(nodes: int) -> str:
     """Return the services that mount every node's volume."""
     mounts = ", ".join(f'"n{number}:/nodes/n{number}"' for number in range(1, nodes + 1))
-    restore = f'["quorate", "compose", "init", "--nodes", "{nodes}"]'
+    restore = f"quorate compose init --nodes {nodes} --restore off-site --key -"
     return (
         f"  init:\n{init_service(nodes)}"
         f"  renew:\n    volumes: [{mounts}]\n"
@@ -96,7 +96,7 @@ def _sections(nodes: int, *, officers: bool) -> Iterator[str]:
         yield f"{NODE_TEMPLATE}\n"
     yield "services:\n"
     if more:
-        yield vault_services(nodes)
+        yield _vault_services(nodes)
     if officers:
         for number in range(1, BASE_NODES + 1):
             yield f"  n{number}:\n    ports:\n{_officers_port(number)}"

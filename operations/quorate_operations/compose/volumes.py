@@ -37,6 +37,7 @@ from quorate_common.files.staging import (
 from quorate_common.files.writing import folder_entries, sync_folder
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.receipt_keys import KeySource, install_keys
+from quorate_operations.backups.source import Source
 from quorate_operations.cluster_folder import (
     BACKUP_KEY,
     BACKUP_RECIPIENT,
@@ -120,7 +121,11 @@ class Volumes:
         return messages or ["no certificate is due: nothing was changed"]
 
     def restore(
-        self, plan: Plan, backup: Path, backup_key: Path | None, more_time: timedelta | None = None
+        self,
+        plan: Plan,
+        backup: Source,
+        backup_key: Path | None,
+        more_time: timedelta | None = None,
     ) -> Restored:
         """Create the vault's cluster and the desk's files from a backup; `fill` does the rest.
 

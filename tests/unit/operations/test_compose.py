@@ -524,7 +524,9 @@ def test_the_manual_names_the_dockerfiles_default_images(name: str) -> None:
 def test_an_override_has_the_nodes_that_are_missing_and_no_others() -> None:
     text = override(5)
     assert re.findall(r"^  (n\d):$", text, re.MULTILINE) == ["n4", "n5", "n4", "n5"]
-    assert text.count('"--nodes", "5"') == len(["init", "restore"])
+    assert '"--nodes", "5"' in text
+    [restore] = re.findall(r"entrypoint: .*--restore.*", COMPOSE)
+    assert restore.replace("--nodes 3", "--nodes 5") in text
     assert text.count("n5:/nodes/n5") == len(["init", "renew", "restore"])
     assert re.findall(r"- (n\d):/nodes/n\d", text) == ["n1", "n2", "n3", "n4", "n5"]
     assert re.findall(r"127\.0\.0\.1:\$\{(\w+):-(\d+)\}:(\d+)", text) == [
