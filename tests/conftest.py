@@ -14,6 +14,8 @@ from xdist.remote import Producer
 from xdist.scheduler import LoadFileScheduling
 from xdist.workermanage import WorkerController
 
+from quorate_office.mail.providers import PROVIDERS
+from quorate_office.mail_account import parse_server
 from support import seeds, skips
 from support.cluster import LocalCluster
 from support.signals import ignore_alone, ignored
@@ -26,9 +28,7 @@ seeds.load_profile()
 TESTS = Path(__file__).parent
 TOOLS = TESTS.parent / ".cache/tools/bin"  # of scripts/install-test-tools
 FAILURE_LINES = 60
-MADE_UP_DOMAINS = (
-    "example.org,example.com,example.net,example,invalid,test"  # no desk asks for them
-)
+MADE_UP_DOMAINS = ("example.org", "example.com", "example.net", "example", "invalid", "test")
 IGNORED = ignored()  # before anything is changed
 # Tests of real processes, which a busy machine can make late. Not chaos or the simulation: there, a
 # run that does not end is a finding.
@@ -79,7 +79,8 @@ def pytest_configure(config: pytest.Config) -> None:
     told: dict[str, list[int]] = getattr(config, "workerinput", {})
     ignore_alone(told.get("ignored", IGNORED))
     os.environ["PATH"] = f"{TOOLS}{os.pathsep}{os.environ['PATH']}"
-    os.environ["QUORATE_UNCHECKED_DOMAINS"] = MADE_UP_DOMAINS
+    providers = (parse_server(each.server).host for each in PROVIDERS.values())
+    os.environ["QUORATE_UNCHECKED_DOMAINS"] = ",".join((*MADE_UP_DOMAINS, *providers))
     if "QUORATE_SECOND_TRY" in os.environ:
         config.pluginmanager.import_plugin("support.second_try")
 

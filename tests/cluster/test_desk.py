@@ -142,6 +142,7 @@ def test_a_meeting_is_decided_by_its_rules(folder: Path, desk: httpx2.Client) ->
         assert "Record the casting vote" not in page.text
         assert client.get_results("agm").casting_votes == {"q1": True}
 
+        assert "Check before you open" in desk.get("/election", params={"name": "agm"}).text
         again = about | {"runoff_name": "again", "runoff_ends": ends, "zone": "UTC"}
         assert desk.post("/election/runoff", data=again | {"sure": ""}).is_client_error
         assert desk.post("/election/runoff", data=again | {"runoff_name": "agm"}).is_client_error

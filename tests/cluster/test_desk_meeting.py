@@ -175,6 +175,7 @@ def test_the_chair_needs_two_clicks_a_vote(desk, client, letters) -> None:
     desk.follow("Add an election")
     people = {"q0.text": "Chair?", "q0.choices": "Ann\nBen\nCyn", "secret": []}
     desk.press("Save", people | {"q0.majority": "1/2", "q0.majority_is": "more_than"})
+    assert "Check before you invite" in desk.text
     desk.press("Begin the meeting", times=2)
     assert "Check members in first" in desk.press("Open the vote")
     hall.arrive(*range(7))

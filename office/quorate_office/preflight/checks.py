@@ -47,8 +47,10 @@ def check_site(
         return skipped
     try:
         answer = _ask_ready(url)
-    except (OSError, HTTPException, UnicodeError) as error:
+    except (OSError, UnicodeError) as error:
         return failed(_describe_failure(parts.netloc, error))
+    except HTTPException:  # its text would quote whatever program listens there
+        answer = None
     with connect() as client:
         cluster = client.get_roll_head().cluster
     if wrong := _describe_wrong_site(url, answer, cluster):
@@ -68,19 +70,19 @@ def _ask_ready(url: str) -> HTTPResponse:
         else HTTPConnection(parts.netloc, timeout=TIMEOUT_S)
     )
     with closing(connection):
-        connection.request("GET", f"{parts.path}/ready")
+        connection.request("GET", f"{parts.path}/ready", headers={"User-Agent": "Quorate"})
         with connection.getresponse() as answer:
             return answer
 
 
-def _describe_wrong_site(url: str, answer: HTTPResponse, cluster: bytes) -> Message | None:
-    if answer.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+def _describe_wrong_site(url: str, answer: HTTPResponse | None, cluster: bytes) -> Message | None:
+    if answer and answer.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
         problem = f"{url} takes no ballots: the answer is {answer.status}"
         return Message(problem, code="check-site-down", address=url, status=answer.status)
-    if answer.status == HTTPStatus.MISDIRECTED_REQUEST:
+    if answer and answer.status == HTTPStatus.MISDIRECTED_REQUEST:
         problem = f"the server at {url} is not set up for that name"
         return Message(problem, code="check-site-misdirected", address=url)
-    if answer.status != HTTPStatus.OK or CLUSTER_HEADER not in answer.headers:
+    if not answer or answer.status != HTTPStatus.OK or CLUSTER_HEADER not in answer.headers:
         problem = f"{url} is another website, or a voting site of an earlier version"
         return Message(problem, code="check-site-foreign", address=url)
     if answer.headers[CLUSTER_HEADER] != cluster.hex():

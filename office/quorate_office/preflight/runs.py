@@ -34,6 +34,7 @@ class Run:
 
     began_s: float = field(default_factory=time.monotonic)
     _ended: Event = field(default_factory=Event)
+    _ended_s: float = 0
     _finding: Finding | None = None
 
     def execute(self, test: Callable[[], Finding]) -> None:
@@ -45,6 +46,7 @@ class Run:
         except QuorateError:
             self._finding = failed(Message("the nodes do not answer", code="check-no-cluster"))
         finally:
+            self._ended_s = time.monotonic()
             self._ended.set()
 
     def finding(self, wait_s: float = 0) -> Finding | None:
@@ -56,10 +58,11 @@ class Run:
 
     def is_due(self, max_age_s: float, *, again: bool) -> bool:
         """Return whether the test has ended, and should run once more."""
-        if again or self._finding is None:
-            return self._ended.is_set()
-        is_refused = getattr(self._finding.message, "code", "") == "mail-login-refused"
-        return not is_refused and time.monotonic() > self.began_s + max_age_s
+        if not self._ended.is_set():
+            return False
+        code = self._finding and getattr(self._finding.message, "code", "")
+        is_old = time.monotonic() > self._ended_s + max_age_s
+        return again or (is_old and code != "mail-login-refused")
 
 
 class Preflight:

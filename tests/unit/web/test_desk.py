@@ -757,7 +757,9 @@ def test_a_sealed_runoff_starts_a_setup_with_the_same_trustees(
     for wrong in ({"runoff_name": "a\u200b"}, {"runoff_ends": "2029-02-01T20:00"}):
         assert desk.post("/election/runoff", data=form | wrong).status_code == 422
     for _ in range(2):  # pressed twice
-        assert "Make the draft" in desk.post("/election/runoff", data=form).text
+        page = desk.post("/election/runoff", data=form).text
+        assert "Make the draft" in page
+        assert "Check before you open" in page
     planned = read_election_file(tmp_path / "Again.toml")
     assert planned.definition.questions[0].choices == ("Ann", "Ben")
     assert planned.sealed is not None

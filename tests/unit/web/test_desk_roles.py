@@ -167,3 +167,10 @@ def test_a_projectors_link_ends_with_its_makers_rights(ada, tmp_path):
     assert hall.post("/projector/open", data={"token": new}).status_code == 204
     set_role(ada, "Ben", role="door")
     assert "does not work any more" in hall.get("/projector?name=agm").text
+
+
+def test_a_cure_that_the_role_may_not_open_says_whom_to_ask(ada):
+    ben = join(ada, "Ben", role="officer")
+    hers, his = (each.post("/preflight").text for each in (ada, ben))
+    assert ['href="/settings/mail"' in page for page in (hers, his)] == [True, False]
+    assert "Ask an administrator" in his

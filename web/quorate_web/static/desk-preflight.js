@@ -5,35 +5,33 @@ import { loadPage } from "./desk-refresh.js";
 
 const POLL_MS = 700;
 const RETRY_MS = 5000;
-const card = document.getElementById("preflight");
-const form = card.querySelector("form");
-const address = `/preflight${form.elements.secret ? "?secret=yes" : ""}`;
-let timer;
+const form = /** @type {HTMLFormElement} */ (document.querySelector("#preflight form"));
+const button = /** @type {HTMLButtonElement} */ (form.querySelector("button"));
+const secret = form.elements.namedItem("secret") ? "yes" : "";
+const address = `/preflight?secret=${secret}`;
+let timer = 0;
 
+/** @param {URLSearchParams | null} fields are posted, if given. */
 async function update(fields) {
   clearTimeout(timer);
-  const fresh = (await loadPage(address, fields))?.getElementById("preflight");
-  for (const part of fresh ? ["ul", ".hint"] : []) {
-    const [shown, found] = [card.querySelector(part), fresh.querySelector(part)];
-    if (!found.isEqualNode(shown)) shown.replaceWith(found);
+  const page = /** @type {Document | null} */ (await loadPage(address, fields));
+  for (const part of ["#preflight ul", "#preflight .hint"]) {
+    const [shown, fresh] = [document.querySelector(part), page?.querySelector(part)];
+    if (fresh && !fresh.isEqualNode(shown)) shown?.replaceWith(fresh);
   }
-  if (fresh) {
-    const { textContent, value } = fresh.querySelector("button");
-    Object.assign(form.elements.again, { textContent, value }); // it keeps the focus
-  }
-  poll(fresh ? POLL_MS : RETRY_MS);
+  const next = page?.querySelector("#preflight button");
+  if (next) Object.assign(button, { textContent: next.textContent, value: next.getAttribute("value") }); // it keeps the focus
+  poll(next ? POLL_MS : RETRY_MS);
 }
 
+/** @param {number} afterMs */
 function poll(afterMs) {
-  if (card.querySelector("[data-running]")) timer = setTimeout(update, afterMs, null);
+  if (document.querySelector("#preflight [data-running]")) timer = setTimeout(update, afterMs, null);
 }
 
 form.addEventListener("submit", (event) => {
   event.preventDefault();
   event.stopPropagation(); // the page is not being left
-  const fields = new URLSearchParams(new FormData(form));
-  fields.set("page", address);
-  fields.set("again", form.elements.again.value);
-  update(fields);
+  update(new URLSearchParams({ page: address, again: button.value, secret }));
 });
 poll(POLL_MS);

@@ -153,7 +153,9 @@ async def show_setup(
     )
     has_electorate = written.definition.has_electorate(sealed=True)
     needed, command = _COMMANDS.get(step, ("", ""))
-    here = f"/sealed?{urlencode({'file': file})}"
+    here, preflight = f"/sealed?{urlencode({'file': file})}", None
+    if step in {Step.DRAFT, Step.FREEZE, Step.ANNOUNCE}:
+        preflight = await preflight_for(ctx, written.definition.groups, here, is_secret=True)
     return ctx.render_desk(
         "elections/sealed.html",
         status,
@@ -165,7 +167,7 @@ async def show_setup(
         file=file,
         filled=ctx.filled,
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
-        preflight=await preflight_for(ctx, written.definition.groups, here, is_secret=True),
+        preflight=preflight,
         progress=await progress_of(ctx.desk, TrusteeRelay(setup.file)),
         site_url=site_for(ctx.desk, ctx.desk.organisation, ()),
         folder=ctx.desk.folder,

@@ -86,15 +86,14 @@ def _rows(desk: DeskSite, wait_s: float, *, is_secret: bool, again: bool = False
 
 
 def _probes(desk: DeskSite, *, is_secret: bool) -> Mapping[Topic, Probe]:
-    url, password = site_for(desk, desk.organisation, ()), ""
+    url = site_for(desk, desk.organisation, ())
     is_lan = url == lan_url(desk.folder)
     site = partial(check_site, url, desk.connect, is_secret=is_secret, is_lan=is_lan)
+    login = 0
     with suppress(LocalError):  # the test of the mail reports it
-        password = load_password(desk.folder)
+        login = hash((load_password(desk.folder), mailer_for(desk).sign_in_problem()))
     return {
         Topic.SITE: Probe((url, is_secret, is_lan), site),
-        Topic.MAIL: Probe(
-            (desk.organisation.mail, hash(password)), lambda: check_mail(mailer_for(desk))
-        ),
-        Topic.BACKUP: Probe((), lambda: check_backup(desk.connect)),
+        Topic.MAIL: Probe((desk.organisation.mail, login), lambda: check_mail(mailer_for(desk))),
+        Topic.BACKUP: Probe((), partial(check_backup, desk.connect)),
     }
