@@ -16,7 +16,9 @@ from quorate_cli.options.common import (
     file_argument,
     file_option,
 )
+from quorate_cli.options.prompts import read_line
 from quorate_cli.output import console
+from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.cluster_folder import file_errors
 from quorate_operations.deploy import bundle, health
 from quorate_operations.deploy.inventory import check_domains, check_machines
@@ -186,3 +188,17 @@ def office_key(
     if sys.stdout.isatty() or as_json:
         raise typer.BadParameter("this prints a secret key: pipe it to a private file")
     console.print_bytes(recover_office_key(directory, timeout) or b"")
+
+
+@app.command("off-site")
+def off_site(*, as_json: JsonOption = False) -> None:
+    """Turn an off-site target, from standard input, into a line for a server's environment file.
+
+    The output has the target's password, or its SFTP key.
+
+    Example: quorate deploy off-site < target.txt | ssh ...
+    """
+    if sys.stdout.isatty() or as_json:
+        raise typer.BadParameter("this prints a password: pipe it to a private file")
+    target = Target.parse(read_line(Path("-"), "the off-site target"))
+    console.print_text(f"{ENVIRONMENT}={target.portable()}\n")

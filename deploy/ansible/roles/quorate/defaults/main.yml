@@ -15,6 +15,7 @@ quorate_portal_domain: ""
 
 quorate_backup_every: 1h
 quorate_backup_keep: 35d
+quorate_backup_off_site: ""
 
 quorate_acme_email: ""
 quorate_acme_directory: https://acme-v02.api.letsencrypt.org/directory

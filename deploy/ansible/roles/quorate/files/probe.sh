@@ -34,6 +34,10 @@ has_portal() { ls -d /opt/quorate/lib/*/site-packages/quorate_web/desk/portal >/
 
 lacks_tools() { ! { command -v caddy && command -v curl; } >/dev/null; }
 
+lacks_rclone() { ! { command -v rclone && command -v ssh-keyscan; } >/dev/null; }
+
+can_copy() { ls /opt/quorate/lib/*/site-packages/quorate_operations/backups/off_site.py >/dev/null 2>&1; }
+
 checksums() {
     sha1sum /var/lib/quorate-web/web.toml /etc/default/quorate-* $caddyfile /etc/caddy/quorate-* 2>/dev/null |
         tr '\n' ' '
@@ -52,6 +56,9 @@ cat <<END
   "python": "$(/usr/bin/python3 -c 'import sys; print(*sys.version_info[:2], sep=".")')",
   "version": "$(version quorate)",
   "lacks_tools": $(flag lacks_tools),
+  "lacks_rclone": $(flag lacks_rclone),
+  "can_copy": $(flag can_copy),
+  "off_site": $(flag [ -s /etc/quorate-off-site.env ]),
   "cluster_id": "$(sed -n 's/^cluster_id *= *.\([0-9a-f]*\).*/\1/p' "/var/lib/quorate/$node/node.toml" 2>/dev/null)",
   "checksums": "$(checksums)",
   "can_share": $(flag can_share),

@@ -104,7 +104,9 @@ start_office() {
         systemctl --quiet disable --now quorate-desk
         echo "disabled quorate-desk"
     fi
-    if [ -e /etc/default/quorate-backup ]; then keep_current quorate-backup /etc/default/quorate-backup; fi
+    if [ -e /etc/default/quorate-backup ]; then
+        keep_current quorate-backup /etc/default/quorate-backup /etc/quorate-off-site.env
+    fi
 }
 
 stop() {

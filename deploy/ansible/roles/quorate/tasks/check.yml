@@ -81,6 +81,31 @@
     msg: "quorate_portal_domain needs a newer Quorate than this machine's {{ machine.version }}. Run upgrade.yml first."
   when: quorate_portal_domain != '' and not (upgrading | default(false)) and machine.version != '' and not machine.has_portal
 
+- name: Require a version that copies backups off the machine
+  ansible.builtin.fail:
+    msg: "quorate_backup_off_site needs a newer Quorate than this machine's {{ machine.version }}. Run upgrade.yml first."
+  when: has_off_site and not (upgrading | default(false)) and machine.version != '' and not machine.can_copy
+
+- name: Read the off-site target, which has a password
+  run_once: true
+  delegate_to: localhost
+  become: false
+  ansible.builtin.command:
+    argv: ["{{ quorate_command }}", deploy, off-site]
+    stdin: "{{ quorate_backup_off_site }}"
+  register: off_site
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  no_log: true
+  when: has_off_site
+
+- name: Require a usable off-site target
+  run_once: true
+  ansible.builtin.fail:
+    msg: "quorate_backup_off_site: {{ off_site.stderr | default('') or 'it cannot be read' }}"
+  when: has_off_site and off_site.rc | default(1) != 0
+
 - name: Check the package
   when: upgrading | default(false) or not machine.version
   block:

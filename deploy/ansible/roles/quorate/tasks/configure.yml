@@ -10,6 +10,13 @@
     mode: "0644"
   when: quorate_logo != ""
 
+- name: Let the web server verify the desk, from which it takes the name and the logo
+  ansible.builtin.copy:
+    src: "{{ local_files['site-root.pem'] }}"
+    dest: /var/lib/quorate-web/site-root.pem
+    mode: "0644"
+  when: quorate_site_root != "" and quorate_desk_domain != ""
+
 - name: Configure the web server
   ansible.builtin.template:
     src: web.toml.j2
@@ -59,6 +66,15 @@
     dest: /etc/default/quorate-backup
     mode: "0644"
   when: lookup('template', 'quorate-backup.j2') | hash('sha1') not in machine.checksums
+
+- name: Set the backups' off-site target
+  ansible.builtin.copy:
+    content: "{{ off_site.stdout | default('') }}"
+    dest: /etc/quorate-off-site.env
+    mode: "0600"
+  diff: false
+  no_log: true
+  when: has_off_site or machine.off_site
 
 - ansible.builtin.import_tasks: start-office.yml
 

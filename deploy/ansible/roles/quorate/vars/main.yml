@@ -45,6 +45,8 @@ desks_here: "{{ desk_nodes | select('in', ansible_play_hosts) | list }}"  # a ru
 several_desks: "{{ desk_nodes | length > 1 }}"
 serves_desk: "{{ hosts_desk or several_desks }}"
 
+has_off_site: "{{ (quorate_backup_off_site or '') != '' }}"
+
 machines: "{{ ansible_play_hosts | map('extract', hostvars, ['probe', 'stdout']) | map('from_json') | list }}"
 machine: "{{ probe.stdout | from_json }}"
 package: "{{ package_fields.stdout | from_yaml }}"
