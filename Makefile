@@ -27,10 +27,10 @@ test-long: test-system test-deployment test-playbooks test-pythons
 .NOTPARALLEL:
 LONG = .venv/bin/tox run -e long --
 CHAOS_RUNS = tests/chaos/test_chaos.py
-PLAYBOOKS = tests/cluster/test_operating.py
+PLAYBOOKS = tests/cluster/test_operating.py tests/cluster/test_moving.py
 
 test-system: .venv/ready  ## the long tests: real nodes, browsers, the simulator, the lifecycle; then chaos
-	@$(LONG) --numprocesses=4 -m long --ignore=$(CHAOS_RUNS) --ignore=$(PLAYBOOKS); \
+	@$(LONG) --numprocesses=4 -m long --ignore=$(CHAOS_RUNS) $(PLAYBOOKS:%=--ignore=%); \
 		status=$$?; $(LONG) $(CHAOS_RUNS) && exit $$status
 
 test-deployment: .venv/ready  ## the cluster of docker-compose.yml, on a real Docker engine

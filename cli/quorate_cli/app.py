@@ -81,6 +81,7 @@ ROLES = {
     },
     "Commands for officers": {
         "start": ("start", "start"),
+        "move": ("move", "move"),
         "desk": ("desk", "app"),
         "organisation": ("organisation", "app"),
         "practice": ("practice", "app"),

@@ -42,9 +42,9 @@ ar ra debian-binary quorate_*.deb control.tar
 """
 
 
-def why_not() -> str:
+def why_not(*more: str) -> str:
     """Say why the guide cannot be followed here; nothing if it can."""
-    missing = [tool for tool in TOOLS if shutil.which(tool, path=machines.PATH) is None]
+    missing = [tool for tool in TOOLS + more if shutil.which(tool, path=machines.PATH) is None]
     return f"needs {missing[0]}" if missing else machines.why_not()
 
 
@@ -85,15 +85,20 @@ class Servers:
             self.network.add(host)
         public_ca.start(self.network)
         self.update_dns()
-        shutil.copytree(ROOT, self.checkout, ignore=_not_copied, symlinks=True)
-        prepare, build, activate, rest = commands("Install").split("\n", 3)
+        _, _, activate, rest = commands("Install").split("\n", 3)
         assert rest.count("\n", rest.index("\nEND\n") + 1) == 2, "more than five commands"
         assert activate in _BEGIN
+        self.build()
+        self.installation = self.type(rest.replace("\nEND\n", f"\n{_MORE_SETTINGS}END\n"))
+
+    def build(self) -> None:
+        """Make the checkout, and run the guide's commands that need the internet."""
+        shutil.copytree(ROOT, self.checkout, ignore=_not_copied, symlinks=True)
+        prepare, build, _ = commands("Install").split("\n", 2)
         self.network.desk.run(
             f"cd quorate\n{prepare.removeprefix('sudo ')}\n{self._reuse_venv()}\n{build}",
             internet=True,
         )
-        self.installation = self.type(rest.replace("\nEND\n", f"\n{_MORE_SETTINGS}END\n"))
 
     def _reuse_venv(self) -> str:
         """`make` would take long to set up an environment, and the tests have one."""
@@ -198,10 +203,10 @@ def ask_for_link(servers: Servers, address: str) -> str:
 class HostedOfficer(Officer):
     """The first officer, in a browser on the operator's desk. `way.node` is her way in."""
 
-    def __init__(self, servers: Servers) -> None:
+    def __init__(self, servers: Servers, desk: str = DESK) -> None:
         self.way = _AnyAddress(servers)
-        super().__init__(_browser(DESK, self.way))
-        self.passkey = SoftPasskey(f"https://{DESK}")
+        super().__init__(_browser(desk, self.way))
+        self.passkey = SoftPasskey(f"https://{desk}")
 
     def enrol(self, token: str) -> None:
         """Accept an invitation."""

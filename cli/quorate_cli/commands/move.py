@@ -1,0 +1,193 @@
+"""`quorate move`: from `quorate start` on this computer to a server, or from a lost server."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands.backup import created_at, sealed_lines
+from quorate_cli.options.backups import MoreTimeOption, ask_target, parse_more_time
+from quorate_cli.options.common import JsonOption, as_usage_error, file_option
+from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
+from quorate_cli.output import console
+from quorate_cli.output.times import format_iso, format_time
+from quorate_client import LocalError
+from quorate_operations.backups.target import Target
+from quorate_operations.cluster_folder import BACKUP_KEY
+from quorate_operations.move import HOST_LIST, Arrival, Request
+from quorate_operations.move import move as run_move
+from quorate_operations.move.ssh import Login
+from quorate_operations.pki.store import read_certificates
+from quorate_operations.workspace import HOME_FOLDER, Workspace
+
+_LOST = "A lost server"
+_OTHER_CA = "Another certificate authority than Let's Encrypt"
+
+
+def move(  # noqa: PLR0913 - one argument per option
+    server: Annotated[
+        str,
+        typer.Argument(
+            metavar="USER@SERVER[:PORT]",
+            help="Your SSH login on a bare Debian or Ubuntu server: root, or a user with sudo.",
+        ),
+    ],
+    *,
+    domain: Annotated[
+        str | None,
+        typer.Option("--domain", metavar="NAME", help="The voting site's name. It is remembered."),
+    ] = None,
+    desk_domain: Annotated[
+        str | None,
+        typer.Option("--desk-domain", metavar="NAME", help="The desk's name. Default: desk.NAME."),
+    ] = None,
+    folder: Annotated[
+        Path | None,
+        file_option(
+            "--folder",
+            "The folder of `quorate start`. Default: the current folder if it has a cluster, or"
+            f" else ~/{HOME_FOLDER}.",
+            "DIR",
+        ),
+    ] = None,
+    off_site: Annotated[
+        str | None,
+        typer.Option(
+            "--off-site",
+            metavar="TARGET",
+            help="Where the server copies its backups: a URL, `ask` to type it unseen, or `none`."
+            " Default: $QUORATE_BACKUP_OFF_SITE, or the folder's. See"
+            " docs/operations/off-site-backups.md.",
+        ),
+    ] = None,
+    restore: Annotated[
+        bool,
+        typer.Option(
+            "--restore",
+            help="Bring back a lost server on this one, from its newest off-site backup.",
+            rich_help_panel=_LOST,
+        ),
+    ] = False,
+    key: Annotated[
+        Path | None,
+        typer.Option(
+            "--key",
+            metavar="FILE",
+            help=f"The {BACKUP_KEY}, if the folder is lost too.",
+            rich_help_panel=_LOST,
+        ),
+    ] = None,
+    more_time: MoreTimeOption = None,
+    acme_directory: Annotated[
+        str | None,
+        typer.Option(
+            "--acme-directory",
+            metavar="URL",
+            envvar="QUORATE_ACME_DIRECTORY",
+            help="Its ACME directory.",
+            rich_help_panel=_OTHER_CA,
+        ),
+    ] = None,
+    acme_root: Annotated[
+        Path | None,
+        typer.Option(
+            "--acme-root",
+            metavar="FILE",
+            envvar="QUORATE_ACME_ROOT",
+            help="The root of that URL's certificate, in PEM.",
+            rich_help_panel=_OTHER_CA,
+        ),
+    ] = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Move from this computer to a server, and print the link to your desk there.
+
+    First point two DNS names at the server, such as vote.example.org and desk.vote.example.org.
+    Members, drafts, settings and past results come along. No election or meeting may be under way.
+    If it is interrupted, run it again. See docs/operations/move.md.
+
+    Example: quorate move you@vote.example.org --domain vote.example.org
+
+    Example: quorate move you@vote.example.org --restore
+    """
+    if (key or more_time) and not restore:
+        raise typer.BadParameter("--key and --more-time are only for --restore")
+    if acme_directory and not acme_directory.startswith("https://"):
+        raise typer.BadParameter("must start with https://", param_hint="--acme-directory")
+    if acme_root:
+        read_certificates(acme_root)
+    with as_usage_error():
+        request = Request(
+            login=Login.parse(server),
+            domain=_name(domain),
+            desk_domain=_name(desk_domain),
+            off_site=_target(off_site),
+            without_off_site=off_site == "none",
+            acme_directory=acme_directory,
+            acme_root=acme_root,
+            restore=restore,
+            key=key,
+            more_time=parse_more_time(more_time),
+        )
+    done = run_move(Workspace.at(folder), request, console.print_note, _ask_password)
+    document = {
+        "site": done.moved.site,
+        "desk": done.moved.desk,
+        "link": done.link,
+        "folder": str(done.folder),
+        "restored_to": done.restored and format_iso(created_at(done.restored.backup)),
+        "keys_left": list(map(str, done.keys_left)),
+        "warnings": list(done.warnings),
+    }
+    console.print_result(document, *_lines(done), as_json=as_json)
+    if not as_json:
+        console.warn(*done.warnings)
+
+
+def _name(typed: str | None) -> str | None:
+    return typed and typed.lower().removeprefix("https://").rstrip("/.")
+
+
+def _target(typed: str | None) -> Target | None:
+    if typed is None:
+        return Target.from_environment()
+    if typed == "none":
+        return None
+    return ask_target() if typed == "ask" else Target.parse(typed)
+
+
+def _ask_password(question: str) -> str:
+    if in_terminal():
+        return ask_secret(question)
+    try:
+        return read_line(Path("-"), "the password")
+    except LocalError:
+        raise LocalError(
+            "sudo on the server needs a password: run this in a terminal, or pipe the password in"
+        ) from None
+
+
+def _lines(done: Arrival) -> Iterator[str]:
+    yield from ("", f"Quorate runs on {done.moved.server}.", "")
+    yield f"  Your desk:        {done.link or done.moved.desk}"
+    yield from (f"  The voting site:  {done.moved.site}", "")
+    if done.link:
+        yield "The desk's link works once, within 3 days. Open it, and make your passkey."
+    else:
+        yield "Sign in with your passkey."
+    if done.restored:
+        yield f"It is restored to {format_time(created_at(done.restored.backup))}."
+        yield "Later changes are lost, and the desk says what to do. Keep the old server off."
+        yield from sealed_lines(done.restored)
+    yield from ("", f"Keep a private copy of {done.folder}, away from this computer. It has:")
+    yield f"  {BACKUP_KEY}  Only this key opens the backups."
+    yield f"  {HOST_LIST} and cluster/, with ca.key  Upgrades and new certificates need them."
+    if done.keys_left:
+        yield from ("", "These keys of secret ballots stayed here. If the desk asks, give it one:")
+        yield from (f"  {key}" for key in done.keys_left)
+    if not done.has_off_site:
+        yield from ("", "Backups stay on the server, and would be lost with it. To change that:")
+        words = ("quorate", "move", done.moved.server, "--folder", str(done.folder.parent))
+        yield f"  {console.command_line(*words, '--off-site', 'ask')}"
+    yield from ("", "Upgrades, certificates and a lost server: docs/operations/move.md")

@@ -1,0 +1,313 @@
+"""`quorate move`: from a folder of `quorate start`, or from a lost server, to a bare server.
+
+Rule 1: nothing changes until the old folder, the DNS names, the ports and the server are checked.
+Rule 2: until the folder is marked, it holds the truth, and the server has no desk and no off-site
+target. So nobody changes anything there, and no mail is sent. A repeated move discards that node,
+and begins with a new backup.
+Rule 3: from then on the server holds the truth. A repeated move only runs the playbook again.
+Rule 4: a restore marks the folder first, because members may vote as soon as the site answers.
+"""
+
+import shutil
+import time
+from collections.abc import Callable, Generator
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from pathlib import Path
+from typing import Any
+
+from quorate_client import Client, LocalError, NotDone, Profile
+from quorate_client.files.io import read_file, write_file
+from quorate_common.files.staging import PRIVATE_FOLDER
+from quorate_office.backup_status import BackupStatus
+from quorate_office.sharing import is_shared
+from quorate_operations.backups.off_site import OffSiteFolder, check_target
+from quorate_operations.backups.target import Target
+from quorate_operations.cluster_folder import (
+    BACKUP_KEY,
+    DATA,
+    NODES,
+    PROFILE,
+    WEB_SETTINGS,
+    file_errors,
+)
+from quorate_operations.deploy.inventory import check_domains
+from quorate_operations.move import machine as remote
+from quorate_operations.move import new_desk, old_folder
+from quorate_operations.move.ansible import Tools
+from quorate_operations.move.host_list import literal, text_of, write_host_list
+from quorate_operations.move.machine import NODE, Machine
+from quorate_operations.move.ssh import Login, Server, connect
+from quorate_operations.moved import LOCK, Moved
+from quorate_operations.provision import Ports, plan_machines
+from quorate_operations.recovery.recover import Restored, restore
+from quorate_operations.supervisor.preflight import LockHeld, check_owner, file_lock
+from quorate_operations.workspace import Workspace
+
+SERVER_FOLDER, HOST_LIST, LOG = "server", "hosts.yml", "move.log"
+OFF_SITE_TIMEOUT_S = 90.0
+_DOMAIN, _DESK_DOMAIN = "quorate_domain", "quorate_desk_domain"
+_OFF_SITE = "quorate_backup_off_site"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Request:
+    """The options of `quorate move`. What is None stays as the folder remembers it."""
+
+    login: Login
+    domain: str | None = None
+    desk_domain: str | None = None
+    off_site: Target | None = None
+    without_off_site: bool = False
+    acme_directory: str | None = None
+    acme_root: Path | None = None
+    restore: bool = False
+    key: Path | None = None
+    more_time: timedelta | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Arrival:
+    """A finished move. `link` is the first officer's, or None if one has a passkey.
+
+    `folder` has the keys and the host list. `restored` is set if this run restored a lost server.
+    """
+
+    moved: Moved
+    link: str | None
+    folder: Path
+    has_off_site: bool
+    restored: Restored | None
+    keys_left: tuple[Path, ...]
+    warnings: tuple[str, ...]
+
+
+def move(
+    workspace: Workspace,
+    request: Request,
+    report: Callable[[str], None],
+    ask_secret: Callable[[str], str],
+) -> Arrival:
+    """Bring a workspace to a server, and `report` each step. Raises LocalError and NotDone."""
+    if workspace.folder.name == SERVER_FOLDER and (workspace.folder / HOST_LIST).exists():
+        workspace = Workspace.at(workspace.folder.parent)
+    moved, is_local = Moved.load(workspace.folder), (workspace.cluster / WEB_SETTINGS).exists()
+    if not (moved or is_local or request.restore):
+        raise LocalError(
+            f"{workspace.folder} is not a folder of `quorate start`; name yours with --folder"
+        )
+    if is_local and request.restore and not moved:
+        raise LocalError(
+            f"{workspace.folder} has not moved yet, so leave out --restore. To bring back a lost"
+            " server, name its folder or a new one with --folder"
+        )
+    check_owner(workspace.cluster)
+    folder = workspace.folder / SERVER_FOLDER
+    tools = Tools.find(folder / LOG, report)
+    workspace.make_folder()
+    with _locked(workspace):
+        job = _Move(workspace, request, tools, folder)
+        if not (moved or request.restore):
+            old_folder.check_finished(workspace)
+        report(f"Checking {' and '.join(job.domains)}")
+        addresses = remote.resolve(job.domains)
+        with connect(request.login, ask_secret) as server:
+            machine = Machine.survey(server, tools.probe)
+            job.check_machine(machine, moved)
+            remote.check_ports(server, machine, addresses)
+            return job.run(server, machine, moved)
+
+
+@contextmanager
+def _locked(workspace: Workspace) -> Generator[None]:
+    with ExitStack() as stack:
+        try:
+            stack.enter_context(file_lock(workspace.folder / LOCK))
+        except LockHeld:
+            raise LocalError(f"another `quorate move` is working on {workspace.folder}") from None
+        yield
+
+
+class _Move:
+    """One run. `folder` gets the new cluster's keys and its host list."""
+
+    def __init__(self, workspace: Workspace, request: Request, tools: Tools, folder: Path) -> None:
+        self._workspace, self._request, self._tools = workspace, request, tools
+        self._folder, self._report = folder, tools.report
+        self._cluster, self._desk = folder / "cluster", folder / "desk"
+        self._settings = self._merged(tools.read_host_list(folder / HOST_LIST))
+        self.domains = [text_of(self._settings[name]) for name in (_DOMAIN, _DESK_DOMAIN)]
+        check_domains(self.domains)
+        self._site = f"https://{self.domains[0]}"
+
+    def _merged(self, stored: dict[str, Any]) -> dict[str, Any]:
+        """Return the host list's variables for this run."""
+        request, login = self._request, self._request.login
+        if not (domain := request.domain or stored.get(_DOMAIN)):
+            raise LocalError("name the voting site with --domain, such as vote.example.org")
+        if not stored and (self._workspace.cluster / WEB_SETTINGS).exists():
+            stored["quorate_web"] = literal(old_folder.site_settings(self._workspace))
+        if request.without_off_site:
+            stored[_OFF_SITE] = ""
+        target = request.off_site
+        if not (target or _OFF_SITE in stored) and (remembered := self._workspace.off_site()):
+            target = Target.parse(remembered)
+        former_desk = stored.get(_DESK_DOMAIN) if domain == stored.get(_DOMAIN) else None
+        given = {
+            _DOMAIN: domain,
+            _DESK_DOMAIN: request.desk_domain or former_desk or f"desk.{domain}",
+            "quorate_address": domain,  # so that the server's IP address may change
+            _OFF_SITE: target and target.portable(),
+            "quorate_acme_directory": request.acme_directory,
+            "quorate_acme_root": request.acme_root and str(request.acme_root.resolve()),
+        }
+        ssh = {"ansible_host": login.host, "ansible_user": login.user, "ansible_port": login.port}
+        return stored | ssh | {name: literal(value) for name, value in given.items() if value}
+
+    def check_machine(self, machine: Machine, moved: Moved | None) -> None:
+        """Raise LocalError unless the server is bare, or has only what this folder put there."""
+        host = self._request.login.host
+        if moved and moved.cluster_id in machine.cluster_ids:
+            if moved.site != self._site:
+                raise LocalError(f"the voting site is at {moved.site}; leave out --domain")
+            return
+        if moved and not self._request.restore:
+            raise LocalError(
+                f"{self._workspace.folder} has moved to {moved.server} already, and {host} does"
+                " not have its elections. If that server is lost, add --restore"
+            )
+        may_discard = not (moved or self._request.restore) and (self._cluster / PROFILE).exists()
+        own = {Profile.load(self._cluster).cluster_id} if may_discard else set()
+        if machine.has_desk or machine.cluster_ids - own:
+            raise LocalError(
+                f"{host} has another installation of Quorate: use a bare server; nothing was"
+                " changed"
+            )
+
+    def run(self, server: Server, machine: Machine, moved: Moved | None) -> Arrival:
+        """Do what is left to do."""
+        if self._request.off_site and not self._request.restore and shutil.which("rclone"):
+            check_target(self._request.off_site)
+        with file_errors(self._folder):
+            self._folder.mkdir(PRIVATE_FOLDER, exist_ok=True)
+        self._tools.install_missing()
+        restored = None
+        if moved and moved.cluster_id in machine.cluster_ids:
+            self._report(f"{server.login.host} has your elections already, and keeps them")
+        elif self._request.restore:
+            restored = self._restore_lost()
+            moved = self._mark()
+        if not machine.python:
+            self._report("Installing Python on the server")
+            remote.install_python(server)
+            machine = Machine.survey(server, self._tools.probe)
+        if not (moved and machine.cluster_ids):
+            self._tools.build_package(machine)
+        write_host_list(self._folder / HOST_LIST, self._settings)
+        return self._open_desk(server, moved or self._move_site(server, machine), restored)
+
+    def _move_site(self, server: Server, machine: Machine) -> Moved:
+        """Bring the voting site to the server, by rule 2."""
+        self._report("Stopping Quorate on this computer, and making a backup")
+        backup = old_folder.last_backup(self._workspace, self._report)
+        try:
+            if machine.cluster_ids:
+                self._report("Discarding the copy that an interrupted move left on the server")
+                remote.discard_node(server)
+            self._new_cluster(backup, self._workspace.cluster / BACKUP_KEY)
+            self._report(f"Setting up the voting site on {server.login.host}")
+            self._tools.install(server, self._folder / HOST_LIST, {_DESK_DOMAIN: "", _OFF_SITE: ""})
+        except NotDone as error:
+            raise NotDone(
+                f"{error}. Nothing has moved: repeat this command, or go on here with"
+                " `quorate start`"
+            ) from error
+        new_desk.fit_desk(self._desk, self._cluster, self._site, self._workspace.folder)
+        return self._mark()
+
+    def _restore_lost(self) -> Restored:
+        source: Path | OffSiteFolder = self._folder / "backups"  # of fetch-backups.yml
+        if target := text_of(self._settings.get(_OFF_SITE)):
+            source = OffSiteFolder(Target.parse(target))
+        elif not (self._folder / "backups").is_dir():
+            raise LocalError("say where the lost server's backups are, with --off-site")
+        keys = (folder / BACKUP_KEY for folder in (self._cluster, self._folder))
+        if (key := self._request.key or next(filter(Path.exists, keys), None)) is None:
+            raise LocalError(f"name the {BACKUP_KEY} that opens the backups, with --key")
+        self._report("Restoring the newest backup")
+        restored = self._new_cluster(source, key)
+        if not is_shared(self._desk):  # a shared desk has its settings in the cluster
+            new_desk.fit_desk(self._desk, self._cluster, self._site, self._workspace.folder)
+        return restored
+
+    def _new_cluster(self, source: Path | OffSiteFolder, key: Path) -> Restored:
+        """Restore to `cluster` and `desk`. A former server's keys are moved aside."""
+        new, request = self._folder / "cluster.new", self._request
+        _remove(new, self._desk)
+        restored = restore(
+            source,
+            new,
+            plan_machines([f"{NODE}={self.domains[0]}"], Ports()),
+            key=key,
+            desk_folder=self._desk,
+            planned=not request.restore,
+            more_time=request.more_time,
+        )
+        write_file(self._folder / BACKUP_KEY, read_file(key))
+        with file_errors(self._cluster):
+            if (self._cluster / PROFILE).exists() and not self._is_unused():
+                former = Profile.load(self._cluster).cluster_id[:8]
+                self._cluster.rename(self._folder / f"cluster.before-{former}")
+            _remove(self._cluster)
+            new.rename(self._cluster)
+        return restored
+
+    def _is_unused(self) -> bool:
+        """Return whether `cluster` is that of a run which never finished."""
+        return (self._cluster / NODES / NODE / DATA).exists()
+
+    def _mark(self) -> Moved:
+        login, desk = str(self._request.login), f"https://{self.domains[1]}"
+        cluster_id = Profile.load(self._cluster).cluster_id
+        moved = Moved(login, self._site, desk, cluster_id, is_restore=self._request.restore)
+        moved.save(self._workspace.folder)
+        return moved
+
+    def _open_desk(self, server: Server, moved: Moved, restored: Restored | None) -> Arrival:
+        """Run the whole playbook, by rule 3."""
+        self._report(f"Setting up the desk and the backups on {server.login.host}")
+        files = {"quorate_desk_files": str(self._desk)} if self._desk.exists() else {}
+        try:
+            self._tools.install(server, self._folder / HOST_LIST, files)
+        except NotDone as error:
+            raise NotDone(f"{error}. Correct that, and repeat this command") from error
+        has_off_site = bool(self._settings.get(_OFF_SITE))
+        warnings = new_desk.mail_warnings(self._desk) + (self._await_copy() if has_off_site else [])
+        link = remote.invite_first_officer(server)
+        desk = f"https://{self.domains[1]}"
+        moved = replace(moved, server=str(server.login), desk=desk, is_finished=True)
+        moved.save(self._workspace.folder)
+        _remove(self._desk, self._cluster / NODES / NODE / DATA)  # no erasure would reach them
+        keys = tuple(old_folder.opening_keys(self._workspace))
+        return Arrival(moved, link, self._folder, has_off_site, restored, keys, tuple(warnings))
+
+    def _await_copy(self) -> list[str]:
+        """Wait for the server's first off-site copy, and return a warning if there is none."""
+        self._report("Waiting for a backup to leave the server")
+        deadline, problem = time.monotonic() + OFF_SITE_TIMEOUT_S, ""
+        with Client(Profile.load(self._cluster)) as client:
+            while not problem and time.monotonic() < deadline:
+                with suppress(NotDone):
+                    if status := BackupStatus.of(client.cluster_status().nodes).off_site:
+                        if status.is_current:
+                            return []
+                        problem = status.problem
+                time.sleep(1)
+        return [f"no backup has left the server yet: {problem or 'your desk shows when one has'}"]
+
+
+def _remove(*folders: Path) -> None:
+    for folder in folders:
+        with file_errors(f"{folder} cannot be removed"), suppress(FileNotFoundError):
+            shutil.rmtree(folder)

@@ -1,0 +1,117 @@
+"""The folder that moves: what must be finished first, its last backup, and what stays behind."""
+
+import asyncio
+from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import TypeVar
+
+from quorate_client import Client, ElectionState, MeetingState, NotDone, Profile, event_loop
+from quorate_office import practice
+from quorate_office.sealed.election_files import unannounced_elections
+from quorate_office.sealed.election_key import FOLDER as KEYS
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_operations.backups.keys import ensure_backup_key
+from quorate_operations.backups.schedule import Schedule
+from quorate_operations.backups.scheduler import Scheduler
+from quorate_operations.cluster_folder import BACKUP_RECIPIENT, read_web_settings
+from quorate_operations.pki.due import renew_due
+from quorate_operations.processes.process_table import running_nodes
+from quorate_operations.processes.spawn import wait_first
+from quorate_operations.supervisor import run_up, shut_down
+from quorate_operations.supervisor.events import Event, Ready
+from quorate_operations.workspace import Workspace
+
+_SITE_SETTINGS = ("organisation", "contact", "language", "time_zone", "colour", "limits")
+_MAX_NAMED = 10
+
+T = TypeVar("T")
+
+
+def check_finished(workspace: Workspace) -> None:
+    """Raise NotDone while an election or a meeting is under way.
+
+    Its invitations lead to the old address, and secret ballots depend on the old nodes' keys.
+    """
+    cluster = workspace.cluster
+    if len(running_nodes(cluster)) > len(Profile.load(cluster).nodes) // 2:
+        _check_finished(workspace)
+    else:
+        _with_only_nodes(workspace, lambda: _check_finished(workspace))
+
+
+def _check_finished(workspace: Workspace) -> None:
+    with Client(Profile.load(workspace.cluster)) as client:
+        found = list(_unfinished(client, workspace.folder))
+    if found:
+        more = [f"{len(found) - _MAX_NAMED} more"] if len(found) > _MAX_NAMED else []
+        raise NotDone(
+            f"cannot move while something is unfinished: {'; '.join(found[:_MAX_NAMED] + more)}."
+            " Do that at your desk, which `quorate start` opens; nothing was changed"
+        )
+
+
+def _unfinished(client: Client, folder: Path) -> Iterator[str]:
+    meetings = {it.name: it for it in client.list_meetings() if it.state != MeetingState.ENDED}
+    for name, meeting in meetings.items():
+        cure = "end it" if meeting.state == MeetingState.OPEN else "hold it, or delete it"
+        yield f"the meeting {name!r} ({cure})"
+    elections = list(client.list_elections())
+    for each in elections:
+        is_over = each.HasField("finish_time") or each.HasField("delete_time")
+        is_over |= each.state == ElectionState.ANNULLED
+        if not (is_over or each.meeting in meetings or practice.is_practice(each.groups)):
+            cure = "publish and confirm" if each.sealed else "publish"
+            yield f"the election {each.name!r} (let it end and {cure} its result, or annul it)"
+    for file, name in unannounced_elections(folder, {each.name for each in elections}):
+        setup = SetupFolder(folder / file)
+        if setup.definition() and not practice.is_practice(setup.election()[0].definition.groups):
+            yield f"the secret ballot {name!r} (hold it, or give up its preparation)"
+
+
+def last_backup(workspace: Workspace, report: Callable[[str], None]) -> Path:
+    """Stop the site and the desk, end a practice, and make a backup. Raises QuorateError."""
+    cluster, schedule = workspace.cluster, Schedule(desk_folder=workspace.folder)
+
+    def back_up() -> Path:
+        _check_finished(workspace)
+        if practice.is_running(workspace.folder):
+            report("Ending the practice")
+            with Client(Profile.load(cluster)) as client:
+                practice.end(client, workspace.folder)
+        ensure_backup_key(cluster)
+        scheduler = Scheduler(cluster, workspace.backups, cluster / BACKUP_RECIPIENT, schedule)
+        return asyncio.run(scheduler.once()).backup.path
+
+    return _with_only_nodes(workspace, back_up)
+
+
+def _with_only_nodes(workspace: Workspace, work: Callable[[], T]) -> T:
+    """Stop whatever runs, and run the nodes until `work` is done in another thread."""
+    shut_down(workspace.cluster)
+    renew_due(workspace.cluster, datetime.now(UTC))
+    ready, results = asyncio.Event(), list[T]()
+
+    def watch(event: Event) -> None:
+        if isinstance(event, Ready):
+            ready.set()
+
+    async def when_ready() -> None:
+        await ready.wait()
+        results.append(await asyncio.to_thread(work))
+
+    event_loop.run(wait_first(run_up(workspace.cluster, watch, restart=False), when_ready()))
+    if not results:  # `run_up` has caught a signal
+        raise KeyboardInterrupt
+    return results[0]
+
+
+def site_settings(workspace: Workspace) -> dict[str, object]:
+    """Return the settings of the voting site that do not depend on the machine."""
+    settings = read_web_settings(workspace.cluster)
+    return {name: settings[name] for name in _SITE_SETTINGS if settings.get(name)}
+
+
+def opening_keys(workspace: Workspace) -> list[Path]:
+    """Return the keys of secret ballots, which no backup has."""
+    return sorted((workspace.folder / KEYS).glob("*.secret"))
