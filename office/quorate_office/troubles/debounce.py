@@ -78,8 +78,8 @@ class Sightings:
         """Return the troubles that begin now, and those that end."""
         new = [it for key, it in self.seen.items() if key not in begun and key not in self.gone]
         over = {key: self.gone.get(key, 0) / LOOKS for key in begun}
-        progress = [*(it.progress for it in new), *over.values()]
-        has_young = any(0 < each < _ALONG for each in progress)
-        if max(progress, default=0) < (_OVERDUE if has_young else 1):
+        ages = [*(it.looks / LOOKS for it in new), *over.values()]
+        due = _OVERDUE if any(0 < each < _ALONG for each in ages) else 1
+        if max((*(it.progress for it in new), *over.values()), default=0) < due:
             return [], []
         return [it for it in new if it.progress >= _ALONG], [k for k in over if over[k] >= _ALONG]
