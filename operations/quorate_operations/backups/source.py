@@ -71,10 +71,10 @@ def open_backup(source: Source, identity: age.Identity | None) -> Archive:
     try:
         archive = read_stored(source, newest, identity)
     except LocalError as error:
-        if others:
-            raise LocalError(f"{error}. {_several_clusters(source, stored)}") from None
         if isinstance(error, DamagedError) and own[1:]:
             raise LocalError(f"{error}; name the one before it instead: {own[1].path}") from None
+        if others:
+            raise LocalError(f"{error}. {_several_clusters(source, stored)}") from None
         raise
     if not all(each.is_of(archive.cluster_ids) and each.made <= own[-1].made for each in others):
         raise LocalError(_several_clusters(source, stored))

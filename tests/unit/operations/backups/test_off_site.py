@@ -1,0 +1,153 @@
+"""Copying to real SFTP and WebDAV servers, and reading from them."""
+
+import asyncio
+import hashlib
+import shutil
+import socket
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_client import LocalError
+from quorate_common import age
+from quorate_operations.backups import rclone
+from quorate_operations.backups.archive import ArchiveEncoder, pack_files
+from quorate_operations.backups.copier import ClusterView, Copier, Sources
+from quorate_operations.backups.folder import StoredBackup
+from quorate_operations.backups.off_site import OffSiteFolder, check_target
+from quorate_operations.backups.schedule import Schedule
+from quorate_operations.backups.source import open_backup, with_desk
+from quorate_operations.backups.target import Target
+from quorate_proto.v1.backup_pb2 import BackupHeader
+from support.off_site import sftp_server, webdav_server
+
+pytestmark = pytest.mark.long
+
+OURS, FORMER, OTHER = "a" * 32, "b" * 32, "c" * 32
+IDENTITY = age.Identity.generate()
+DAY = 24 * 60
+
+
+@pytest.fixture(scope="module")
+def running(tmp_path_factory):
+    with webdav_server(tmp_path_factory.mktemp("webdav")) as server:
+        yield server
+
+
+@pytest.fixture
+def server(running):
+    shutil.rmtree(running.root, ignore_errors=True)
+    return running
+
+
+def store(folder, minutes_ago=0, cluster=OURS, *, is_open=False):
+    """Write a backup of a cluster that was restored from FORMER."""
+    with ArchiveEncoder(IDENTITY.recipient) as encoder:
+        encoder.begin(BackupHeader(cluster_id=cluster, plain_election_open=is_open))
+        encoder.add(b"the state")
+        encoder.finish([cluster, FORMER], [], [])
+    made = datetime.now(UTC) - timedelta(minutes=minutes_ago)
+    checksum = hashlib.sha256(encoder.content).hexdigest()
+    path = StoredBackup.named(folder, encoder.header, checksum, made, interim=False).path
+    folder.mkdir(exist_ok=True)
+    path.write_bytes(encoder.content)
+    return path
+
+
+def copy(server, folder, desk=None):
+    copier = Copier(Target.parse(server.url), folder, Schedule(), "me")
+    return asyncio.run(copier.run_round(ClusterView((OURS,), (FORMER,)), Sources(None, desk)))
+
+
+def names(*paths):
+    return {path.name for path in paths}
+
+
+def test_pruning_takes_own_old_and_torn_files_and_nothing_of_others(server, tmp_path):
+    old, new = store(server.root, 40 * DAY), store(tmp_path)
+    (server.root / f".{old.name}.me.part").write_text("torn")
+    (server.root / "notes.txt").write_text("the operator's")
+    foreign = [store(server.root, 50 * DAY, each) for each in (OTHER, FORMER)]
+    old.rename(old.with_name(f".{old.name}.dead.part"))
+    assert copy(server, tmp_path).deleted == 1
+    assert names(*server.root.iterdir()) == {"notes.txt", *names(new, *foreign)}
+
+    earlier = store(server.root, 8 * DAY)  # it has run for a week, and its predecessor has not
+    store(server.root, 36 * DAY)
+    assert copy(server, tmp_path) is None
+    assert names(*server.root.iterdir()) == {"notes.txt", *names(new, earlier, foreign[0])}
+
+
+def test_a_trial_keeps_no_open_election_beside_the_originals(server, tmp_path):
+    store(server.root, 3, is_open=True)
+    store(tmp_path, 2, is_open=True)
+    original = store(server.root, 1, FORMER, is_open=True)
+    with pytest.raises(LocalError, match="restored from still copies"):
+        copy(server, tmp_path)
+    assert list(server.root.iterdir()) == [original]
+
+
+def test_a_damaged_local_backup_is_not_copied(server, tmp_path):
+    store(tmp_path).write_bytes(b"rotten")
+    with pytest.raises(LocalError, match="is damaged"):
+        copy(server, tmp_path)
+    assert not list(server.root.iterdir())
+
+
+def test_a_restore_names_the_backup_before_a_damaged_one_and_does_not_pick_a_trial(server):
+    target, before, newest = Target.parse(server.url), store(server.root, 9), store(server.root)
+    store(server.root, 20, FORMER)
+    assert open_backup(OffSiteFolder(target), IDENTITY).backup.path.name == newest.name
+    lived_on = store(server.root, 5, FORMER)
+    with pytest.raises(LocalError, match=f"several clusters.*off-site/{lived_on.name}"):
+        open_backup(OffSiteFolder(target), IDENTITY)
+    newest.write_bytes(newest.read_bytes()[:-1])
+    with pytest.raises(LocalError, match=f"damaged; .*: off-site/{before.name}"):
+        open_backup(OffSiteFolder(target), IDENTITY)
+    assert open_backup(OffSiteFolder(target, before.name), IDENTITY)
+
+
+def test_the_desks_files_outlive_the_copy_that_another_server_replaces(server, tmp_path):
+    files = {"desk/letters.csv": b"the codes"}
+    store(tmp_path / "desk", 2, is_open=True)
+    copy(server, tmp_path / "desk", lambda: pack_files(files.items(), IDENTITY.recipient))
+    newest = store(tmp_path / "other", is_open=True)
+    copy(server, tmp_path / "other")
+    assert names(*server.root.glob("*-open-*")) == {newest.name}
+    source = OffSiteFolder(Target.parse(server.url))
+    assert with_desk(open_backup(source, IDENTITY), source, IDENTITY, b"").files == files
+
+
+def test_sftp_takes_a_password_or_a_key_and_refuses_a_new_host_key(tmp_path):
+    key, form = Ed25519PrivateKey.generate(), serialization.PrivateFormat.OpenSSH
+    private = key.private_bytes(serialization.Encoding.PEM, form, serialization.NoEncryption())
+    (tmp_path / "key").write_bytes(private)
+    (tmp_path / "key.pub").write_bytes(
+        key.public_key().public_bytes(
+            serialization.Encoding.OpenSSH, serialization.PublicFormat.OpenSSH
+        )
+    )
+    with sftp_server(tmp_path / "sftp", f"--authorized-keys={tmp_path}/key.pub") as server:
+        backup = store(tmp_path / "backups")
+        copy(server, tmp_path / "backups")
+        by_key = Target.parse(f"sftp://club@127.0.0.1:{server.port}/~/backups?key={tmp_path}/key")
+        check_target(by_key, tmp_path / "backups")
+        assert [each.read_bytes() for each in server.root.iterdir()] == [backup.read_bytes()]
+        server.stop()
+        shutil.rmtree(tmp_path / "sftp/.cache")
+        server.start()
+        with pytest.raises(LocalError, match=r"host key has changed.*\.off-site/host-key"):
+            copy(server, tmp_path / "backups")
+
+
+def test_a_silent_target_and_a_missing_rclone_are_named(server, tmp_path, monkeypatch):
+    monkeypatch.setattr(rclone, "DEADLINE_S", 0.5)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        url = f"s3+http://me:pw@127.0.0.1:{silent.getsockname()[1]}/club"
+        with pytest.raises(LocalError, match="it does not answer"):
+            check_target(Target.parse(url), tmp_path)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(LocalError, match="install the package rclone"):
+        check_target(Target.parse(server.url), tmp_path)
