@@ -102,6 +102,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorateVersionsDiffer"}', value: 1}
 
+  - name: an off-site target that fails for a moment, and for good
+    interval: 1m
+    input_series:
+      - {series: 'quorate_backup_off_site_failing{cluster="blip", instance="n1"}', values: "0x10 1x5"}
+      - {series: 'quorate_backup_off_site_failing{cluster="dead", instance="n1"}', values: "1x15"}
+    promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertstate="firing", alertname="QuorateBackupNotOffSite"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{cluster="dead"}', value: 1}
+
   - name: backups that go on, have stopped, and never began
     interval: 1m
     input_series:

@@ -99,6 +99,14 @@ groups:
           summary: "There is no recent backup"
           description: "Cluster {{ $labels.cluster }} has missed two scheduled backups, or has never had one. See that `quorate backups run` runs, and read its log."
 
+      - alert: QuorateBackupNotOffSite
+        expr: max by (cluster) (quorate_backup_off_site_failing) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Backups do not reach the off-site target"
+          description: "The backups of cluster {{ $labels.cluster }} stay on its servers. `quorate status` gives the reason."
+
       # ------------------------------------------------------------------ clocks, load and versions
       - alert: QuorateClock
         expr: abs(quorate_clock_offset_seconds) > 0.25 * quorate_clock_offset_limit_seconds
