@@ -11,7 +11,8 @@ TEXTS = {
     "check-site-missing": lazy("The voting site has no address yet. Invitations need one."),
     "check-site-loopback": lazy(
         "Invitations would lead to %(address)s, which works on this computer only. Change that "
-        "before you open: Quorate cannot move to a server during an election."
+        "before you go on: Quorate cannot move to a server while an election or meeting is "
+        "unfinished."
     ),
     "check-site-plain": lazy(
         "%(address)s is not encrypted. Secret votes need an address that begins with https://."
