@@ -3,12 +3,14 @@
 QUORATE_COMPOSE chooses a Compose: a command, or the path of a program.
 """
 
+import json
 import os
 import shutil
 import subprocess
 from collections.abc import Mapping
 from contextlib import suppress
 from functools import cache
+from ipaddress import ip_network
 from pathlib import Path
 
 import pytest
@@ -43,7 +45,8 @@ def docker(*arguments: str) -> str:
 
 def host_address() -> str:
     """Return this machine's address for containers, which call it `host.docker.internal`."""
-    return docker("network", "inspect", "bridge", "--format={{(index .IPAM.Config 0).Gateway}}")
+    [bridge, *_] = json.loads(docker("network", "inspect", "bridge"))[0]["IPAM"]["Config"]
+    return bridge.get("Gateway") or str(ip_network(bridge["Subnet"])[1])  # a new engine names none
 
 
 def thaw(container: str) -> None:
