@@ -92,14 +92,16 @@ class Copier:
         await self._delete([each for each in torn if each.is_of(view.own_ids)])
         await self._give_way(listing, view)
         if regular := self._next_regular(view):
-            added = await self._add(regular, await self._read(regular), sources)
+            added = await self._add(regular, await self._read(regular))
         if self._needs_interim(view):
-            added = await self._add(*await sources.interim(), sources)
+            added = await self._add(*await sources.interim())
         if added:
             listing = await self._look(view)
             if self.newest is None or _rank(self.newest) < _rank(added):
                 raise LocalError(f"{self._rclone.target}: a backup vanished after its upload")
         deleted = await self._delete(list(self._unneeded(listing, view)))
+        if sources.desk is not None and await self._add_desk(listing, sources.desk):
+            deleted += await self._delete(list(self._unneeded(await self._look(view), view)))
         return CopyMade(added, self._rclone.target, deleted) if added else None
 
     async def _look(self, view: ClusterView) -> Listing:
@@ -139,15 +141,23 @@ class Copier:
             raise LocalError(f"{backup.path} is damaged; check the disk, and delete the file")
         return content
 
-    async def _add(self, backup: StoredBackup, content: bytes, sources: Sources) -> StoredBackup:
+    async def _add(self, backup: StoredBackup, content: bytes) -> StoredBackup:
         await upload(self._rclone, backup.path.name, content, self._name)
         self.newest = backup
-        if sources.desk is not None:
-            files = await asyncio.to_thread(sources.desk)
-            checksum = hashlib.sha256(files).hexdigest()[: len(backup.checksum)]
-            name = backup.path.name.replace(backup.checksum, checksum).replace("-open", "")
-            await upload(self._rclone, DESK_PREFIX + name, files, self._name)
         return backup
+
+    async def _add_desk(self, listing: Listing, pack: Callable[[], bytes]) -> bool:
+        """Add the desk's files under the newest backup's name, unless they are as new as that."""
+        newest = self.newest
+        if newest is None or any(
+            each.cluster == newest.cluster and each.made >= newest.made for each in listing.desks
+        ):
+            return False
+        files = await asyncio.to_thread(pack)
+        checksum = hashlib.sha256(files).hexdigest()[: len(newest.checksum)]
+        name = newest.path.name.replace(newest.checksum, checksum).replace("-open", "")
+        await upload(self._rclone, DESK_PREFIX + name, files, self._name)
+        return True
 
     async def _give_way(self, listing: Listing, view: ClusterView) -> None:
         """Apply rule 4. Raises LocalError if it applies."""

@@ -111,7 +111,8 @@ def test_a_restore_names_the_backup_before_a_damaged_one_and_does_not_pick_a_tri
 
 def test_the_desks_files_outlive_the_copy_that_another_server_replaces(server, tmp_path):
     files = {"desk/letters.csv": b"the codes"}
-    store(tmp_path / "desk", 2, is_open=True)
+    store(tmp_path / "desk", 3, is_open=True)
+    store(server.root, 2, is_open=True)  # the other server was quicker
     copy(server, tmp_path / "desk", lambda: pack_files(files.items(), IDENTITY.recipient))
     newest = store(tmp_path / "other", is_open=True)
     copy(server, tmp_path / "other")
