@@ -5,6 +5,7 @@ Rule 2: processes that a killed `start` left behind are stopped, never adopted.
 Rule 3: the desk's link holds its secret. It passes through a private file, and never through a
 command line or a log.
 Rule 4: certificates are renewed before anything connects, because they may have expired.
+Rule 5: no off-site target stops a start. A new one that fails its check replaces no other.
 """
 
 import asyncio
@@ -19,16 +20,26 @@ from quorate_client import LocalError, NotDone, QuorateError, event_loop
 from quorate_common.address import is_local_url, parse_address
 from quorate_office.lan import LAN_URL_FILE, lan_url
 from quorate_operations.backups.keys import ensure_backup_key
+from quorate_operations.backups.off_site import check_target
 from quorate_operations.backups.schedule import Schedule
-from quorate_operations.backups.scheduler import BackupMade, Scheduler
-from quorate_operations.cluster_folder import BACKUP_RECIPIENT, DESK_LINK, LAN_SETTINGS
+from quorate_operations.backups.scheduler import BackupMade, CopyFailed, CopyMade, Scheduler
+from quorate_operations.backups.target import Target
+from quorate_operations.cluster_folder import BACKUP_KEY, BACKUP_RECIPIENT, DESK_LINK, LAN_SETTINGS
 from quorate_operations.lan import LanOptions, LanSite, has_address, plan_site
 from quorate_operations.moved import check_not_moved
 from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import Desk, Service, WebServer
 from quorate_operations.processes.spawn import wait_first
 from quorate_operations.supervisor import run_up, stop_leftovers
-from quorate_operations.supervisor.events import BackupFailed, Event, Notice, Opened, Ready, Unfit
+from quorate_operations.supervisor.events import (
+    BackupCopied,
+    BackupFailed,
+    Event,
+    Notice,
+    Opened,
+    Ready,
+    Unfit,
+)
 from quorate_operations.supervisor.preflight import LockHeld, check_owner, file_lock
 from quorate_operations.workspace import Workspace
 
@@ -44,18 +55,20 @@ BROWSER_PAGE = "open-desk.html"
 Report = Callable[[Event | Opened], None]
 
 
-def start(
+def start(  # noqa: PLR0913 - one for each option
     workspace: Workspace,
     report: Report,
     *,
     port: int | None = None,
     public_url: str | None = None,
     lan: LanOptions | None = None,
+    off_site: str | None = None,
 ) -> None:
     """Make or reopen a workspace, and run it until SIGINT, SIGTERM or SIGHUP.
 
     For `port` and `public_url` see `Workspace.ensure_cluster` and `Workspace.set_public_url`.
-    With `lan`, this run also serves the site on the local network.
+    With `lan`, this run also serves the site on the local network. `off_site` replaces the
+    remembered target of backups, and "" removes it.
     Raises LocalError and NotDone, as `run_up` does.
     """
     check_not_moved(workspace.folder)
@@ -69,6 +82,8 @@ def start(
                 workspace.ensure_cluster(port)
                 if public_url not in {None, workspace.site_url()} or not _serves(workspace, lan):
                     raise LocalError("Quorate is already running; stop it to change its address")
+                if off_site is not None and off_site != workspace.off_site():
+                    raise LocalError("Quorate is already running; stop it to change --off-site")
                 report(_opened(workspace, link, already_running=True))
                 return
             if time.monotonic() > deadline:
@@ -88,8 +103,49 @@ def start(
         servers = workspace.web_servers()
         if site is not None:
             servers.append(workspace.add_lan_server(site))
-        notes = tuple(_lan_notes(workspace, site, former_url))
-        event_loop.run(_run(workspace, report, servers, notes))
+        notes = [*_lan_notes(workspace, site, former_url)]
+        if off_site is not None:
+            notes += change_off_site(workspace, off_site)
+        event_loop.run(_run(workspace, report, servers, tuple(notes)))
+
+
+def change_off_site(workspace: Workspace, value: str) -> list[str]:
+    """Check and remember a new target (rule 5), and return notes. Raises LocalError."""
+    former = _off_site_name(workspace)
+    if former and value == workspace.off_site():
+        return []
+    notes = list[str]()
+    if value:
+        target, key = Target.parse(value), workspace.cluster / BACKUP_KEY
+        try:
+            check_target(target, workspace.backups)
+        except LocalError as error:
+            if former:
+                return [f"The new off-site target does not work, so the former stays: {error}"]
+            notes.append(
+                f"The off-site target does not work yet: {error}. Quorate keeps trying. If you "
+                "mistyped it, press Ctrl-C and give --off-site again."
+            )
+        notes.append(
+            f"Copy {key} to a safe place away from this computer now, such as a password manager. "
+            "Without it, the off-site backups are useless."
+        )
+    workspace.set_off_site(value)
+    if former not in {"", _off_site_name(workspace)}:
+        notes.append(f"The backups at {former} stay. Delete them: erasures no longer reach them.")
+    return notes
+
+
+def _off_site(workspace: Workspace) -> Target | None:
+    """Return the remembered target. Raises LocalError."""
+    return Target.parse(value) if (value := workspace.off_site()) else None
+
+
+def _off_site_name(workspace: Workspace) -> str:
+    """Return the remembered target without its credentials, or "" if there is no valid one."""
+    with suppress(LocalError):
+        return str(_off_site(workspace) or "")
+    return ""
 
 
 def _serves(workspace: Workspace, lan: LanOptions | None) -> bool:
@@ -148,7 +204,8 @@ def _read_link(file: Path) -> str:
 def _opened(workspace: Workspace, link: str, *, already_running: bool) -> Opened:
     lan = lan_url(workspace.folder)
     site = lan or workspace.site_url()
-    return Opened(link, site, is_local_url(site), str(workspace.folder), already_running, bool(lan))
+    opened = Opened(link, site, is_local_url(site), str(workspace.folder), already_running)
+    return replace(opened, lan=bool(lan), off_site=_off_site_name(workspace))
 
 
 async def _run(
@@ -219,20 +276,31 @@ class _Watcher:
 
     async def make_backups(self, workspace: Workspace) -> None:
         """Back up the cluster and the officer's files, from when it is ready until cancelled."""
+        is_copying = False
 
-        def report(event: BackupMade | QuorateError) -> None:
-            if isinstance(event, QuorateError):
+        def report(event: BackupMade | CopyMade | QuorateError) -> None:
+            nonlocal is_copying
+            if isinstance(event, CopyFailed):
+                is_copying = False
+                self._report(Notice(f"No backup was copied off-site: {event}"))
+            elif isinstance(event, QuorateError):
                 self._report(BackupFailed(str(event)))
+            elif isinstance(event, CopyMade) and not is_copying:
+                is_copying = True
+                self._report(BackupCopied(str(event.target)))
 
         await self._ready.wait()
         cluster, schedule = workspace.cluster, Schedule(desk_folder=workspace.folder)
+        scheduler = Scheduler(cluster, workspace.backups, cluster / BACKUP_RECIPIENT, schedule)
         try:
             ensure_backup_key(cluster)  # an older version made none
         except LocalError as error:
             report(error)
-        await Scheduler(cluster, workspace.backups, cluster / BACKUP_RECIPIENT, schedule).run(
-            report
-        )
+        try:
+            scheduler = replace(scheduler, off_site=_off_site(workspace))
+        except LocalError as error:
+            report(CopyFailed(f"{error}; start with --off-site again"))
+        await scheduler.run(report)
 
     async def report_desk(
         self, workspace: Workspace, servers: Sequence[WebServer], notes: tuple[str, ...]

@@ -2,12 +2,15 @@
 
 import json
 import os
+import shutil
 import signal
 import socket
 import stat
 import subprocess
+import sys
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
+from urllib.parse import quote
 
 import httpx2
 import pytest
@@ -18,6 +21,7 @@ from quorate_operations.supervisor import shut_down
 from quorate_operations.workspace import PORT_COUNT
 from support import programs
 from support.cluster import TIMEOUT_S, eventually, free_ports
+from support.off_site import PASSWORD, webdav_server
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -34,9 +38,9 @@ def folder(tmp_path):
 def start(folder):
     """Return a function that starts it, and returns the process and its `opened` event."""
 
-    def started(*flags):
+    def started(*flags, env=None):
         command = [programs.installed("quorate"), "start", folder, "--no-browser", "--json", *flags]
-        process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE))
+        process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, env=env))
         stack.callback(process.kill)
         events = map(json.loads, process.stdout)
         return process, next(event for event in events if event["event"] == "opened")
@@ -127,3 +131,44 @@ def test_it_opens_once_survives_a_kill_and_keeps_its_address(folder, start, tmp_
         refused = programs.run("quorate", "start", folder)
     assert refused.returncode == 6
     assert f"another program uses 127.0.0.1:{port}" in refused.stderr
+
+
+def stop(process):
+    process.terminate()
+    assert process.wait(TIMEOUT_S) == 0
+
+
+@pytest.mark.skipif(not shutil.which("faketime"), reason="needs Debian's package faketime")
+def test_an_expired_folder_starts_and_comes_back_from_its_off_site_copy(folder, start, tmp_path):
+    make = (
+        "import sys; from pathlib import Path; from quorate_operations.workspace import Workspace;"
+        "Workspace.at(Path(sys.argv[1])).ensure_cluster(int(sys.argv[2]))"
+    )
+    folder.mkdir()
+    long_ago = ["faketime", "-f", "-900d", sys.executable, "-c", make]
+    subprocess.run([*long_ago, folder, str(free_ports(PORT_COUNT))], check=True)
+    Organisation(name="Rowing club").save(folder)
+    setting, key = folder / "cluster/off-site", tmp_path / "backup.key"
+
+    with webdav_server(tmp_path / "target") as target:
+        environment = os.environ | {"QUORATE_BACKUP_OFF_SITE": target.url}
+        first, opened = start("--off-site", "ask", env=environment)
+        assert "backup.key to a safe place" in opened["notes"][0]
+        assert not any(each in str(opened) for each in (PASSWORD, quote(PASSWORD, safe="")))
+        assert stat.S_IMODE(setting.stat().st_mode) == 0o600
+        eventually(lambda: list(target.root.rglob("*.age")), "a backup has left the machine")
+        stop(first)
+
+        shutil.copy(folder / "cluster/backup.key", key)
+        shutil.rmtree(folder)
+        where = [folder / "cluster", "--key", key, "--desk-folder", folder]
+        restored = programs.run("quorate", "restore", "off-site", *where, env=environment)
+        assert restored.returncode == 0, restored.stderr
+        assert not setting.exists()  # a trial leaves the target alone
+
+        target.stop()
+        again, reopened = start("--off-site", "ask", env=environment)
+    assert reopened["site"] == opened["site"]
+    assert "does not work yet" in reopened["notes"][0]
+    assert "Rowing club" in httpx2.get(opened["site"]).text
+    stop(again)

@@ -10,6 +10,7 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands.cluster import to_json
+from quorate_cli.options.backups import ask_target
 from quorate_cli.options.common import (
     CLUSTER_VARIABLE,
     Settings,
@@ -22,6 +23,7 @@ from quorate_client import LocalError, Profile
 from quorate_common.address import MAX_PORT
 from quorate_common.browser import open_privately
 from quorate_office.qr_code import qr_lines
+from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.lan import LanOptions
 from quorate_operations.start import BROWSER_PAGE
 from quorate_operations.start import start as run_start
@@ -73,6 +75,7 @@ def _details(event: Opened) -> Iterator[tuple[str, str]]:
         f"  Your desk, for you alone:  {event.link}",
         f"  The voting site:           {event.site}",
         f"  Your files:                {event.folder}",
+        f"  Copies of your backups:    {event.off_site or 'none; see --off-site'}",
         "",
     ]
     if event.lan:
@@ -99,6 +102,17 @@ def _public_url(text: str | None) -> str | None:
         return None if text is None else parse_public_url(text)
     except LocalError as error:
         raise typer.BadParameter(str(error)) from error
+
+
+def _off_site(text: str | None) -> str | None:
+    """Return the setting that `--off-site` stands for: "" turns it off."""
+    if text in {None, "none"}:
+        return text and ""
+    try:
+        target = ask_target() if text == "ask" else Target.parse(str(text))
+    except LocalError as error:
+        raise typer.BadParameter(f"--off-site takes ask, none or a target: {error}") from error
+    return target.value
 
 
 @with_settings
@@ -169,6 +183,16 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
             help="The name under which phones open the site. Default: the certificate's first.",
         ),
     ] = None,
+    off_site: Annotated[
+        str | None,
+        typer.Option(
+            "--off-site",
+            metavar="TARGET",
+            help="Copy the backups to this S3, SFTP or WebDAV address. It is remembered. `ask` "
+            f"keeps the password off the command line: it takes ${ENVIRONMENT}, or prompts. "
+            "`none` stops copying. See docs/operations/off-site-backups.md.",
+        ),
+    ] = None,
     browser: Annotated[
         bool, typer.Option("--browser/--no-browser", help="Open the desk in your browser.")
     ] = True,
@@ -195,4 +219,5 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
         folder = settings.folder()
         Profile.load(folder)  # these name a cluster that exists
     report = _Printer(as_json=settings.json, browser=browser)
-    run_start(Workspace.at(folder), report, port=port, public_url=public_url, lan=hall)
+    workspace, target = Workspace.at(folder), _off_site(off_site)
+    run_start(workspace, report, port=port, public_url=public_url, lan=hall, off_site=target)

@@ -104,6 +104,18 @@ class BackupFailed:
 
 
 @dataclass(frozen=True, slots=True)
+class BackupCopied:
+    """`quorate start` only: the first off-site copy since the start, or since a failure."""
+
+    style: ClassVar[str] = "green"
+    target: str
+
+    @property
+    def line(self) -> str:
+        return f"A backup was copied to {self.target}, and checked there."
+
+
+@dataclass(frozen=True, slots=True)
 class Notice:
     """`quorate start` only: something that the officer should know or do. It keeps running."""
 
@@ -203,6 +215,8 @@ class Opened:
     folder: str
     already_running: bool
     lan: bool = False
+    off_site: str = ""
+    """The target to which backups are copied, without its credentials."""
     notes: tuple[str, ...] = ()
 
     @property
@@ -217,6 +231,7 @@ Event = (
     | Left
     | Unrecorded
     | BackupFailed
+    | BackupCopied
     | Notice
     | Ready
     | Leading

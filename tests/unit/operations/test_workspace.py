@@ -10,6 +10,7 @@ from quorate_common.address import parse_address
 from quorate_office.organisation import Organisation
 from quorate_operations import workspace as module
 from quorate_operations.provision import plan_cluster, provision
+from quorate_operations.start import change_off_site
 from quorate_operations.workspace import PORT_COUNT, Workspace, parse_public_url
 from quorate_web.server.settings import load_settings
 from support.cluster import free_ports
@@ -77,3 +78,15 @@ def test_the_public_address_is_remembered_and_replaces_the_one_for_invitations(m
 def test_a_public_address_needs_https_and_a_host_of_its_own(url):
     with pytest.raises(LocalError):
         parse_public_url(url)
+
+
+def test_a_failing_off_site_target_replaces_no_other_and_none_turns_it_off(made):
+    former = "webdav://club:first-secret@backups.example.org/quorate"
+    dead = f"webdav+http://club:other-secret@127.0.0.1:{free_ports(1)}/quorate"
+    made.set_off_site(former)
+    assert change_off_site(made, former) == []
+    [note] = change_off_site(made, dead)
+    assert ("the former stays" in note, made.off_site()) == (True, former)
+    [note] = change_off_site(made, "")
+    assert ("backups.example.org/quorate stay" in note, made.off_site()) == (True, "")
+    assert "secret" not in note
