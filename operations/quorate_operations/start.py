@@ -220,7 +220,7 @@ async def _run(
         run_up(workspace.cluster, watcher, restart=True, services=services),
         watcher.report_desk(workspace, servers, notes),
         watcher.make_backups(workspace),
-        _keep_renewing(workspace.cluster, report),
+        keep_renewing(workspace.cluster, report),
         *(_watch_address(each, report) for each in servers if each.settings == LAN_SETTINGS),
     )
 
@@ -231,10 +231,10 @@ def _renew(cluster: Path) -> Notice | None:
         renewal = renew_due(cluster, datetime.now(UTC))
     except LocalError as error:
         return Notice(f"Certificates could not be renewed: {error}")
-    return renewal and Notice(f"Certificates: {'; '.join(renewal.summary())}")
+    return Notice(f"Certificates: {'; '.join(renewal.summary())}") if renewal else None
 
 
-async def _keep_renewing(cluster: Path, report: Report) -> None:
+async def keep_renewing(cluster: Path, report: Report) -> None:
     """Renew on each new day, until cancelled. Timers stand still while a laptop sleeps."""
     while True:
         day = datetime.now(UTC).date()

@@ -199,7 +199,7 @@ def restore(  # noqa: PLR0913  one argument per option
         *sealed_lines(done),
         *desk_lines(done, desk_folder),
         *data_loss_lines(done.backup, newer),
-        *cluster.summary_lines(directory, plan, done.cluster),
+        *cluster.summary_lines(directory, plan, done.cluster, desk_folder),
     ]
     console.print_result(document, *lines, as_json=as_json)
 

@@ -116,7 +116,9 @@ def plan_from_options(
 COLUMNS = ("node", "voters", "officers", "peers", "metrics")
 
 
-def summary_lines(directory: Path, plan: Plan, cluster: NewCluster) -> list[str]:
+def summary_lines(
+    directory: Path, plan: Plan, cluster: NewCluster, desk_folder: Path | None = None
+) -> list[str]:
     """Return the nodes, the important files and the next steps."""
     folder = with_names([], str(directory))
     rows = [
@@ -141,6 +143,9 @@ def summary_lines(directory: Path, plan: Plan, cluster: NewCluster) -> list[str]
             "  quorate-node --config NAME/node.toml  (see docs/operations/install-by-hand.md)",
             f"  {status} --wait",
         ]
+    if desk_folder is not None and desk_folder.resolve() == directory.resolve().parent:
+        start = f"  {command_line('quorate', 'start', *folder)}"
+        return [*lines, "next:", start, "  (if it replaces a lost computer, add --off-site ask)"]
     return [
         *lines,
         "next:",

@@ -1,14 +1,18 @@
 """The folder of `quorate start`: where it is, its ports, and its public address."""
 
+import asyncio
 import socket
 from contextlib import ExitStack
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from quorate_client import LocalError, Profile
 from quorate_common.address import parse_address
 from quorate_office.organisation import Organisation
+from quorate_operations import start
 from quorate_operations import workspace as module
+from quorate_operations.moved import Moved
 from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.start import change_off_site
 from quorate_operations.workspace import PORT_COUNT, Workspace, parse_public_url
@@ -90,3 +94,30 @@ def test_a_failing_off_site_target_replaces_no_other_and_none_turns_it_off(made)
     [note] = change_off_site(made, "")
     assert ("backups.example.org/quorate stay" in note, made.off_site()) == (True, "")
     assert "secret" not in note
+
+
+def test_certificates_are_renewed_when_a_laptop_wakes_years_later(made, monkeypatch):
+    moments = iter([datetime.now(UTC)])
+
+    class Clock:
+        @staticmethod
+        def now(_):
+            return next(moments, datetime.now(UTC) + timedelta(900))
+
+    async def first_event():
+        events = asyncio.Queue()
+        renewing = asyncio.create_task(start.keep_renewing(made.cluster, events.put_nowait))
+        event = await asyncio.wait_for(events.get(), 60)
+        renewing.cancel()
+        return event
+
+    monkeypatch.setattr(start, "datetime", Clock)
+    assert "renewed until" in asyncio.run(first_event()).line
+
+
+def test_a_moved_folder_starts_nothing(tmp_path):
+    site, desk = "https://vote.example.org", "https://desk.vote.example.org"
+    Moved("you@server", site, desk, "0" * 32, is_finished=True).save(tmp_path)
+    with pytest.raises(LocalError, match=f"Your desk is at {desk}"):
+        start.start(Workspace.at(tmp_path), print)
+    assert not (tmp_path / "cluster").exists()
