@@ -39,6 +39,8 @@ ADMINISTRATION = {
     *(f"POST {OFFICERS}/{it}" for it in ("invite", "role", "reset", "remove", "cancel")),
     *(f"{m} /settings/{it}" for m in ("GET", "POST") for it in ("sharing", "shut-out", "mail")),
     *("POST /settings/sharing/handover", "POST /settings/sharing/resume"),
+    *(f"{m} /settings/{it}" for m in ("GET", "POST") for it in ("alerts", "mail/microsoft")),
+    *(f"POST /settings/mail/microsoft/{it}" for it in ("cancel", "sign-out")),
 }
 
 
