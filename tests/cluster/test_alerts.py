@@ -4,6 +4,7 @@ The tests take the looks themselves, instead of waiting for the jobs.
 """
 
 from contextlib import ExitStack, suppress
+from dataclasses import replace
 from datetime import timedelta
 from pathlib import Path
 
@@ -109,6 +110,14 @@ def watch(*desks: DeskSite, looks: int = LOOKS + 1) -> None:
 
 def subjects(server: MailServer, address: str = SENDER) -> list[str]:
     return [mail["subject"] for mail in server.to(address)]
+
+
+def test_only_officers_see_a_nodes_disk(cluster):
+    profile = Profile.load(cluster.folder)
+    with Client(profile) as officer, Client(replace(profile, officers={})) as voter:
+        [shown], [public] = officer.cluster_status().nodes, voter.cluster_status().nodes
+    assert 0 < shown.disk.free_bytes <= shown.disk.total_bytes
+    assert not public.HasField("disk")
 
 
 @pytest.mark.long

@@ -4,8 +4,9 @@ import json
 import logging
 import socket
 import time
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import replace
+from functools import partial
 from threading import Event
 
 import pytest
@@ -13,8 +14,10 @@ import pytest
 from quorate_cli.main import main
 from quorate_client.errors import LocalError
 from quorate_office.folder_backup import backup_files
+from quorate_office.jobs.troubles import Installation, Watch
 from quorate_office.mail import Mailer
 from quorate_office.mail.account import save_account
+from quorate_office.mail.health import MailHealth
 from quorate_office.mail.microsoft import KEEP_ALIVE_S, keep_alive, login_of
 from quorate_office.mail.replies import Outcome
 from quorate_office.mail.signing_in import PendingSignIn, sign_out
@@ -190,6 +193,18 @@ def test_a_sign_in_is_kept_alive_and_says_when_it_has_lapsed(microsoft, folder, 
     assert Mailer(folder).sign_in_problem() == attempt.reply
     sign_in(folder)
     assert (send(folder, login).outcome, Organisation.load(folder).mail.rate) == (Outcome.SENT, 5)
+
+
+def test_a_lapsed_sign_in_is_a_trouble_before_any_mail_fails(microsoft, folder, monkeypatch):
+    sign_in(folder)
+    later(monkeypatch, KEEP_ALIVE_S)
+    microsoft.revoke()
+    with suppress(LocalError):
+        keep_alive(folder)
+    mailer = partial(Mailer, folder, health=(health := MailHealth()))
+    watch = Watch(Installation(folder=folder, cluster=folder, mailer=mailer, mail=health))
+    watch.alert()
+    assert [it.reason.code for it in watch.troubles(None) if it.reason] == ["microsoft-lapsed"]
 
 
 def test_mail_waits_while_microsoft_is_down(microsoft, folder, monkeypatch):
