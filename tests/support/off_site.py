@@ -5,10 +5,14 @@ import os
 import shutil
 import socket
 import subprocess
+from contextlib import suppress
 from urllib.parse import quote
 
 import pytest
 
+from quorate_client import LocalError
+from quorate_operations.backups.off_site import check_target
+from quorate_operations.backups.target import Target
 from support.cluster import eventually, free_ports
 
 USER, PASSWORD = "club", "s3cr/t+ $#?&:é\"'"
@@ -49,6 +53,19 @@ class Server:
             return probe.connect_ex((self.host, self.port)) == 0
 
 
+class SeaweedServer(Server):
+    def start(self):
+        """Also wait until it can store a file, which takes it some 15 seconds more."""
+        super().start()
+        eventually(self._stores, "SeaweedFS stores a file", 120)
+
+    def _stores(self):
+        with suppress(LocalError):
+            check_target(Target.parse(self.url.replace("/club/", "/ready/")), self._folder)
+            return True
+        return False
+
+
 def s3_server(folder):
     _require("rclone", "Debian's package rclone")
     _require("weed", "conda-forge's package seaweedfs")
@@ -70,7 +87,7 @@ def s3_server(folder):
         *(f"{flag}={port}" for port, flag in enumerate(ports, first)),
     )
     url = f"s3+http://AKCLUB:{secret}@127.0.0.1:{first}/club/backups"
-    return Server(folder, command, first, url)
+    return SeaweedServer(folder, command, first, url)
 
 
 def sftp_server(folder, *flags, host="127.0.0.1"):

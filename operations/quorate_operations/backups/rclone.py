@@ -38,6 +38,10 @@ _FLAGS = (
 )
 _INHERITED = re.compile(r"PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY", re.IGNORECASE)
 _REGION = re.compile(r"s3[.-]([a-z]+(?:-[a-z]+)+-\d+)\.")
+_NOISE = re.compile(
+    r"(?i)Attempt 1/1 failed with \d+ errors and:|(request|host) ?id: [^\s,]*,?|\S+\.part\b\S*"
+)
+"""Parts of rclone's messages that say nothing, or differ at each attempt."""
 _NOT_FOUND = (3, 4)  # rclone's exit statuses for a folder and a file
 _SSH_PORT = 22
 _PACKAGES = {"rclone": "rclone", "ssh-keyscan": "openssh-client"}
@@ -49,6 +53,9 @@ _REASONS = {
     "passphrase protected": "the key has a passphrase; use a key without one",
     "unable to authenticate|SignatureDoesNotMatch|InvalidAccessKeyId|StatusCode: 403|401 Unauth": (
         "it refuses the user, password or key"
+    ),
+    "(?i:mkdir|put|update|create).*permission denied": (
+        "the user may not write there; for SFTP, a folder in the user's home begins with /~/"
     ),
     "connection refused": "it refuses connections; check the host and port, and that it runs",
     "no such host": "its host name was not found",
@@ -115,8 +122,6 @@ class Rclone:
         folder = self.target.path
         if self.target.kind == "sftp":
             folder = folder[len("~/") :] if folder.partition("/")[0] == "~" else f"/{folder}"
-        if self.target.kind == "webdav":  # its URL has the folders above
-            folder = folder.rpartition("/")[2]
         if self.target.kind != OWN_REMOTE:
             folder = f"offsite:{folder}"
         return folder + name if folder.endswith((":", "/")) or not name else f"{folder}/{name}"
@@ -153,7 +158,7 @@ class Rclone:
             self._obscured = (await self._run(command, _inherited(), password)).decode().strip()
         login = {"user": target.user, "pass": self._obscured}
         if target.kind == "webdav":
-            return {**login, "url": f"{server}/{quote(target.path.rpartition('/')[0])}"}
+            return {**login, "url": server}
         if "known_hosts" not in target.options and not self._known_hosts.exists():
             await self._pin_host_key()
         return {
@@ -216,7 +221,7 @@ class Rclone:
                 return reason.format(known_hosts=self._known_hosts)
         log = self.target.redact(log.replace(self._obscured, "***") if self._obscured else log)
         last = re.split(r"(?m)^[\d/]{10} [\d:]{8} (?:[A-Z]+ ?: )?", log)[-1]
-        last = re.sub(r"(?i)(request|host) ?id: [^\s,]*,?", "", last)  # they differ each time
+        last = _NOISE.sub("", last)
         words = "".join(each if each.isprintable() else " " for each in last).split()
         return " ".join(words)[:MAX_REASON_LENGTH] or "rclone failed without a message"
 

@@ -152,3 +152,8 @@ def test_a_silent_target_and_a_missing_rclone_are_named(server, tmp_path, monkey
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(LocalError, match="install the package rclone"):
         check_target(Target.parse(server.url), tmp_path)
+
+
+def test_the_check_of_a_target_makes_missing_folders_and_leaves_no_file(server, tmp_path):
+    check_target(Target.parse(f"{server.url}/my club/votes"), tmp_path)
+    assert not list((server.root / "my club/votes").iterdir())
