@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from quorate_client import ActionResult, Client, ElectionState
 from quorate_common.data_format import DataFormat
-from quorate_office.elections.repeating import Repeat, find_repeat
+from quorate_office.elections.repeating import RUNNING, Repeat, find_repeat, is_stranded
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.queue import Kind, MailQueue, State
 from quorate_proto.v1.election_pb2 import Election, Restore
@@ -18,12 +18,14 @@ class Affected(NamedTuple):
 
     Attributes:
         is_running: members can cast lost ballots again.
+        is_void: it is a secret ballot that has no result, and never will.
         is_told: the mail about its restore has gone out, at least in part.
         repeat: the election that takes its place, if there is one.
     """
 
     election: Election
     is_running: bool
+    is_void: bool
     is_told: bool
     repeat: Repeat | None
 
@@ -35,8 +37,8 @@ class Affected(NamedTuple):
     @property
     def lost_only_paper(self) -> bool:
         """Whether online voting had ended by then, so that only marks and papers can be missing."""
-        is_annulled = self.election.state == ElectionState.ANNULLED
-        return not is_annulled and self.election.end_time.ToDatetime(UTC) <= self.restored_to
+        is_gone = self.is_void or self.election.state == ElectionState.ANNULLED
+        return not is_gone and self.election.end_time.ToDatetime(UTC) <= self.restored_to
 
 
 def open_restores(client: Client) -> list[Restore]:
@@ -58,9 +60,11 @@ def affected_by(client: Client, restores: Sequence[Restore]) -> list[Election]:
 
 def describe(client: Client, folder: Path, election: Election) -> Affected:
     """Return where an election stands that has a `restore`. Raises LocalError."""
-    is_running = election.state in {ElectionState.OPEN, ElectionState.ANNOUNCED}
-    if is_running and election.sealed:  # only a recovery lets it go on
-        is_running = not client.get_sealed_election(election.name, e=election.sealed).is_on_hold
+    is_void = bool(election.sealed) and (  # it goes on only after a recovery
+        election.state == ElectionState.ANNULLED
+        or is_stranded(client.get_sealed_election(election.name, e=election.sealed))
+    )
+    is_running = election.state in RUNNING and not is_void
     occasion = f"{identity_of(election)} {election.restore.restore_time.ToMicroseconds()}"
     with MailQueue.open(folder, create=False) as queue:
         is_told = any(
@@ -68,4 +72,4 @@ def describe(client: Client, folder: Path, election: Election) -> Affected:
             for each in queue.batches(election.name)
         )
     repeat = None if is_running else find_repeat(client, folder, election)
-    return Affected(election, is_running, is_told, repeat)
+    return Affected(election, is_running, is_void, is_told, repeat)

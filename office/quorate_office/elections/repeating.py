@@ -4,7 +4,6 @@ The repeat is a draft like any other, so it is opened with the usual checks, and
 gets a new key. Its name and dates follow from the first election, so every step is safe to repeat.
 """
 
-from contextlib import suppress
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
@@ -17,6 +16,7 @@ from quorate_client import (
     ElectionState,
     LocalError,
     SealedElection,
+    SealedStage,
     WrittenElection,
 )
 from quorate_client.errors import local_error
@@ -26,6 +26,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.election_toml import format_election_file
 from quorate_office.elections import drafting, manage
+from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import require_restored
 from quorate_office.mail.compose import MAX_SUBJECT_CHARS
@@ -38,7 +39,8 @@ from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.v1.election_pb2 import Election
 
 DAY_US = 86_400_000_000
-_RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
+RUNNING = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
+_WITHOUT_BOARD = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN, SealedStage.CLOSED}
 
 
 class Repeat(NamedTuple):
@@ -49,17 +51,29 @@ class Repeat(NamedTuple):
     file: str = ""
 
 
+def is_stranded(sealed: SealedElection | None) -> bool:
+    """Return whether it can only be annulled. A restore leaves that to officers in old backups."""
+    if sealed is None:
+        return False
+    return sealed.response.HasField("restored") and sealed.stage in _WITHOUT_BOARD
+
+
 def find_repeat(client: Client, folder: Path, first: Election) -> Repeat | None:
-    """Return the draft or the election that `hold_again` has made of one."""
-    repeat = _next_repeat(client, folder, first)
-    if repeat.is_announced:
-        return repeat
-    if not first.sealed:
-        return repeat if drafting.draft_or_empty(client, repeat.name).name else None
-    with suppress(LocalError):
-        if load_setup(folder, repeat.file)[1].name == repeat.name:
+    """Return the draft or the election that `hold_again` has made of one, in any language."""
+    for language in LANGUAGES if first.sealed else LANGUAGES[:1]:
+        repeat = _next_repeat(client, folder, first, Wording(language))
+        if repeat.is_announced or _is_drafted(client, folder, repeat):
             return repeat
     return None
+
+
+def _is_drafted(client: Client, folder: Path, repeat: Repeat) -> bool:
+    if not repeat.file:
+        return bool(drafting.draft_or_empty(client, repeat.name).name)
+    try:
+        return load_setup(folder, repeat.file)[1].name == repeat.name
+    except LocalError:
+        return False
 
 
 def hold_again(client: Client, folder: Path, name: str) -> Repeat:
@@ -72,15 +86,15 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     first = details.election
     require_restored(first)
     sealed = client.get_sealed_election(name, e=first.sealed) if first.sealed else None
-    if first.meeting or (first.state in _RUNNING and not (sealed and sealed.is_on_hold)):
+    if first.meeting or (first.state in RUNNING and not is_stranded(sealed)):
         problem = f"{name}: it is still open, or is a meeting's vote, so it is not held again"
         raise local_error(problem, code="repeat-not-due", name=name)
-    if sealed and first.state in _RUNNING:  # a restore leaves that to officers in an old backup
+    if is_stranded(sealed):
         manage.annul(client, folder, name, REASON)
     if found := find_repeat(client, folder, first):
         return found
-    repeat, wording = _next_repeat(client, folder, first), _wording(folder)
-    title = details.definition.title
+    wording = Wording(Organisation.load(folder).language)
+    repeat, title = _next_repeat(client, folder, first, wording), details.definition.title
     own_title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=title))
     definition = replace(_definition(client, details, sealed), title=own_title)
     with MailQueue.open(folder) as queue:
@@ -91,19 +105,15 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     return repeat
 
 
-def _wording(folder: Path) -> Wording:
-    return Wording(Organisation.load(folder).language)
-
-
 def _shortened(text: str, room: int = 0) -> str:
     return text.encode()[: MAX_NAME_BYTES - room].decode(errors="ignore").rstrip()
 
 
-def _next_repeat(client: Client, folder: Path, first: Election) -> Repeat:
+def _next_repeat(client: Client, folder: Path, first: Election, wording: Wording) -> Repeat:
     """Return the first of its names that no election from before the restore has."""
     stem = f"repeat-{first.name}"
     if first.sealed:  # members read its name as its title
-        stem = _wording(folder).plain("repeat.title", title=first.name)
+        stem = wording.plain("repeat.title", title=first.name)
     stem, restored_us = _shortened(stem, room=8), first.restore.restore_time.ToMicroseconds()
     name, numbers = stem, count(2)
     while (there := drafting.election_or_empty(client, name)).name:

@@ -58,15 +58,21 @@ def fits_letter(text: str) -> bool:
     return sum(len(line) // _LINE_CHARACTERS + 1 for line in lines) <= MAX_OWN_LINES
 
 
+def has_room_for_words(mailing: Mailing, wording: Wording) -> bool:
+    """Return whether the organisation's words fit, after what a restore has lost."""
+    return fits_letter(_lines(" ".join(wording.loss(mailing)), mailing.text))
+
+
 def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
     """Return the template variables that all letters share."""
     ballot, pages = mailing.ballot, mailing.pages
     title = wording("letter.invitation") if ballot is None else ballot.title or ballot.name
     invitation = "meeting.text" if ballot and ballot.meeting else "mail.invitation.text"
     opening = "" if ballot is None else wording(invitation, title=title)
-    own_words = mailing.text if fits_letter(mailing.text) else ""
+    loss = " ".join(wording.loss(mailing))
+    own_words = mailing.text if has_room_for_words(mailing, wording) else ""
     notes = "" if ballot is None else ballot.notes
-    notes = notes if fits_letter(f"{own_words}\n{notes}".strip()) else ""
+    notes = notes if fits_letter(_lines(loss, own_words, notes).strip()) else ""
     above = [each for each in (own_words, notes) if each]
     agenda = wording.agenda(
         ballot.agenda if ballot else (), lambda text: fits_letter("\n".join([*above, text]))
@@ -75,14 +81,18 @@ def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
         "organisation": mailing.organisation,
         "title": title,
         "own_words": own_words,
-        "notes": "\n".join(filter(None, (notes, agenda))),
+        "notes": _lines(loss, notes, agenda),
         "opening": opening,
-        "when": " ".join([*wording.loss(mailing), wording.period(mailing)]),
+        "when": wording.period(mailing),
         "scan": wording("letter.scan" if len(pages) == 1 else "letter.scan_several"),
         "pages": pages,
         "help": mailing.contact and wording("letter.ask", contact=mailing.contact),
         "small_print": mailing.small_print_url,
     }
+
+
+def _lines(*texts: str) -> str:
+    return "\n".join(filter(None, texts))
 
 
 def _personal(mailing: Mailing, wording: Wording, letter: Letter) -> Mapping[str, object]:

@@ -21,7 +21,8 @@ from quorate_office.letters.mailing import (
     is_set_up_in,
     parse_root_url,
 )
-from quorate_office.letters.render import fits_letter, write_folder, write_pages, write_table
+from quorate_office.letters.render import has_room_for_words, write_folder, write_pages, write_table
+from quorate_office.letters.wording import Wording
 from quorate_office.mail.compose import Words
 from quorate_office.mail.entries import address_book
 from quorate_office.mail.mailer import Mailer
@@ -86,7 +87,7 @@ class Letters:
     @property
     def omits_words(self) -> bool:
         """Whether the organisation's own words are too long for a sheet, and are left out."""
-        return not fits_letter(self.mailing.text)
+        return not has_room_for_words(self.mailing, Wording(self.order.language))
 
     @property
     def exceeds_frozen_roll(self) -> bool:

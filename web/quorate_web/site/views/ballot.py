@@ -54,6 +54,11 @@ from quorate_web.site.views.elections import PAGE_SIZE, find_my_election, needs_
 
 _ID = re.compile(r"[0-9a-f]{32,128}")
 _SEPARATORS = re.compile(r"[\s-]+")
+_MISSING = {CheckBallotOutcome.NOT_COUNTED, CheckBallotOutcome.NOT_COUNTED_YET}
+_RESTORED = lazy(
+    "The voting system was restored from a backup during this election, which lost the ballots "
+    "that came after that backup. Yours may be one of them."
+)
 _FOUND = {CheckBallotOutcome.COUNTED, CheckBallotOutcome.REPLACED}
 _NOT_THEIRS = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
 _NOT_OVER = {ElectionState.ANNOUNCED, ElectionState.OPEN}
@@ -205,7 +210,17 @@ async def _show_check_result(
                 lazy("There is no such election"),
                 lazy("If your receipt has a short name, enter that in place of the title."),
             )
+    if answer.outcome in _MISSING and await _was_restored(ctx, ballot.election):
+        texts = (*texts, _RESTORED)
     return ctx.show_message(*texts, status=409)
+
+
+async def _was_restored(ctx: RequestContext, name: str) -> bool:
+    """Return whether a restore may have lost ballots, if the visitor can read the election now."""
+    try:
+        return (await ctx.site.elections.get(ctx.client, name)).election.HasField("restore")
+    except QuorateError:
+        return False
 
 
 async def _title_of(ctx: RequestContext, name: str) -> str:
