@@ -24,6 +24,12 @@ TERMS = MeetingTerms(bytes(16), "General meeting", ("members",), starts_us=OPENS
 ELECTIONS = {
     "invitation": None,
     "plain": LetterElection("board", "Board of the club", ("members",), OPENS_US, ENDS_US, True),
+    "restored": LetterElection(
+        *("board", "Board of the club", ("members",), OPENS_US, ENDS_US, True),
+        paper=True,
+        restored_to_us=OPENS_US,
+        restored_at_us=ENDS_US,
+    ),
     "sealed": replace(LetterElection.of_sealed(fake_sealed.definition()), paper=True),
     "meeting": replace(
         LetterElection.of_meeting("agm", TERMS),
@@ -46,5 +52,6 @@ def test_each_letter_is_printed_on_one_sheet(page, pictures, kind, language, pap
     words = "Our own words." if kind == "meeting" else words  # the agenda takes the rest
     mailing = Mailing("Sailing club", contact, SITES, UTC, ELECTIONS[kind], words)
     page.set_content("".join(write_pages(mailing, [ADA, ADA], language=language, paper=paper)))
+    assert (kind == "restored") == bool(re.search("were lost|verloren", page.content()))
     pdf = page.pdf(path=pictures / f"{kind}-{language}-{paper}.pdf", prefer_css_page_size=True)
     assert len(re.findall(rb"/Type\s*/Page\b", pdf)) == 2

@@ -180,7 +180,8 @@ class Invariants:
         assert report["good"], f"the record of {election} fails the audit: {report['findings']}"
         if election.has_electorate:
             others = {it.id for it in world.club.elections if not it.meeting} - {election.id}
-            assert not [it for it in others if it.encode() in record], f"{election} names others"
+            rest = record.replace(election.id.encode(), b"")  # a repeat's name has the first one's
+            assert not [it for it in others if it.encode() in rest], f"{election} names others"
         for each in report["outcomes"] if election.has_result else ():
             check_text(election, each["sentence"], "the audit", has_votes=False)
 

@@ -39,7 +39,7 @@ class Site:
             }
         request = (
             "GET" if form is None else "POST",
-            path,
+            path.replace(" ", "+"),  # in the name of an election
             form and urlencode(form, doseq=True),
             headers,
         )

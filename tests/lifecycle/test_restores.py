@@ -12,14 +12,14 @@ STORIES = {
     "voting goes on after its end, and a secret ballot is held again": (
         (
             "found:200020:none announce:36:none announce:7:none back_up:1:none vote:1:none "
-            "pass_time:1 restore_with_more_time:1:none make_up:2:repeated"
+            "pass_time:1:none restore_with_more_time:1:none make_up:2:none"
         ),
         ["shared", "10 days", "members are told", "held again as Repeat"],
     ),
-    "an election has closed with the backup's ballots": (
+    "an election has closed with the ballots of an off-site backup": (
         (
-            "found:7:none announce:36:none back_up:1:none vote:1:none pass_time:1 restore:1:none "
-            "make_up:2:none"
+            "found:7:none announce:36:none back_up_off_site:1:none pass_time:1:none "
+            "restore:1:none make_up:2:none"
         ),
         ["10 days", "held again as repeat", "ballots in repeat"],
     ),

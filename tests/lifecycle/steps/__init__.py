@@ -37,6 +37,11 @@ FREQUENCIES = {
 }
 _NEVER_DRAWN = (
     *(members.found, paper.mark, paper.lose_desk),
-    *(recovery.restore_with_more_time, recovery.make_up, recovery.wind_up),
+    *(
+        recovery.back_up_off_site,
+        recovery.restore_with_more_time,
+        recovery.make_up,
+        recovery.wind_up,
+    ),
 )
 STEPS = {each.__name__: each for each in (*FREQUENCIES, *_NEVER_DRAWN)}

@@ -1,5 +1,6 @@
 """Backups, the loss of the machine, and the story's end."""
 
+import os
 import shutil
 from copy import deepcopy
 from dataclasses import replace
@@ -12,7 +13,9 @@ from lifecycle.steps.elections import begin_voting, bring_to_result, describe, t
 from lifecycle.steps.mail import catch_up
 from lifecycle.steps.meetings import end_meeting
 from lifecycle.steps.paper import mark_again
+from quorate_operations.backups.target import ENVIRONMENT
 from support.mail_server import text_of
+from support.off_site import webdav_server
 
 NOTICE = "The servers were restored to the state of"
 MORE_TIME = timedelta(days=2)
@@ -24,6 +27,14 @@ def back_up(world, _choose):
     )
     world.backup = made["file"], deepcopy((world.club, world.entries))
     world.invariants.check_backup(made["file"])
+
+
+def back_up_off_site(world, choose):
+    """The machine's own backups are then lost with it."""
+    os.environ[ENVIRONMENT] = world.enter_context(webdav_server(world.drawer / "target")).url
+    back_up(world, choose)
+    shutil.rmtree(world.drawer / "backups")
+    world.backup = "off-site", world.backup[1]
 
 
 def restore_with_more_time(world, choose):
