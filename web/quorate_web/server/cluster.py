@@ -321,7 +321,9 @@ async def reload_profile(
     async with asyncio.TaskGroup() as draining:
         while True:
             await asyncio.sleep(RELOAD_S)
-            before, endpoints = client.profile, client.endpoints
+            before, endpoints = client.profile, frozenset[str]()
+            with suppress(LocalError):  # the CA had expired at the start
+                endpoints = client.endpoints
             try:
                 profile = load(cluster)
                 registrar = profile.officers.get("registrar")

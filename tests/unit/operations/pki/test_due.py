@@ -1,5 +1,6 @@
 """`certificate renew --if-due`: unattended renewal."""
 
+import asyncio
 import datetime as dt
 import json
 import shutil
@@ -21,6 +22,7 @@ from quorate_operations.pki.store import CertificateStore, read_certificates, re
 from quorate_operations.provision import plan_cluster, write_cluster
 from quorate_operations.provision.layout import generate_cluster
 from quorate_proto.signing.x509 import has_issued
+from quorate_web.server.cluster import ClusterClient, reload_profile
 
 NOW = dt.datetime.now(dt.UTC)
 NODES = ("n1", "n2", "n3")
@@ -84,6 +86,22 @@ def test_due_and_expired_certificates_are_renewed_with_their_keys(
     assert content(folder, "*.key") == keys
     assert has_issued(old_ca, read_certificates(folder / "nodes/n1/node.pem")[0])
     assert renewed(folder) == set()
+
+
+async def test_a_desk_that_started_with_an_expired_ca_takes_up_the_renewed_one(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("quorate_web.server.cluster.RELOAD_S", 0.01)
+    folder = cluster(tmp_path / "c", 4000)
+    async with ClusterClient(Profile.load(folder)) as client:
+        await asyncio.to_thread(renewed, folder)
+        reloading = asyncio.create_task(reload_profile(client, folder, Profile.load))
+        while client.profile != Profile.load(folder):
+            done, _ = await asyncio.wait([reloading], timeout=0.01)
+            assert not done
+        reloading.cancel()
+        await asyncio.wait([reloading])
+        assert client.endpoints
 
 
 def test_only_what_is_due_and_named_is_renewed(tmp_path: Path) -> None:
