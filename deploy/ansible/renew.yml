@@ -1,4 +1,4 @@
-# Renew the certificates of nodes and officers if one expires within 90 days, or with
+# Renew the certificates of nodes and officers if one expires within six weeks, or with
 # `-e force=true`. See docs/operations/certificates.md.
 - ansible.builtin.import_playbook: preamble.yml
 
@@ -28,4 +28,4 @@
       ansible.builtin.debug:
         msg: >-
           {{ 'Renewed. Give officers on other computers their new files.' if renewal is changed
-             else 'No certificate expires within 90 days. To renew them anyway, add: -e force=true' }}
+             else 'No certificate expires within six weeks. To renew them anyway, add: -e force=true' }}

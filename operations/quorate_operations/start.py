@@ -226,7 +226,7 @@ async def _run(
 
 
 def _renew(cluster: Path) -> Notice | None:
-    """Renew the certificates that are due. A failure stops nothing: they may have months left."""
+    """Renew the certificates that are due. A failure stops nothing: they may have weeks left."""
     try:
         renewal = renew_due(cluster, datetime.now(UTC))
     except LocalError as error:

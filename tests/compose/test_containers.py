@@ -19,9 +19,9 @@ USER = "10001:10001"
 EXPIRE = """
 from datetime import timedelta
 from quorate_cli.main import main
-from quorate_operations.pki import ca, due
+from quorate_operations.pki import ca, inventory
 ca.LEAF_LIFETIME = ca.CA_LIFETIME = timedelta(hours=-1)
-due.DUE_WITHIN = timedelta.max
+inventory.RENEWAL_WINDOW = timedelta.max
 raise SystemExit(main(["compose", "init", "--only-renew"]))
 """
 

@@ -14,7 +14,7 @@ from quorate_cli.output.times import format_time
 from quorate_client import LocalError, Profile
 from quorate_client.profile import OFFICER_ROLES
 from quorate_operations.pki.ca_rotation import STEPS, RotationStep, rotate_ca
-from quorate_operations.pki.due import DUE_WITHIN, renew_due
+from quorate_operations.pki.due import renew_due
 from quorate_operations.pki.inventory import (
     CA_ROLE,
     RENEWAL_WINDOW,
@@ -86,8 +86,8 @@ def renew(  # noqa: PLR0913  one argument per option
         bool,
         typer.Option(
             "--if-due",
-            help=f"Renew only what expires within {DUE_WITHIN.days} days or has expired, the CA "
-            "included. Keys stay, and so do revocations. No node has to run.",
+            help="Do nothing unless a certificate expires within six weeks or has expired. Keys "
+            "stay, and so do revocations. No node has to run.",
         ),
     ] = False,
     also: AlsoOption = None,
@@ -120,7 +120,7 @@ def renew(  # noqa: PLR0913  one argument per option
             else renew_certificates(directory, names or (), now, also=also or ())
         )
         if renewal is None:
-            line = f"no certificate expires within {DUE_WITHIN.days} days: nothing was changed"
+            line = "no certificate expires within six weeks: nothing was changed"
             console.print_result({"renewed": []}, line, as_json=as_json)
             return
         document = renewal_json(renewal)

@@ -17,6 +17,7 @@ from cryptography import x509
 
 from quorate_common.files.staging import NewContent
 from quorate_operations.cluster_folder import replace_files
+from quorate_operations.pki import inventory
 from quorate_operations.pki.ca import LEAF_LIFETIME, CertificateAuthority
 from quorate_operations.pki.inventory import CA_NAME, CA_ROLE, open_for_signing
 from quorate_operations.pki.issue import Renewal
@@ -34,16 +35,13 @@ from quorate_operations.pki.store import (
 )
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 
-DUE_WITHIN = dt.timedelta(days=90)
-"""Well before the first warning, so that a check once a month is enough."""
-
 Copies = dict[Path, x509.Certificate]
 
 
 def renew_due(
     directory: Path, now: dt.datetime, *, names: Sequence[str] = (), also: Sequence[Path] = ()
 ) -> Renewal | None:
-    """Renew the certificates that are due, or only the due ones of `names`.
+    """Renew all certificates, or those of `names`, if any is due.
 
     Returns None if none is due. It has then only read certificates, and needed no `ca.key`. No node
     has to run. Raises LocalError; the call can then be repeated.
@@ -75,16 +73,16 @@ def renew_due(
 
 
 def _is_due(certificate: x509.Certificate, now: dt.datetime) -> bool:
-    return certificate.not_valid_after_utc - now <= DUE_WITHIN
+    return certificate.not_valid_after_utc - now <= inventory.RENEWAL_WINDOW
 
 
 def _due_credentials(
     store: CertificateStore, names: Sequence[str], now: dt.datetime
 ) -> dict[Credential, Copies]:
-    """Return each credential of which a copy is due, with all copies that rule 2 allows."""
+    """Return the chosen credentials with the copies that rule 2 allows, if any copy is due."""
     trusted, revoked = read_certificates(store.directory / CA_CERTIFICATE), revoked_serials(store)
     chosen = store.select(names) if names else store.credentials
-    due: dict[Credential, Copies] = {}
+    found: dict[Credential, Copies] = {}
     for credential in active_credentials(store):
         copies = {
             file: certificate
@@ -92,9 +90,11 @@ def _due_credentials(
             if (certificate := read_certificates(file)[0]).serial_number not in revoked
             and any(has_issued(authority, certificate) for authority in trusted)
         }
-        if credential in chosen and any(_is_due(each, now) for each in copies.values()):
-            due[credential] = copies
-    return due
+        if copies:
+            found[credential] = copies
+    if not any(_is_due(each, now) for copies in found.values() for each in copies.values()):
+        return {}
+    return {credential: copies for credential, copies in found.items() if credential in chosen}
 
 
 def _certificate_files(

@@ -350,7 +350,7 @@ def expired(volumes: Volumes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     then = datetime.now(UTC) - timedelta(days=4000)
     write_cluster(slots.vault / "cluster", generate_cluster(PLAN, then))
     with monkeypatch.context() as patch:
-        patch.setattr("quorate_operations.pki.due.DUE_WITHIN", timedelta.min)
+        patch.setattr("quorate_operations.pki.inventory.RENEWAL_WINDOW", timedelta.min)
         slots.fill(PLAN, [])
     monkeypatch.setattr("quorate_operations.pki.inventory._find_staleness", lambda *_: None)
     return slots
@@ -378,7 +378,7 @@ def test_a_volume_that_the_daily_renewal_misses_is_renewed_at_the_next_up(
     (expired.nodes / "n3").rename(tmp_path / "n3")
     assert "the volume of n3 is empty or not mounted" in expired.renew()[-1]
     (tmp_path / "n3").rename(expired.nodes / "n3")
-    assert expired.fill(PLAN, [])[-1].endswith(": n3")
+    assert any("renewed until" in line and "n3" in line for line in expired.fill(PLAN, []))
     assert load_credentials(load_config(expired.nodes / "n3/node/node.toml", {}).tls, "n3")
 
 

@@ -116,12 +116,12 @@ def test_a_service_cannot_make_root_write_elsewhere(cluster, root, tmp_path, mon
     assert os.geteuid() == 0
 
 
-def test_renewal_if_due_renews_only_near_an_expiry(cluster):
+def test_renewal_if_due_renews_only_within_six_weeks_of_an_expiry(cluster):
     certificate = cluster / "nodes/n1/node.pem"
     before = certificate.read_bytes()
     assert main(["certificate", "renew", str(cluster), "--if-due"]) == 0
     assert certificate.read_bytes() == before
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("quorate_operations.pki.due.DUE_WITHIN", LEAF_LIFETIME)
+        patch.setattr("quorate_operations.pki.inventory.RENEWAL_WINDOW", LEAF_LIFETIME)
         assert main(["certificate", "renew", str(cluster), "--if-due"]) == 0
     assert certificate.read_bytes() != before

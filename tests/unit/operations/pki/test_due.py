@@ -11,11 +11,13 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import LocalError, Profile
 from quorate_client.transport.tls import load_tls
-from quorate_node.auth.tls import EXPIRY_WARNING, load_credentials
+from quorate_node.auth.tls import load_credentials
 from quorate_node.config import load_config
+from quorate_office.troubles.rule import CERTIFICATE_WARNING
 from quorate_operations.pki import due
 from quorate_operations.pki.ca_rotation import rotate_ca
-from quorate_operations.pki.due import DUE_WITHIN, renew_due
+from quorate_operations.pki.due import renew_due
+from quorate_operations.pki.inventory import RENEWAL_WINDOW
 from quorate_operations.pki.issue import issue_officer
 from quorate_operations.pki.revoke import revoke
 from quorate_operations.pki.store import CertificateStore, read_certificates, revoked_serials
@@ -52,20 +54,20 @@ def renewed(folder: Path, now: dt.datetime = NOW) -> set[str]:
 def check_usable(folder: Path) -> None:
     for name in NODES:
         found = load_credentials(load_config(folder / "nodes" / name / "node.toml", {}).tls, name)
-        assert min(found.expires_at, found.ca_expires_at) > NOW + DUE_WITHIN
+        assert min(found.expires_at, found.ca_expires_at) > NOW + RENEWAL_WINDOW
     for profile in map(Profile.load, (folder, folder / "officers/ada")):
         for officer in profile.officers.values():
             load_tls(profile, officer)
 
 
-def test_a_monthly_renewal_comes_before_any_warning() -> None:
-    assert dt.timedelta(days=31) < DUE_WITHIN - EXPIRY_WARNING
+def test_renewal_comes_before_the_desk_warns() -> None:
+    assert dt.timedelta(days=7) < RENEWAL_WINDOW - CERTIFICATE_WARNING
 
 
 def test_nothing_due_changes_nothing_and_needs_no_ca_key(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    folder = cluster(tmp_path / "c", 734)
+    folder = cluster(tmp_path / "c", 782)
     (folder / "ca.key").unlink()
     before = content(folder)
     assert main(["certificate", "renew", str(folder), "--if-due", "--json"]) == 0
@@ -75,13 +77,13 @@ def test_nothing_due_changes_nothing_and_needs_no_ca_key(
     assert content(folder) == before
 
 
-@pytest.mark.parametrize("age_days", [736, 900, 3600, 5000])
+@pytest.mark.parametrize("age_days", [784, 900, 3620, 5000])
 def test_due_and_expired_certificates_are_renewed_with_their_keys(
     tmp_path: Path, age_days: int
 ) -> None:
     folder = cluster(tmp_path / "c", age_days)
     keys, [old_ca] = content(folder, "*.key"), read_certificates(folder / "ca.pem")
-    assert renewed(folder) == EVERYONE | ({"the cluster's CA"} if age_days > 3560 else set())
+    assert renewed(folder) == EVERYONE | ({"the cluster's CA"} if age_days > 3608 else set())
     check_usable(folder)
     assert content(folder, "*.key") == keys
     assert has_issued(old_ca, read_certificates(folder / "nodes/n1/node.pem")[0])
@@ -104,10 +106,10 @@ async def test_a_desk_that_started_with_an_expired_ca_takes_up_the_renewed_one(
         assert client.endpoints
 
 
-def test_only_what_is_due_and_named_is_renewed(tmp_path: Path) -> None:
+def test_one_due_certificate_renews_all_or_the_named_ones(tmp_path: Path) -> None:
     folder = cluster(tmp_path / "c", 800)
-    assert main(["certificate", "renew", str(folder), "n2", "--if-due"]) == 0
-    assert renewed(folder) == EVERYONE - {"n2"}
+    assert renew_due(folder, NOW, names=["n2"]).renewed == (("n2", "node"),)
+    assert renewed(folder) == EVERYONE
 
 
 def test_a_revoked_certificate_stays_revoked_even_if_named(tmp_path: Path) -> None:
