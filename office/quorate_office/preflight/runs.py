@@ -60,7 +60,7 @@ class Run:
         """Return whether the test has ended, and should run once more."""
         if not self._ended.is_set():
             return False
-        code = self._finding and getattr(self._finding.message, "code", "")
+        code = getattr(self._finding.message, "code", "") if self._finding else ""
         is_old = time.monotonic() > self._ended_s + max_age_s
         return again or (is_old and code != "mail-login-refused")
 
