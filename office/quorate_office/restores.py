@@ -10,6 +10,7 @@ from quorate_common.data_format import DataFormat
 from quorate_office.elections.repeating import RUNNING, Repeat, find_repeat, is_stranded
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.queue import Kind, MailQueue, State
+from quorate_office.sealed.restored import REASON
 from quorate_proto.v1.election_pb2 import Election, Restore
 
 
@@ -33,6 +34,11 @@ class Affected(NamedTuple):
     def restored_to(self) -> datetime:
         """The time after which ballots are lost."""
         return self.election.restore.data_time.ToDatetime(UTC)
+
+    @property
+    def is_annulled_by_restore(self) -> bool:
+        """Whether its reason for annulment is the restore's, and not an officer's own words."""
+        return self.election.annulled_because == REASON
 
     @property
     def lost_only_paper(self) -> bool:

@@ -11,6 +11,7 @@ from urllib.parse import parse_qs
 import pytest
 from playwright.sync_api import Browser, Route, expect
 
+from quorate_office.sealed.restored import REASON
 from quorate_proto.signing.encoding import from_base64, from_json, to_base64, to_json
 from quorate_proto.v1 import election_pb2, record_pb2
 from quorate_record import evidence as record_evidence
@@ -475,6 +476,13 @@ def test_the_time_left_follows_the_clusters_clock_and_cast_is_not_offered_after_
         ada.page.clock.fast_forward(31_000)
         ada.sees(words)
         expect(cast).to_have_count(offered)
+
+
+def test_an_annulment_by_a_restore_is_explained_in_plain_words(ada: Visitor) -> None:
+    ada.page.route("**/sealed/now*", altered(stage="ANNULLED", annulled_because=REASON))
+    ada.press("Go to my ballot")
+    ada.sees("So no ballot in this election counts")
+    expect(ada.page.locator("main")).not_to_contain_text("cluster")
 
 
 @pytest.mark.parametrize("lost", ["booth/booth.bundle.js", "booth/locales/en.json", "sealed/site*"])

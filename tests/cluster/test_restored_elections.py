@@ -255,7 +255,9 @@ def test_without_keys_a_record_changes_only_by_adoption(old, tmp_path, quorate):
             assert f"it is {stage}, but its record" in quorate("election", "status", name)
             assert "The record ends at the backup" in desk.open(f"/election?name={name}")
 
-        assert "It must be held again" in desk.open("/election?name=open")
+        page = desk.open("/election?name=open")
+        assert "It must be held again" in page
+        assert "the cluster was restored" not in page
         pages = [desk.browser.post("/restored/again", data={"name": "open"}) for _ in range(2)]
         assert {each.url.params["file"] for each in pages} == {"Repeat-open.toml"}
         first, repeat = old.held["open"].definition, load_setup(tmp_path, "Repeat-open.toml")[1]
@@ -282,6 +284,8 @@ def test_the_site_tells_voters_and_stops_trustees(old, tmp_path):
     ):
         for name in ("closed", "published"):
             assert "is on hold" in httpx2.get(f"{site}/result?name={name}", timeout=60).text
+        annulled = httpx2.get(f"{site}/result?name=open", timeout=60).text
+        assert "no ballot in this election counts" in annulled
         closed = old.held["closed"].definition
         link = trustee_link(client, site, closed)
         with pytest.raises(InvalidRequest, match="on hold"):

@@ -9,7 +9,7 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 
 REASON = "the cluster was restored from a backup, which may lack ballots"
-"""Why one without a signed list of ballots is annulled."""
+"""Why one without a signed list of ballots is annulled. Pages know it, and say it plainly."""
 
 
 def require_resumed(election: SealedElection) -> None:

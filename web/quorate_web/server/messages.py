@@ -3,6 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 from quorate_client import CastBallot, CastBallotOutcome, ElectionDetails, ElectionState
+from quorate_office.sealed import restored
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.server.i18n import Text, lazy
 
@@ -126,6 +127,12 @@ def refusal(result: CastBallot, contact: str = "") -> MessageTexts:
 
 def annulled(because: str) -> MessageTexts:
     """Return the message for an annulled election."""
+    if because == restored.REASON:
+        return _ANNULLED, lazy(
+            "The voting system failed, and was restored from a backup that may lack ballots. So no "
+            "ballot in this election counts. The election officers will tell you if it is held "
+            "again."
+        )
     return _ANNULLED, lazy("An election officer gave this reason: %(reason)s", reason=because)
 
 

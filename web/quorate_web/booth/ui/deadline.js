@@ -8,7 +8,7 @@
 
 import { fetchStatus } from "../api/election.js";
 import { make } from "./dom.js";
-import { _, live, localized } from "./i18n.js";
+import { _, keyForReason, live, localized } from "./i18n.js";
 
 const MINUTE_MS = 60_000;
 const WARNING_MINUTES = 15;
@@ -89,7 +89,7 @@ export class Deadline {
   /** @returns {[string, import("./i18n.js").Values][]} */
   #sentences() {
     const { annulled_because: reason, ends, stage } = this.#now;
-    if (stage === "ANNULLED") return [["stage.ANNULLED", { reason }]];
+    if (stage === "ANNULLED") return [[keyForReason(reason, "stage.ANNULLED"), { reason }]];
     if (this.isOver) return [["deadline.over", {}]];
     const minutes = Math.floor(this.#leftMs / MINUTE_MS);
     /** @type {[string, import("./i18n.js").Values]} */

@@ -83,6 +83,17 @@ export const withName = (words, name) =>
  */
 export const keyFor = ({ key_holder }, key) => (key_holder && `${key}.officer` in catalogues.en ? `${key}.officer` : key);
 
+/** The reason that a restore stores: `REASON` of `quorate_office.sealed.restored`. */
+const RESTORED = "the cluster was restored from a backup, which may lack ballots";
+
+/**
+ * Return the key of a text that quotes why an election was annulled. A restore's reason has its own.
+ *
+ * @param {string} reason
+ * @param {string} key
+ */
+export const keyForReason = (reason, key) => (reason === RESTORED ? "annulled.restored" : key);
+
 /** @param {string} key @param {Values} values */
 function template(key, values) {
   const words = catalogues[language];

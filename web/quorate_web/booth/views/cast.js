@@ -5,6 +5,7 @@ import { sendBallot } from "../api/cast.js";
 import { Unavailable } from "../api/http.js";
 import { button, buttonRow, paragraph, title } from "../ui/components.js";
 import { saveBallot } from "../ui/downloads.js";
+import { keyForReason } from "../ui/i18n.js";
 import { showFinalStep, warnOnLeave } from "../ui/navigation.js";
 import { headingOf, newLink, paperHelp } from "../ui/notices.js";
 import { OUTCOMES, Quorum } from "../voter/quorum.js";
@@ -72,7 +73,8 @@ function showOutcome({ ballot, result, doubt }, failure, store) {
     showFinalStep(title("cast.unfinished"), signed, paragraph("cast.go-on"), buttons, later);
   } else if (result) {
     const [heading, ...keys] = REFUSALS[result.outcome] ?? ["cast.refused", "cast.not-counted"];
-    const paragraphs = keys.map((key) => paragraph(key, { reason: result.annulledBecause }));
+    const reason = result.annulledBecause;
+    const paragraphs = keys.map((key) => paragraph(keyForReason(reason, key), { reason }));
     showFinalStep(title(heading), paragraphs, heading === "cast.replaced" && newLink(), result.outcome !== OUTCOMES.ALREADY_CAST && buttons);
   } else {
     const isRateLimited = failure instanceof Unavailable && failure.status === 429;

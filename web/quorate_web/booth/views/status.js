@@ -15,7 +15,7 @@ import { toBase64 } from "../formats/bytes.js";
 import { button, buttonRow, fold, hint, paragraph, stepIndicator, successBox, title } from "../ui/components.js";
 import { make, verbatim } from "../ui/dom.js";
 import { saveBallot } from "../ui/downloads.js";
-import { keyFor, localized, translate } from "../ui/i18n.js";
+import { keyFor, keyForReason, localized, translate } from "../ui/i18n.js";
 import { showFinalStep } from "../ui/navigation.js";
 import { headingOf, paperHelp } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
@@ -137,7 +137,8 @@ class Monitor {
       this.#showStage("stage.paper", { until: new Date(status.paper_until) });
       return;
     }
-    this.#showStage(keyFor(this.#subject.definition, `stage.${status.stage}`), {
+    const key = keyFor(this.#subject.definition, `stage.${status.stage}`);
+    this.#showStage(keyForReason(status.annulled_because, key), {
       ends: new Date(status.ends),
       who: status.waits_for,
       until: new Date(status.complaints_until),
