@@ -5,11 +5,11 @@ hall's network may have no internet, no default route and no DNS.
 Rule 2: plain HTTP is never served at a public address.
 """
 
-import fcntl
 import re
 import socket
 import ssl
 import struct
+import sys
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -22,6 +22,9 @@ from quorate_client import LocalError
 from quorate_client.files.io import read_file
 from quorate_office.lan import is_lan_address
 from quorate_operations.hostnames import is_loopback, parse_ip, validate_host
+
+if sys.platform != "win32":  # its command line imports this module for the help
+    import fcntl
 
 _SIOCGIFFLAGS, _SIOCGIFADDR = 0x8913, 0x8915  # netdevice(7)
 _CONNECTED = 0x1 | 0x2 | 0x40
