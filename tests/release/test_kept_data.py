@@ -4,10 +4,12 @@ The right counts follow from the ballots in that script; Dora's and Emil's weigh
 """
 
 import json
+import shutil
 from pathlib import Path
 
 import pytest
 
+from quorate_replication.state.snapshot import load
 from release.archives import check_reports, counts, expected, unpack
 from release.make_data import KEPT, TRUSTEES
 from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports
@@ -83,6 +85,16 @@ def test_a_restore_annuls_only_the_sealed_election_without_a_board(user):
             check_voting_goes_on(user)
             user.fetch_record("budget", "final.json")
     check_record(user, "budget")
+
+
+@pytest.mark.parametrize("release", RELEASES[1:])
+def test_a_recovery_writes_nothing_that_the_releases_nodes_cannot_read(user):
+    for lost in ("n2", "n3"):
+        shutil.rmtree(user.folder / "cluster/nodes" / lost / "data")
+    with kept_ports():
+        user.run("recover", "cluster", "--yes")
+    [state] = user.folder.glob("cluster/nodes/n1/data/beginning-*")
+    assert not load([state.read_bytes()]).restores
 
 
 @pytest.mark.parametrize("release", RELEASES[:1])

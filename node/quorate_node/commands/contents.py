@@ -116,8 +116,9 @@ def _write(target: Path, stream: Iterator[bytes]) -> None:
 
 
 def _summary(state: Elections) -> dict[str, object]:
-    clock, office = state.clock, state.office.summary
+    clock, office, config = state.clock, state.office.summary, state.cluster_config
     return {
+        "data_format": 0 if config is None else config.format,
         "members": clock.members,
         "cluster_time": _time(clock.now_us),
         "newest_time": _time(max(clock.readings.values(), default=NEVER_US)),

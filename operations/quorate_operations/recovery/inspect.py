@@ -50,6 +50,7 @@ from cryptography import x509
 
 from quorate_client import Backup, Client, LocalError, Node, Profile, QuorateError
 from quorate_common.address import parse_address
+from quorate_common.data_format import DataFormat
 from quorate_common.files.staging import NewContent
 from quorate_operations.cluster_folder import (
     DATA,
@@ -211,6 +212,8 @@ class StateSummary:
     """The revision of the officers' store, or 0 if no desk has shared one."""
     recovery_key: bytes = b""
     """The office's key, encrypted to `backup.pub`."""
+    takes_restores: bool = False
+    """Whether every member's version can read a state that notes a restore."""
 
     @property
     def ballots(self) -> int:
@@ -232,6 +235,7 @@ def parse_summary(table: Mapping[str, Any]) -> StateSummary:
         voters=table["voters"],
         names=table["names"],
         rights=table["rights"],
+        takes_restores=table["data_format"] >= DataFormat.SEALED_V4,
         office_revision=table["office"]["revision"],
         recovery_key=bytes.fromhex(table["office"]["recovery_key"]),
         signing_id=bytes.fromhex(table["signing_id"]),

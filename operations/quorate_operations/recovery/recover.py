@@ -9,6 +9,7 @@ Rule 2: nothing is deleted. The nodes' folders are moved aside, and new ones are
 A failure before that changes nothing.
 Rule 3: every node starts from the same state, including the one whose disk it came from.
 Rule 4: if acknowledged changes may be lost, desks report it as a restore to that disk's last write.
+During an upgrade they do not, since the older nodes could not read that state.
 
 `restore` uses a backup. The new cluster has the same roll, elections and results, but its own id,
 CA and secret. Its nodes never talk to the old ones, and no voter's signature or token is valid in
@@ -110,8 +111,9 @@ def _prepare(staging: Path, directory: Path, found: Survey, cluster_id: str) -> 
     output = run_node_command(contents_command(found.best.data, state))
     if (output["index"], output["term"]) != (found.best.index, found.best.term):
         raise LocalError(f"{found.best.data} has changed meanwhile: run the command again")
-    if found.may_lose_data and found.best.contents and found.best.contents.newest_time:
-        note_restore(batch := new_batch(), found.best.contents.newest_time)
+    held = found.best.contents
+    if found.may_lose_data and held and held.newest_time and held.takes_restores:
+        note_restore(batch := new_batch(), held.newest_time)
         state.write_bytes(applied(batch, state.read_bytes()))
     with state.open("rb") as file:
         digest = file_digest(file, "sha256").digest()
