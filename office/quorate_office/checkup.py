@@ -332,7 +332,9 @@ _LOST = {
         code="lost-electorates",
     ),
     "mail_password": Message(
-        "the mail password could not be read; enter it again", code="lost-password"
+        "the mail password or Microsoft sign-in, and the settings for alerts, may be missing; "
+        "enter them again",
+        code="lost-password",
     ),
     "accounts": Message(
         "a hosted desk's accounts could not be read; restart it, and invite its officers again",

@@ -111,7 +111,10 @@ TEXTS = {
         "What earlier imports noted may be missing. Check the next import's preview. Make new "
         "codes where an unfinished import has changed an address."
     ),
-    "lost-password": lazy("The mail password could not be read. Enter it again."),
+    "lost-password": lazy(
+        "The mail password or Microsoft sign-in, and the settings for alerts, may be missing. "
+        "Enter them again."
+    ),
     "lost-accounts": lazy(
         "The officers' accounts could not be read. If this desk runs on a server, it must be "
         "restarted, and its officers must be invited again."
