@@ -157,15 +157,18 @@ class ServedPage:
         return hash_of(self.manifest) if self.manifest else b""
 
 
-def fetch_page(site_url: str, timeout_s: float) -> ServedPage:
-    """Fetch and check a site's voting page within `timeout_s`. Raises NotDone."""
-    parts = urlsplit(site_url)
+def connection_to(url: str, timeout_s: float) -> HTTPConnection:
+    """Return a connection to a URL's server, not yet open. HTTPS trusts the system's CAs."""
+    parts = urlsplit(url)
     host, port = parts.hostname or "", parts.port
     if parts.scheme == "https":
-        context = system_context()
-        connection: HTTPConnection = HTTPSConnection(host, port, timeout=timeout_s, context=context)
-    else:
-        connection = HTTPConnection(host, port, timeout=timeout_s)
+        return HTTPSConnection(host, port or 443, timeout=timeout_s, context=system_context())
+    return HTTPConnection(host, port or 80, timeout=timeout_s)
+
+
+def fetch_page(site_url: str, timeout_s: float) -> ServedPage:
+    """Fetch and check a site's voting page within `timeout_s`. Raises NotDone."""
+    parts, connection = urlsplit(site_url), connection_to(site_url, timeout_s)
     address = f"{site_url}{PATH}"
     try:
         with deadline(connection, timeout_s):

@@ -1,32 +1,27 @@
 """Off-site backups of a real cluster, at real servers."""
 
-import asyncio
 import json
-import sys
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack
 from datetime import timedelta
-from functools import partial
 from pathlib import Path
-from threading import Thread
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli.main import main
-from quorate_client import Client, VoterKey, event_loop
+from quorate_client import Client, VoterKey
 from quorate_counting import Question
 from quorate_counting.definition import Definition
 from quorate_office.backup_status import BackupStatus
 from quorate_operations.backups import copier
 from quorate_operations.backups.folder import list_backups
-from quorate_operations.backups.schedule import Schedule
-from quorate_operations.backups.scheduler import Scheduler
-from quorate_operations.backups.target import ENVIRONMENT, Target
+from quorate_operations.backups.target import ENVIRONMENT
 from quorate_operations.doctor import CHECKS
 from quorate_operations.doctor.model import load_target
 from support.cluster import LocalCluster, eventually
 from support.monitoring import get
 from support.off_site import s3_server, webdav_server
+from support.scheduler import scheduled
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -50,31 +45,6 @@ def quorate(cluster, capsys, tmp_path, monkeypatch):
         return json.loads(output)
 
     return run
-
-
-@contextmanager
-def scheduled(cluster, folder, server, **options):
-    recipient, target = cluster.folder / "backup.pub", Target.parse(server.url)
-    scheduler = Scheduler(
-        cluster.folder, folder, recipient, Schedule(**options), poll_s=0.3, off_site=target
-    )
-    stop = []
-
-    async def run():
-        task = asyncio.create_task(scheduler.run(partial(print, file=sys.stderr)))
-        while not stop:  # noqa: ASYNC110 - set by another thread
-            await asyncio.sleep(0.1)
-        task.cancel()
-        with suppress(asyncio.CancelledError):
-            await task
-
-    thread = Thread(target=event_loop.run, args=(run(),))
-    thread.start()
-    try:
-        yield
-    finally:
-        stop.append(True)
-        thread.join()
 
 
 def status(cluster):

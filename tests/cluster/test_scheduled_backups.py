@@ -1,15 +1,11 @@
 """Scheduled backups of a real cluster: forgetting, lost disks, and a restore."""
 
-import asyncio
 import json
 import signal
-import sys
-from contextlib import contextmanager, suppress
 from dataclasses import replace
 from datetime import timedelta
 from functools import partial
 from pathlib import Path
-from threading import Thread
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -23,7 +19,6 @@ from quorate_client import (
     Profile,
     SealedStage,
     VoterKey,
-    event_loop,
 )
 from quorate_common import age
 from quorate_counting import Question
@@ -33,8 +28,6 @@ from quorate_office.backup_status import BackupStatus
 from quorate_operations.backups.archive import read_archive
 from quorate_operations.backups.folder import INCOMING, list_backups
 from quorate_operations.backups.keys import load_identity
-from quorate_operations.backups.schedule import Schedule
-from quorate_operations.backups.scheduler import Scheduler
 from quorate_operations.doctor import CHECKS
 from quorate_operations.doctor.model import load_target
 from quorate_operations.recovery.recover import restore
@@ -42,6 +35,7 @@ from support import programs
 from support.cluster import TIMEOUT_S, LocalCluster, eventually
 from support.membership_changes import GrowingCluster
 from support.monitoring import get
+from support.scheduler import scheduled
 from support.sealed.on_nodes import announce, enroll, hold, opened, publish, same_record, set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -67,31 +61,6 @@ def quorate(cluster, capsys):
         return json.loads(output)
 
     return run
-
-
-@contextmanager
-def scheduled(cluster, folder, **options):
-    """Run an hourly scheduler, which looks at the cluster often."""
-    recipient = cluster.folder / "backup.pub"
-    scheduler = Scheduler(cluster.folder, folder, recipient, Schedule(**options), poll_s=0.3)
-    scheduler.prepare()
-    stop = []
-
-    async def run():
-        task = asyncio.create_task(scheduler.run(partial(print, file=sys.stderr)))
-        while not stop:  # noqa: ASYNC110 - set by another thread
-            await asyncio.sleep(0.1)
-        task.cancel()
-        with suppress(asyncio.CancelledError):
-            await task
-
-    thread = Thread(target=event_loop.run, args=(run(),))
-    thread.start()
-    try:
-        yield
-    finally:
-        stop.append(True)
-        thread.join()
 
 
 def doctor(cluster):

@@ -6,7 +6,7 @@ import ssl
 from collections.abc import Callable
 from contextlib import closing
 from http import HTTPStatus
-from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from http.client import HTTPException, HTTPResponse
 from ipaddress import ip_address
 from urllib.parse import urlsplit
 
@@ -16,8 +16,8 @@ from quorate_common.messages import Message, message_of
 from quorate_office.backup_status import BackupStatus
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.replies import clean_reply
+from quorate_office.page_check import connection_to
 from quorate_office.preflight.findings import CLUSTER_HEADER, Finding, Verdict, failed
-from quorate_office.tls import system_context
 
 UNCHECKED_DOMAINS = "QUORATE_UNCHECKED_DOMAINS"
 """The environment variable with the domains that no test contacts, separated by commas."""
@@ -63,14 +63,8 @@ def check_site(
 
 def _ask_ready(url: str) -> HTTPResponse:
     """Return the status and the headers of `/ready`. A redirect is not followed."""
-    parts = urlsplit(url)
-    connection = (
-        HTTPSConnection(parts.netloc, timeout=TIMEOUT_S, context=system_context())
-        if parts.scheme == "https"
-        else HTTPConnection(parts.netloc, timeout=TIMEOUT_S)
-    )
-    with closing(connection):
-        connection.request("GET", f"{parts.path}/ready", headers={"User-Agent": "Quorate"})
+    with closing(connection_to(url, TIMEOUT_S)) as connection:
+        connection.request("GET", f"{urlsplit(url).path}/ready", headers={"User-Agent": "Quorate"})
         with connection.getresponse() as answer:
             return answer
 

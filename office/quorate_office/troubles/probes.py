@@ -3,7 +3,7 @@
 import ssl
 from contextlib import suppress
 from datetime import UTC, datetime
-from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from http.client import HTTPException, HTTPSConnection
 from urllib.parse import urlsplit
 
 from cryptography import x509
@@ -11,8 +11,7 @@ from cryptography import x509
 from quorate_client import LocalError, Profile
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file
-from quorate_office.page_check import deadline
-from quorate_office.tls import system_context
+from quorate_office.page_check import connection_to, deadline
 from quorate_office.troubles.rule import Validity
 
 TIMEOUT_S = 10.0
@@ -59,12 +58,7 @@ def site_validity(site: str) -> Validity | None:
 def call_heartbeat(url: str, timeout_s: float = TIMEOUT_S) -> None:
     """Send a GET. It follows no redirect and reads no body. Raises LocalError, without the path."""
     parts = urlsplit(url)
-    host, port = parts.hostname or "", parts.port
-    if parts.scheme == "https":
-        context = system_context()
-        connection: HTTPConnection = HTTPSConnection(host, port, timeout=timeout_s, context=context)
-    else:
-        connection = HTTPConnection(host, port, timeout=timeout_s)
+    host, connection = parts.hostname or "", connection_to(url, timeout_s)
     target = f"{parts.path or '/'}?{parts.query}".removesuffix("?")
     try:
         with deadline(connection, timeout_s):
