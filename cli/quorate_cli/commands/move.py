@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.backup import created_at, sealed_lines
+from quorate_cli.commands.backup import created_at, cut_short_warnings, sealed_lines
 from quorate_cli.options.backups import MoreTimeOption, ask_target, parse_more_time
 from quorate_cli.options.common import JsonOption, as_usage_error, file_option
 from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
@@ -69,6 +69,15 @@ def move(  # noqa: PLR0913 - one argument per option
             rich_help_panel=_LOST,
         ),
     ] = False,
+    backup: Annotated[
+        Path | None,
+        typer.Option(
+            "--backup",
+            metavar="FILE",
+            help="Another backup than the newest: off-site/FILE, or a file on this computer.",
+            rich_help_panel=_LOST,
+        ),
+    ] = None,
     key: Annotated[
         Path | None,
         typer.Option(
@@ -111,8 +120,8 @@ def move(  # noqa: PLR0913 - one argument per option
 
     Example: quorate move you@vote.example.org --restore
     """
-    if (key or more_time) and not restore:
-        raise typer.BadParameter("--key and --more-time are only for --restore")
+    if (backup or key or more_time) and not restore:
+        raise typer.BadParameter("--backup, --key and --more-time are only for --restore")
     if acme_directory and not acme_directory.startswith("https://"):
         raise typer.BadParameter("must start with https://", param_hint="--acme-directory")
     if acme_root:
@@ -127,10 +136,12 @@ def move(  # noqa: PLR0913 - one argument per option
             acme_directory=acme_directory,
             acme_root=acme_root,
             restore=restore,
+            backup=backup,
             key=key,
             more_time=parse_more_time(more_time),
         )
     done = run_move(Workspace.at(folder), request, console.print_note, _ask_password)
+    warnings = [*done.warnings, *(cut_short_warnings(done.restored) if done.restored else ())]
     document = {
         "site": done.moved.site,
         "desk": done.moved.desk,
@@ -138,11 +149,11 @@ def move(  # noqa: PLR0913 - one argument per option
         "folder": str(done.folder),
         "restored_to": done.restored and format_iso(created_at(done.restored.backup)),
         "keys_left": list(map(str, done.keys_left)),
-        "warnings": list(done.warnings),
+        "warnings": warnings,
     }
     console.print_result(document, *_lines(done), as_json=as_json)
     if not as_json:
-        console.warn(*done.warnings)
+        console.warn(*warnings)
 
 
 def _name(typed: str | None) -> str | None:

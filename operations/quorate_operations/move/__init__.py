@@ -23,6 +23,7 @@ from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_office.backup_status import BackupStatus
 from quorate_office.sharing import is_shared
 from quorate_operations.backups.off_site import OffSiteFolder, check_target
+from quorate_operations.backups.source import Source
 from quorate_operations.backups.target import Target
 from quorate_operations.cluster_folder import (
     BACKUP_KEY,
@@ -63,6 +64,7 @@ class Request:
     acme_directory: str | None = None
     acme_root: Path | None = None
     restore: bool = False
+    backup: Path | None = None
     key: Path | None = None
     more_time: timedelta | None = None
 
@@ -117,6 +119,17 @@ def move(
             job.check_machine(machine, moved)
             remote.check_ports(server, machine, addresses)
             return job.run(server, machine, moved)
+
+
+def lost_backups(folder: Path, target: str, chosen: Path | None) -> Source:
+    """Return the backups of the server in `folder`, or the `chosen` one. Raises LocalError."""
+    if chosen and (chosen.exists() or not target):
+        return chosen
+    if target:
+        return OffSiteFolder(Target.parse(target), chosen.name if chosen else "")
+    if not (fetched := folder / "backups").is_dir():  # by fetch-backups.yml
+        raise LocalError("say where the lost server's backups are, with --off-site")
+    return fetched
 
 
 @contextmanager
@@ -227,21 +240,21 @@ class _Move:
         return self._mark()
 
     def _restore_lost(self) -> Restored:
-        source: Path | OffSiteFolder = self._folder / "backups"  # of fetch-backups.yml
-        if target := text_of(self._settings.get(_OFF_SITE)):
-            source = OffSiteFolder(Target.parse(target))
-        elif not (self._folder / "backups").is_dir():
-            raise LocalError("say where the lost server's backups are, with --off-site")
+        chosen = self._request.backup
+        source = lost_backups(self._folder, text_of(self._settings.get(_OFF_SITE)), chosen)
         keys = (folder / BACKUP_KEY for folder in (self._cluster, self._folder))
         if (key := self._request.key or next(filter(Path.exists, keys), None)) is None:
             raise LocalError(f"name the {BACKUP_KEY} that opens the backups, with --key")
-        self._report("Restoring the newest backup")
-        restored = self._new_cluster(source, key)
+        self._report(f"Restoring {chosen or 'the newest backup'}")
+        try:
+            restored = self._new_cluster(source, key)
+        except LocalError as error:
+            raise LocalError(f"{error}. To choose a backup, add --backup FILE") from error
         if not is_shared(self._desk):  # a shared desk has its settings in the cluster
             new_desk.fit_desk(self._desk, self._cluster, self._site, self._workspace.folder)
         return restored
 
-    def _new_cluster(self, source: Path | OffSiteFolder, key: Path) -> Restored:
+    def _new_cluster(self, source: Source, key: Path) -> Restored:
         """Restore to `cluster` and `desk`. A former server's keys are moved aside."""
         new, request = self._folder / "cluster.new", self._request
         _remove(new, self._desk)

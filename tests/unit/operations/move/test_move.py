@@ -12,7 +12,7 @@ from quorate_cli.main import main
 from quorate_client import LocalError
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation, load_password, save_password
-from quorate_operations.move import new_desk
+from quorate_operations.move import lost_backups, new_desk
 from quorate_operations.move.ansible import cause_of
 from quorate_operations.move.host_list import literal, text_of, write_host_list
 from quorate_operations.move.machine import Machine
@@ -106,6 +106,16 @@ def test_a_desk_gets_the_new_site_and_keeps_its_mail_account(tmp_path):
     assert "token command" in warning
 
 
+def test_a_lost_server_comes_back_from_the_backup_that_is_chosen(tmp_path):
+    target = "sftp://me:secret@host.invalid/backups"
+    (here := tmp_path / "here.zip.age").touch()
+    assert lost_backups(tmp_path, target, here) == here
+    for chosen, name in ((None, ""), (Path("off-site/there.zip.age"), "there.zip.age")):
+        assert lost_backups(tmp_path, target, chosen).chosen == name
+    with pytest.raises(LocalError, match="--off-site"):
+        lost_backups(tmp_path, "", None)
+
+
 def test_a_moved_folder_says_where_to_go_on(tmp_path):
     check_not_moved(tmp_path)
     with file_lock(tmp_path / LOCK), pytest.raises(LocalError, match="is working on"):
@@ -131,6 +141,7 @@ def test_a_moved_folder_says_where_to_go_on(tmp_path):
         (("--domain", "a.example", "--desk-domain", "a.example"), "different names"),
         (("--restore",), "has not moved yet"),
         (("--key", "backup.key"), "only for --restore"),
+        (("--backup", "off-site/file"), "only for --restore"),
         (("--folder", "elsewhere"), "not a folder of `quorate start`"),
     ],
 )
