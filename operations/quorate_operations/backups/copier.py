@@ -8,6 +8,8 @@ Rule 3: while voting is open, and once after it, an interim backup is added ever
 made in memory, and never enters the local folder. One also stands in for a local backup that fails.
 Rule 4: while the cluster that this one was restored from still copies an open plain election, this
 one keeps no copy of an open election beside it.
+Rule 5: a restore that officers have dealt with is no trial. The former cluster's copy of an open
+plain election then goes as soon as that cluster has stopped copying.
 """
 
 import asyncio
@@ -51,6 +53,8 @@ class ClusterView:
     voting_seen: datetime | None = None
     """When voting was last seen open."""
     is_backup_failing: bool = False
+    is_restore_settled: bool = False
+    """Whether a restore has hit elections, and officers have dealt with it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,6 +191,7 @@ class Copier:
         ours = {
             *(each for each in files if each.is_of(view.own_ids)),
             *inherited(former, self._since(listing, view), newest.made, self._schedule),
+            *(_left_open(former, newest.made) if view.is_restore_settled else ()),
         }
         keep = self._schedule.keep
         yield from expired_off_site(ours.intersection(listing.backups), newest, keep)
@@ -201,6 +206,12 @@ class Copier:
         for each in sorted(files, key=lambda each: not each.plain_election_open):
             await self._rclone.delete(each.path.name)
         return len(files)
+
+
+def _left_open(former: Sequence[StoredBackup], now: datetime) -> list[StoredBackup]:
+    """Apply rule 5 to the files of the clusters that this one was restored from."""
+    copying = {each.cluster for each in former if now - each.made <= max_age(INTERIM)}
+    return [each for each in former if each.plain_election_open and each.cluster not in copying]
 
 
 def _newest(backups: Sequence[StoredBackup], view: ClusterView) -> StoredBackup | None:

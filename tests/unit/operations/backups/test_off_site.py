@@ -56,9 +56,10 @@ def store(folder, minutes_ago=0, cluster=OURS, *, is_open=False):
     return path
 
 
-def copy(server, folder, desk=None):
+def copy(server, folder, desk=None, **facts):
     copier = Copier(Target.parse(server.url), folder, Schedule(), "me")
-    return asyncio.run(copier.run_round(ClusterView((OURS,), (FORMER,)), Sources(None, desk)))
+    view = ClusterView((OURS,), (FORMER,), **facts)
+    return asyncio.run(copier.run_round(view, Sources(None, desk)))
 
 
 def names(*paths):
@@ -87,6 +88,19 @@ def test_a_trial_keeps_no_open_election_beside_the_originals(server, tmp_path):
     with pytest.raises(LocalError, match="restored from still copies"):
         copy(server, tmp_path)
     assert list(server.root.iterdir()) == [original]
+
+
+@pytest.mark.parametrize(
+    ("is_settled", "silent_minutes", "stays"), [(True, 9, False), (False, 9, True), (True, 1, True)]
+)
+def test_a_settled_restore_deletes_the_lost_clusters_open_election(
+    server, tmp_path, is_settled, silent_minutes, stays
+):
+    closed, own = store(server.root, 60, FORMER), store(tmp_path, is_open=True)
+    former = store(server.root, silent_minutes, FORMER, is_open=True)
+    copy(server, tmp_path, is_restore_settled=is_settled)
+    assert former.exists() == stays
+    assert names(*server.root.iterdir()) - {former.name} == names(closed, own)
 
 
 def test_a_damaged_local_backup_is_not_copied(server, tmp_path):
