@@ -482,6 +482,7 @@ def test_an_annulment_by_a_restore_is_explained_in_plain_words(ada: Visitor) -> 
     ada.page.route("**/sealed/now*", altered(stage="ANNULLED", annulled_because=REASON))
     ada.press("Go to my ballot")
     ada.sees("So no ballot in this election counts")
+    expect(ada.page.get_by_role("heading", name="This election was annulled")).to_be_visible()
     expect(ada.page.locator("main")).not_to_contain_text("cluster")
 
 

@@ -85,6 +85,7 @@ function storageOptions(ballot, store) {
 class Monitor {
   #subject;
   #onAlarm;
+  #heading = make("h2", { id: "status" });
   #stage = make("p", { role: "status" });
   #progress = make("progress", { max: 1, value: 0, hidden: true, "aria-labelledby": "status" });
   #verdict = make("div", { "aria-live": "polite" });
@@ -99,10 +100,11 @@ class Monitor {
     this.#onAlarm = onAlarm;
     this.#subject = subject;
     this.#resultLink.href = resultAddress(subject.definition);
+    this.#heading.append(localized(subject.ballot || subject.hasVoted || subject.isOnPaper ? "watch.fate" : "watch.nobody"));
     this.element = make(
       "section",
       { "aria-labelledby": "status" },
-      make("h2", { id: "status" }, localized(subject.ballot || subject.hasVoted || subject.isOnPaper ? "watch.fate" : "watch.nobody")),
+      this.#heading,
       this.#stage,
       this.#progress,
       this.#verdict,
@@ -137,6 +139,7 @@ class Monitor {
       this.#showStage("stage.paper", { until: new Date(status.paper_until) });
       return;
     }
+    if (status.stage === "ANNULLED") this.#heading.replaceChildren(localized("cast.annulled"));
     const key = keyFor(this.#subject.definition, `stage.${status.stage}`);
     this.#showStage(keyForReason(status.annulled_because, key), {
       ends: new Date(status.ends),
