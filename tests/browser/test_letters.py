@@ -44,6 +44,13 @@ def page(chromium):
         yield page
 
 
+def test_the_lost_time_includes_the_last_seconds_before_the_restore():
+    ballot = replace(ELECTIONS["restored"], restored_at_us=OPENS_US + 50_000_000)
+    mailing = Mailing("Sailing club", "", SITES, UTC, ballot, "")
+    sheet = "".join(write_pages(mailing, [ADA], language="en", paper=next(iter(PAPERS))))
+    assert re.search("after [^.]* 10:40 UTC and before [^.]* 10:41 UTC were lost", sheet)
+
+
 @pytest.mark.parametrize("paper", PAPERS)
 @pytest.mark.parametrize("language", LANGUAGES)
 @pytest.mark.parametrize("kind", ELECTIONS)

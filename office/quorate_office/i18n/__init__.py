@@ -4,7 +4,7 @@ A catalogue covers the voters' pages, the desk, the letters and the booth. Engli
 text. `python -m quorate_web.i18n.update` brings the catalogues up to date with the source.
 """
 
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import cache
 from gettext import NullTranslations
 from io import BytesIO
@@ -36,6 +36,11 @@ def translations(language: str) -> NullTranslations:
     write_mo(compiled, read_catalogue(language))
     compiled.seek(0)
     return Translations(compiled)
+
+
+def minute_after(at: datetime) -> datetime:
+    """Return the next whole minute. As the written end of a period, it cuts off no seconds."""
+    return at.replace(second=0, microsecond=0) + timedelta(minutes=1)
 
 
 def format_time(at: datetime, language: str, *, brief: bool = False) -> str:

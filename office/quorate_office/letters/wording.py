@@ -20,7 +20,7 @@ from markupsafe import Markup, escape
 from quorate_counting.display import visible
 from quorate_counting.publishing import markup
 from quorate_counting.shares import WeightUnit
-from quorate_office.i18n import LANGUAGES, format_time, translations
+from quorate_office.i18n import LANGUAGES, format_time, minute_after, translations
 from quorate_office.letters.agenda import AgendaItem
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.roll.credentials import Letter
@@ -390,10 +390,8 @@ class Wording:
         """Return which ballots a restore has lost and what to do, without markup; often nothing."""
         if (ballot := mailing.ballot) is None or not ballot.restored_at_us:
             return []
-        time, restored = (
-            format_time(mailing.local(each), self._language)
-            for each in (ballot.restored_to_us, ballot.restored_at_us)
-        )
+        time = format_time(mailing.local(ballot.restored_to_us), self._language)
+        restored = format_time(minute_after(mailing.local(ballot.restored_at_us)), self._language)
         return [
             self.plain("restore.lost", time=time, restored=restored),
             self.plain("restore.check"),

@@ -21,7 +21,7 @@ from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
-from quorate_office.i18n import LANGUAGES
+from quorate_office.i18n import LANGUAGES, minute_after
 from quorate_record.formats.definition import format_fingerprint
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import warning_texts
@@ -145,6 +145,7 @@ def _environment(
         "since": from_microseconds,
         "span": localizer.format_duration,
         "utc": _utc,
+        "minute_after": minute_after,
     }
     names |= {"language": localizer.language, "languages": LANGUAGE_NAMES, "site": settings}
     names["catalogue"] = localizer.catalogue
