@@ -54,7 +54,7 @@ class ClusterView:
     """When voting was last seen open."""
     is_backup_failing: bool = False
     is_restore_settled: bool = False
-    """Whether a restore has hit elections, and officers have dealt with it."""
+    """Whether officers have dealt with the restore that made this cluster."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -188,10 +188,11 @@ class Copier:
             return
         files = (*listing.backups, *listing.desks, *listing.parts)
         former = [each for each in files if each.is_of(view.restored_from)]
+        since, is_settled = self._since(listing, view), view.is_restore_settled
         ours = {
             *(each for each in files if each.is_of(view.own_ids)),
-            *inherited(former, self._since(listing, view), newest.made, self._schedule),
-            *(_left_open(former, newest.made) if view.is_restore_settled else ()),
+            *inherited(former, since, newest.made, self._schedule, is_settled=is_settled),
+            *(_left_open(former, newest.made) if is_settled else ()),
         }
         keep = self._schedule.keep
         yield from expired_off_site(ours.intersection(listing.backups), newest, keep)

@@ -7,11 +7,12 @@ start beside the only copy of the real one.
 
 import asyncio
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
-from quorate_client import AsyncClient, Client, Profile
+from quorate_client import AsyncClient, Client, Profile, QuorateError
 from quorate_client.files.io import read_file
 from quorate_common import age
 from quorate_common.files.staging import PRIVATE_FOLDER
@@ -43,6 +44,9 @@ from quorate_operations.cluster_folder import (
 from quorate_operations.pki.inventory import unfinished_sealed_elections
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 
+SETTLED_TIMEOUT_S = 2.0
+"""Without a majority there is no answer, and the backup must not wait for one."""
+
 
 @dataclass(frozen=True, slots=True)
 class BackupMade:
@@ -73,6 +77,13 @@ class Connection:
         """The ids of the clusters from whose backups it descends."""
         return tuple(each for each in self.profile.restored_from if each not in self.own_ids)
 
+    async def is_restore_settled(self) -> bool:
+        """Return whether it was restored, and no restore is known to wait for the officers."""
+        with suppress(QuorateError, TimeoutError):
+            async with asyncio.timeout(SETTLED_TIMEOUT_S):
+                return bool(self.restored_from) and not await self.client.list_restores()
+        return False
+
 
 @dataclass(frozen=True, slots=True)
 class BackupMaker:
@@ -94,13 +105,14 @@ class BackupMaker:
         """Add a backup to the folder, and prune it. Raises QuorateError."""
         self.prepare()
         recipient, folder = load_recipient(self.recipient_file), self.folder
+        is_settled = await cluster.is_restore_settled()
         with lock_folder(folder):
             remove_unfinished(folder)
             keys = await self._gather_keys(cluster, recipient)
             with ArchiveWriter(folder / INCOMING, recipient) as writer:
                 sha256 = await self._fill(writer, cluster, keys)
             new = accept_incoming(folder, writer.header, sha256, datetime.now(UTC))
-            deleted = self._prune(new, cluster)
+            deleted = self._prune(new, cluster, is_settled=is_settled)
             save_schedule(folder, self.schedule, keys)
         usable = [key for key in keys if key.recipient == str(recipient)]
         await cluster.client.record_backup(self.schedule.every, [key.public_key for key in usable])
@@ -163,11 +175,14 @@ class BackupMaker:
         if is_expected and not any(registrar_files(self._desk_profile(profile))):
             yield "the backup lacks the registrar's key; name its folder with --desk-cluster"
 
-    def _prune(self, new: StoredBackup, cluster: Connection) -> tuple[Path, ...]:
+    def _prune(
+        self, new: StoredBackup, cluster: Connection, *, is_settled: bool
+    ) -> tuple[Path, ...]:
         backups = list_backups(self.folder)
         own = [each for each in backups if each.is_of(cluster.own_ids)]
         former = [each for each in backups if each.is_of(cluster.restored_from)]
-        own += list(inherited(former, min([new, *own]).made, new.made, self.schedule))
+        since = min([new, *own]).made
+        own += inherited(former, since, new.made, self.schedule, is_settled=is_settled)
         paths = tuple(each.path for each in expired(own, new, self.schedule.keep))
         for path in paths:
             with file_errors(f"{path} cannot be deleted"):

@@ -9,9 +9,10 @@ of each week. Those that rule 2 will take are counted apart, so a close leaves t
 Rule 4: no backup stays longer than `keep`.
 Rule 5: off-site, an interim backup goes as soon as there is a newer one, and so does one with an
 open plain election.
-Rule 6: a restored cluster may be a trial, so it leaves its predecessor's backups alone until the
-predecessor has added none for SILENCE of the restored cluster's life. For those with an open plain
-election, two missed backups are enough. From then on they count as its own.
+Rule 6: a restored cluster may be a trial, so it leaves its predecessor's backups alone. They count
+as its own once officers have dealt with the restore, and the predecessor has added none for SILENCE
+of the restored cluster's life. For those with an open plain election, two missed backups are
+enough. If no officer does that, they stay until the predecessor has been silent for `keep`.
 """
 
 from collections.abc import Collection, Iterator
@@ -58,11 +59,18 @@ def expired_off_site(
 
 
 def inherited(
-    predecessors: Collection[StoredBackup], since: datetime, now: datetime, schedule: Schedule
+    predecessors: Collection[StoredBackup],
+    since: datetime,
+    now: datetime,
+    schedule: Schedule,
+    *,
+    is_settled: bool,
 ) -> Iterator[StoredBackup]:
     """Apply rule 6 to the predecessors' backups. The restored cluster has run from `since`."""
     if_open = max(max_age(schedule.every), MIN_SILENCE)
     otherwise = max(min(SILENCE, schedule.keep), if_open)
+    if not is_settled:
+        if_open = otherwise = max(schedule.keep, SILENCE, if_open)
     latest = {each.cluster: each.made for each in sorted(predecessors)}
     for each in predecessors:
         silence = now - max(latest[each.cluster], since)

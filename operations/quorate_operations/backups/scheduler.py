@@ -162,7 +162,9 @@ class _Run:
         for poll in count():
             cluster = replace(cluster, status=await cluster.client.cluster_status())
             if poll % VOTING_POLLS == 0:
-                await self._look_at_elections(cluster.client)
+                await self._look_for_voting(cluster.client)
+                if not self._is_restore_settled:
+                    self._is_restore_settled = await cluster.is_restore_settled()
             known = BackupStatus.of(cluster.status.nodes).off_site
             if known is not None and known.copier > self._name:  # rule 4
                 self._set_copy(OffSiteCopy())
@@ -196,17 +198,13 @@ class _Run:
             self._report(made)
         return True
 
-    async def _look_at_elections(self, client: AsyncClient) -> None:
+    async def _look_for_voting(self, client: AsyncClient) -> None:
         with suppress(QuorateError, TimeoutError):  # without a majority, nobody votes
             async with asyncio.timeout(POLL_S):
-                elections = [each async for each in client.list_elections(page_size=1000)]
-            states = {each.state for each in elections}
+                states = {each.state async for each in client.list_elections(page_size=1000)}
             was_voting, self._is_voting = self._is_voting, ElectionState.OPEN in states
             if was_voting or self._is_voting:
                 self._voting_seen = datetime.now(UTC)
-            if not self._is_restore_settled and any(it.HasField("restore") for it in elections):
-                async with asyncio.timeout(POLL_S):
-                    self._is_restore_settled = not await client.list_restores()
 
     def _view(self, cluster: Connection) -> ClusterView:
         return ClusterView(

@@ -64,9 +64,12 @@ def test_off_site_only_the_latest_open_or_interim_backup_stays():
 def test_a_restored_cluster_inherits_backups_only_after_its_predecessor_fell_silent():
     former = [backup(0), backup(1, is_open=True)]
 
-    def taken(backups, *, since, now):
-        return list(inherited(backups, backup(since).made, backup(now).made, Schedule()))
+    def taken(backups, *, since, now, is_settled=True):
+        times = backup(since).made, backup(now).made
+        return list(inherited(backups, *times, Schedule(), is_settled=is_settled))
 
+    assert taken(former, since=1000, now=1000 + 34 * 24, is_settled=False) == []
+    assert taken(former, since=1000, now=1000 + 35 * 24, is_settled=False) == former
     assert taken(former, since=1000, now=1002) == []
     assert taken(former, since=1000, now=1003) == former[1:]
     assert taken(former, since=1000, now=1000 + 7 * 24) == former
