@@ -207,7 +207,11 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
             office_pb2.ListRestoresRequest(),
             as_officer=True,
         )
-        return list(answer.restores)
+        restores = [Restore() for _ in answer.restores]
+        for restore, listed in zip(restores, answer.restores, strict=True):
+            restore.data_time.FromMicroseconds(listed.data_us)
+            restore.restore_time.FromMicroseconds(listed.restore_us)
+        return restores
 
     async def resume_election(self, name: str, *, record: bytes | None) -> ActionResult:
         """State that the cluster from before a restore is gone, and end a hold (registrar).

@@ -21,7 +21,6 @@ from quorate_node.services.common import (
     page_token,
     unary_rpc,
 )
-from quorate_node.services.elections import restore_message
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
@@ -144,7 +143,8 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
     ) -> pb.ListRestoresResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
         restores = await self._application.restores(call_timeout(context))
-        return pb.ListRestoresResponse(restores=map(restore_message, restores))
+        listed = (pb.ListedRestore(data_us=each.to_us, restore_us=each.at_us) for each in restores)
+        return pb.ListRestoresResponse(restores=listed)
 
     @unary_rpc
     async def ListPaperMarks(

@@ -62,7 +62,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         electorate=view.electorate,
         members_only=view.members_only,
         corrections=_corrections(view.corrections),
-        restore=None if view.restore is None else restore_message(view.restore),
+        restore=None if view.restore is None else _restore(view.restore),
     )
     if view.box.definition or view.box.e:
         election.title, election.sealed = view.title, view.box.e
@@ -89,8 +89,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
     return election
 
 
-def restore_message(restore: Restore) -> pb.Restore:
-    """Return a restore as the API shows it."""
+def _restore(restore: Restore) -> pb.Restore:
     return pb.Restore(data_time=timestamp(restore.to_us), restore_time=timestamp(restore.at_us))
 
 

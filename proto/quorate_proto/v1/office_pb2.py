@@ -22,10 +22,9 @@ _runtime_version.ValidateProtobufRuntimeVersion(
 _sym_db = _symbol_database.Default()
 
 
-from quorate_proto.v1 import election_pb2 as quorate__proto_dot_v1_dot_election__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1dquorate_proto/v1/office.proto\x12\nquorate.v1\x1a\x1fquorate_proto/v1/election.proto\"\x82\x01\n\nActRequest\x12\n\n\x02id\x18\x01 \x01(\x0c\x12\x0c\n\x04what\x18\x02 \x01(\t\x12\x0e\n\x06object\x18\x03 \x01(\x0c\x12\x11\n\tsignature\x18\x04 \x01(\x0c\x12\x12\n\nattachment\x18\x05 \x01(\x0c\x12\x0f\n\x07officer\x18\x06 \x01(\t\x12\x12\n\nread_token\x18\x07 \x01(\x0c\"\xb1\x01\n\x0b\x41\x63tResponse\x12\'\n\x07outcome\x18\x01 \x01(\x0e\x32\x16.quorate.v1.ActOutcome\x12\x18\n\x10\x61nnulled_because\x18\x02 \x01(\t\x12\x10\n\x08warnings\x18\x03 \x03(\t\x12\x17\n\x0frefused_because\x18\x04 \x01(\t\x12\x34\n\rwarning_codes\x18\x05 \x03(\x0b\x32\x1d.quorate.v1.Draft.WarningCode\";\n\x12ListActionsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\"o\n\x13ListActionsResponse\x12\x0c\n\x04rows\x18\x01 \x03(\x0c\x12\x14\n\x0c\x63\x65rtificates\x18\x02 \x03(\x0c\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\x12\r\n\x05\x63ount\x18\x04 \x01(\x03\x12\x0c\n\x04root\x18\x05 \x01(\x0c\":\n\x11ListDraftsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\"P\n\x12ListDraftsResponse\x12!\n\x06\x64rafts\x18\x01 \x03(\x0b\x32\x11.quorate.v1.Draft\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"\x1f\n\x0fGetDraftRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\"4\n\x10GetDraftResponse\x12 \n\x05\x64raft\x18\x01 \x01(\x0b\x32\x11.quorate.v1.Draft\"\xa1\x02\n\x05\x44raft\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05title\x18\x02 \x01(\t\x12\x17\n\x0f\x64\x65\x66inition_hash\x18\x03 \x01(\x0c\x12\x12\n\ndefinition\x18\x04 \x01(\x0c\x12\x10\n\x08warnings\x18\x05 \x03(\t\x12\x34\n\rwarning_codes\x18\x06 \x03(\x0b\x32\x1d.quorate.v1.Draft.WarningCode\x1a\x85\x01\n\x0bWarningCode\x12\x0c\n\x04\x63ode\x18\x01 \x01(\t\x12\x39\n\x06params\x18\x02 \x03(\x0b\x32).quorate.v1.Draft.WarningCode.ParamsEntry\x1a-\n\x0bParamsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\x14\n\x12ListFreezesRequest\">\n\x13ListFreezesResponse\x12\'\n\x07\x66reezes\x18\x01 \x03(\x0b\x32\x16.quorate.v1.RollFreeze\"T\n\nRollFreeze\x12\x13\n\x0b\x65lection_id\x18\x01 \x01(\x0c\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x11\n\tannounced\x18\x03 \x01(\x08\x12\x10\n\x08since_us\x18\x04 \x01(\x03\"\x1a\n\x18ListHeldElectionsRequest\"*\n\x19ListHeldElectionsResponse\x12\r\n\x05names\x18\x01 \x03(\t\"\x15\n\x13ListRestoresRequest\"=\n\x14ListRestoresResponse\x12%\n\x08restores\x18\x01 \x03(\x0b\x32\x13.quorate.v1.Restore\" \n\x10PutRecordRequest\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\"\x13\n\x11PutRecordResponse\"L\n\x15ListPaperMarksRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"W\n\x16ListPaperMarksResponse\x12$\n\x05marks\x18\x01 \x03(\x0b\x32\x15.quorate.v1.PaperMark\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"v\n\tPaperMark\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0e\n\x06member\x18\x02 \x01(\x04\x12\x0e\n\x06weight\x18\x03 \x01(\x04\x12\x0b\n\x03key\x18\x04 \x01(\x0c\x12\r\n\x05\x61t_us\x18\x05 \x01(\x03\x12\x0c\n\x04late\x18\x06 \x01(\x08\x12\x0f\n\x07\x63ounted\x18\x07 \x01(\x08*\xf8\x0f\n\nActOutcome\x12\x1b\n\x17\x41\x43T_OUTCOME_UNSPECIFIED\x10\x00\x12\x14\n\x10\x41\x43T_OUTCOME_DONE\x10\x01\x12\x18\n\x14\x41\x43T_OUTCOME_ANNULLED\x10\x02\x12\x18\n\x14\x41\x43T_OUTCOME_ID_TAKEN\x10\x03\x12\x18\n\x14\x41\x43T_OUTCOME_LOG_FULL\x10\x04\x12\"\n\x1e\x41\x43T_OUTCOME_ELECTION_NOT_FOUND\x10\x05\x12!\n\x1d\x41\x43T_OUTCOME_ELECTION_ANNULLED\x10\x06\x12\x1f\n\x1b\x41\x43T_OUTCOME_ELECTION_CLOSED\x10\x07\x12\x1d\n\x19\x41\x43T_OUTCOME_ELECTION_OPEN\x10\x08\x12\x1b\n\x17\x41\x43T_OUTCOME_NOT_BY_HAND\x10\t\x12\x1a\n\x16\x41\x43T_OUTCOME_NAME_TAKEN\x10\n\x12\x1f\n\x1b\x41\x43T_OUTCOME_DRAFT_NOT_FOUND\x10\x0b\x12\x1d\n\x19\x41\x43T_OUTCOME_DRAFT_CHANGED\x10\x0c\x12\x1f\n\x1b\x41\x43T_OUTCOME_TOO_MANY_DRAFTS\x10\r\x12 \n\x1c\x41\x43T_OUTCOME_END_TIME_INVALID\x10\x0e\x12\x1f\n\x1b\x41\x43T_OUTCOME_END_TIME_PASSED\x10\x0f\x12\"\n\x1e\x41\x43T_OUTCOME_END_TIME_NOT_LATER\x10\x10\x12#\n\x1f\x41\x43T_OUTCOME_TOO_MANY_EXTENSIONS\x10\x11\x12\x1f\n\x1b\x41\x43T_OUTCOME_VOTER_NOT_FOUND\x10\x12\x12\"\n\x1e\x41\x43T_OUTCOME_TOO_MANY_ELECTIONS\x10\x13\x12\x1d\n\x19\x41\x43T_OUTCOME_TOO_MUCH_TEXT\x10\x14\x12\x1c\n\x18\x41\x43T_OUTCOME_ROLL_DIFFERS\x10\x15\x12\x1b\n\x17\x41\x43T_OUTCOME_ACT_REFUSED\x10\x16\x12\"\n\x1e\x41\x43T_OUTCOME_QUESTION_NOT_FOUND\x10\x17\x12\x1f\n\x1b\x41\x43T_OUTCOME_NOT_A_CANDIDATE\x10\x18\x12!\n\x1d\x41\x43T_OUTCOME_ALREADY_WITHDRAWN\x10\x19\x12\x18\n\x14\x41\x43T_OUTCOME_NOT_TIED\x10\x1a\x12\"\n\x1e\x41\x43T_OUTCOME_CASTING_VOTE_GIVEN\x10\x1b\x12!\n\x1d\x41\x43T_OUTCOME_MEETING_NOT_FOUND\x10\x1c\x12 \n\x1c\x41\x43T_OUTCOME_MEETING_NOT_OPEN\x10\x1d\x12\x1d\n\x19\x41\x43T_OUTCOME_MEETING_ENDED\x10\x1e\x12\x1e\n\x1a\x41\x43T_OUTCOME_MEETING_IN_USE\x10\x1f\x12\x1b\n\x17\x41\x43T_OUTCOME_VOTE_OPENED\x10 \x12!\n\x1d\x41\x43T_OUTCOME_ANOTHER_VOTE_OPEN\x10!\x12\"\n\x1e\x41\x43T_OUTCOME_ATTENDANCE_DIFFERS\x10\"\x12\x1f\n\x1b\x41\x43T_OUTCOME_NOBODY_ENTITLED\x10#\x12\x1c\n\x18\x41\x43T_OUTCOME_NOT_A_MEMBER\x10$\x12\x1b\n\x17\x41\x43T_OUTCOME_PROXY_LIMIT\x10%\x12\x1b\n\x17\x41\x43T_OUTCOME_PROXY_CHAIN\x10&\x12\x1c\n\x18\x41\x43T_OUTCOME_PROXY_EXISTS\x10\'\x12\x1f\n\x1b\x41\x43T_OUTCOME_PROXY_NOT_FOUND\x10(\x12\x1c\n\x18\x41\x43T_OUTCOME_CARD_INVALID\x10)\x12\x1c\n\x18\x41\x43T_OUTCOME_MEETING_FULL\x10*\x12!\n\x1d\x41\x43T_OUTCOME_VOTER_IN_ELECTION\x10\x32\x12\x1e\n\x1a\x41\x43T_OUTCOME_ON_SIGNED_ROLL\x10\x33\x12 \n\x1c\x41\x43T_OUTCOME_ELECTION_DELETED\x10<\x12\x19\n\x15\x41\x43T_OUTCOME_NOT_FINAL\x10=\x12#\n\x1f\x41\x43T_OUTCOME_AWAITS_CASTING_VOTE\x10>\x12!\n\x1d\x41\x43T_OUTCOME_MEETING_NOT_ENDED\x10?\x12 \n\x1c\x41\x43T_OUTCOME_RESULT_TOO_LARGE\x10@\x12 \n\x1c\x41\x43T_OUTCOME_TOO_MANY_NOTICES\x10\x46\x12\x1c\n\x18\x41\x43T_OUTCOME_HAS_NOT_CAST\x10G\x12 \n\x1c\x41\x43T_OUTCOME_ALREADY_DISPUTED\x10H\x12\x18\n\x14\x41\x43T_OUTCOME_NO_PAPER\x10P\x12\x18\n\x14\x41\x43T_OUTCOME_HAS_CAST\x10Q\x12\x1e\n\x1a\x41\x43T_OUTCOME_ALREADY_MARKED\x10R\x12\x1c\n\x18\x41\x43T_OUTCOME_HAS_OWN_KEYS\x10S\x12\x1c\n\x18\x41\x43T_OUTCOME_NOT_ENTITLED\x10T\x12\x1f\n\x1b\x41\x43T_OUTCOME_TOO_MANY_PAPERS\x10U\x12\x1d\n\x19\x41\x43T_OUTCOME_PAPERS_DIFFER\x10V\x12\x1c\n\x18\x41\x43T_OUTCOME_VOTE_INVALID\x10W\x12\x1e\n\x1a\x41\x43T_OUTCOME_TOO_MANY_HANDS\x10X\x12!\n\x1d\x41\x43T_OUTCOME_ELECTION_NOT_OPEN\x10Y\x12\x1e\n\x1a\x41\x43T_OUTCOME_TOO_MANY_MARKS\x10Z2\xd5\x05\n\rOfficeService\x12\x36\n\x03\x41\x63t\x12\x16.quorate.v1.ActRequest\x1a\x17.quorate.v1.ActResponse\x12N\n\x0bListActions\x12\x1e.quorate.v1.ListActionsRequest\x1a\x1f.quorate.v1.ListActionsResponse\x12K\n\nListDrafts\x12\x1d.quorate.v1.ListDraftsRequest\x1a\x1e.quorate.v1.ListDraftsResponse\x12\x45\n\x08GetDraft\x12\x1b.quorate.v1.GetDraftRequest\x1a\x1c.quorate.v1.GetDraftResponse\x12N\n\x0bListFreezes\x12\x1e.quorate.v1.ListFreezesRequest\x1a\x1f.quorate.v1.ListFreezesResponse\x12`\n\x11ListHeldElections\x12$.quorate.v1.ListHeldElectionsRequest\x1a%.quorate.v1.ListHeldElectionsResponse\x12Q\n\x0cListRestores\x12\x1f.quorate.v1.ListRestoresRequest\x1a .quorate.v1.ListRestoresResponse\x12J\n\tPutRecord\x12\x1c.quorate.v1.PutRecordRequest\x1a\x1d.quorate.v1.PutRecordResponse(\x01\x12W\n\x0eListPaperMarks\x12!.quorate.v1.ListPaperMarksRequest\x1a\".quorate.v1.ListPaperMarksResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1dquorate_proto/v1/office.proto\x12\nquorate.v1\"\x82\x01\n\nActRequest\x12\n\n\x02id\x18\x01 \x01(\x0c\x12\x0c\n\x04what\x18\x02 \x01(\t\x12\x0e\n\x06object\x18\x03 \x01(\x0c\x12\x11\n\tsignature\x18\x04 \x01(\x0c\x12\x12\n\nattachment\x18\x05 \x01(\x0c\x12\x0f\n\x07officer\x18\x06 \x01(\t\x12\x12\n\nread_token\x18\x07 \x01(\x0c\"\xb1\x01\n\x0b\x41\x63tResponse\x12\'\n\x07outcome\x18\x01 \x01(\x0e\x32\x16.quorate.v1.ActOutcome\x12\x18\n\x10\x61nnulled_because\x18\x02 \x01(\t\x12\x10\n\x08warnings\x18\x03 \x03(\t\x12\x17\n\x0frefused_because\x18\x04 \x01(\t\x12\x34\n\rwarning_codes\x18\x05 \x03(\x0b\x32\x1d.quorate.v1.Draft.WarningCode\";\n\x12ListActionsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\"o\n\x13ListActionsResponse\x12\x0c\n\x04rows\x18\x01 \x03(\x0c\x12\x14\n\x0c\x63\x65rtificates\x18\x02 \x03(\x0c\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\x12\r\n\x05\x63ount\x18\x04 \x01(\x03\x12\x0c\n\x04root\x18\x05 \x01(\x0c\":\n\x11ListDraftsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\"P\n\x12ListDraftsResponse\x12!\n\x06\x64rafts\x18\x01 \x03(\x0b\x32\x11.quorate.v1.Draft\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"\x1f\n\x0fGetDraftRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\"4\n\x10GetDraftResponse\x12 \n\x05\x64raft\x18\x01 \x01(\x0b\x32\x11.quorate.v1.Draft\"\xa1\x02\n\x05\x44raft\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05title\x18\x02 \x01(\t\x12\x17\n\x0f\x64\x65\x66inition_hash\x18\x03 \x01(\x0c\x12\x12\n\ndefinition\x18\x04 \x01(\x0c\x12\x10\n\x08warnings\x18\x05 \x03(\t\x12\x34\n\rwarning_codes\x18\x06 \x03(\x0b\x32\x1d.quorate.v1.Draft.WarningCode\x1a\x85\x01\n\x0bWarningCode\x12\x0c\n\x04\x63ode\x18\x01 \x01(\t\x12\x39\n\x06params\x18\x02 \x03(\x0b\x32).quorate.v1.Draft.WarningCode.ParamsEntry\x1a-\n\x0bParamsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\x14\n\x12ListFreezesRequest\">\n\x13ListFreezesResponse\x12\'\n\x07\x66reezes\x18\x01 \x03(\x0b\x32\x16.quorate.v1.RollFreeze\"T\n\nRollFreeze\x12\x13\n\x0b\x65lection_id\x18\x01 \x01(\x0c\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x11\n\tannounced\x18\x03 \x01(\x08\x12\x10\n\x08since_us\x18\x04 \x01(\x03\"\x1a\n\x18ListHeldElectionsRequest\"*\n\x19ListHeldElectionsResponse\x12\r\n\x05names\x18\x01 \x03(\t\"\x15\n\x13ListRestoresRequest\"C\n\x14ListRestoresResponse\x12+\n\x08restores\x18\x01 \x03(\x0b\x32\x19.quorate.v1.ListedRestore\"4\n\rListedRestore\x12\x0f\n\x07\x64\x61ta_us\x18\x01 \x01(\x03\x12\x12\n\nrestore_us\x18\x02 \x01(\x03\" \n\x10PutRecordRequest\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\"\x13\n\x11PutRecordResponse\"L\n\x15ListPaperMarksRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"W\n\x16ListPaperMarksResponse\x12$\n\x05marks\x18\x01 \x03(\x0b\x32\x15.quorate.v1.PaperMark\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"v\n\tPaperMark\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0e\n\x06member\x18\x02 \x01(\x04\x12\x0e\n\x06weight\x18\x03 \x01(\x04\x12\x0b\n\x03key\x18\x04 \x01(\x0c\x12\r\n\x05\x61t_us\x18\x05 \x01(\x03\x12\x0c\n\x04late\x18\x06 \x01(\x08\x12\x0f\n\x07\x63ounted\x18\x07 \x01(\x08*\xf8\x0f\n\nActOutcome\x12\x1b\n\x17\x41\x43T_OUTCOME_UNSPECIFIED\x10\x00\x12\x14\n\x10\x41\x43T_OUTCOME_DONE\x10\x01\x12\x18\n\x14\x41\x43T_OUTCOME_ANNULLED\x10\x02\x12\x18\n\x14\x41\x43T_OUTCOME_ID_TAKEN\x10\x03\x12\x18\n\x14\x41\x43T_OUTCOME_LOG_FULL\x10\x04\x12\"\n\x1e\x41\x43T_OUTCOME_ELECTION_NOT_FOUND\x10\x05\x12!\n\x1d\x41\x43T_OUTCOME_ELECTION_ANNULLED\x10\x06\x12\x1f\n\x1b\x41\x43T_OUTCOME_ELECTION_CLOSED\x10\x07\x12\x1d\n\x19\x41\x43T_OUTCOME_ELECTION_OPEN\x10\x08\x12\x1b\n\x17\x41\x43T_OUTCOME_NOT_BY_HAND\x10\t\x12\x1a\n\x16\x41\x43T_OUTCOME_NAME_TAKEN\x10\n\x12\x1f\n\x1b\x41\x43T_OUTCOME_DRAFT_NOT_FOUND\x10\x0b\x12\x1d\n\x19\x41\x43T_OUTCOME_DRAFT_CHANGED\x10\x0c\x12\x1f\n\x1b\x41\x43T_OUTCOME_TOO_MANY_DRAFTS\x10\r\x12 \n\x1c\x41\x43T_OUTCOME_END_TIME_INVALID\x10\x0e\x12\x1f\n\x1b\x41\x43T_OUTCOME_END_TIME_PASSED\x10\x0f\x12\"\n\x1e\x41\x43T_OUTCOME_END_TIME_NOT_LATER\x10\x10\x12#\n\x1f\x41\x43T_OUTCOME_TOO_MANY_EXTENSIONS\x10\x11\x12\x1f\n\x1b\x41\x43T_OUTCOME_VOTER_NOT_FOUND\x10\x12\x12\"\n\x1e\x41\x43T_OUTCOME_TOO_MANY_ELECTIONS\x10\x13\x12\x1d\n\x19\x41\x43T_OUTCOME_TOO_MUCH_TEXT\x10\x14\x12\x1c\n\x18\x41\x43T_OUTCOME_ROLL_DIFFERS\x10\x15\x12\x1b\n\x17\x41\x43T_OUTCOME_ACT_REFUSED\x10\x16\x12\"\n\x1e\x41\x43T_OUTCOME_QUESTION_NOT_FOUND\x10\x17\x12\x1f\n\x1b\x41\x43T_OUTCOME_NOT_A_CANDIDATE\x10\x18\x12!\n\x1d\x41\x43T_OUTCOME_ALREADY_WITHDRAWN\x10\x19\x12\x18\n\x14\x41\x43T_OUTCOME_NOT_TIED\x10\x1a\x12\"\n\x1e\x41\x43T_OUTCOME_CASTING_VOTE_GIVEN\x10\x1b\x12!\n\x1d\x41\x43T_OUTCOME_MEETING_NOT_FOUND\x10\x1c\x12 \n\x1c\x41\x43T_OUTCOME_MEETING_NOT_OPEN\x10\x1d\x12\x1d\n\x19\x41\x43T_OUTCOME_MEETING_ENDED\x10\x1e\x12\x1e\n\x1a\x41\x43T_OUTCOME_MEETING_IN_USE\x10\x1f\x12\x1b\n\x17\x41\x43T_OUTCOME_VOTE_OPENED\x10 \x12!\n\x1d\x41\x43T_OUTCOME_ANOTHER_VOTE_OPEN\x10!\x12\"\n\x1e\x41\x43T_OUTCOME_ATTENDANCE_DIFFERS\x10\"\x12\x1f\n\x1b\x41\x43T_OUTCOME_NOBODY_ENTITLED\x10#\x12\x1c\n\x18\x41\x43T_OUTCOME_NOT_A_MEMBER\x10$\x12\x1b\n\x17\x41\x43T_OUTCOME_PROXY_LIMIT\x10%\x12\x1b\n\x17\x41\x43T_OUTCOME_PROXY_CHAIN\x10&\x12\x1c\n\x18\x41\x43T_OUTCOME_PROXY_EXISTS\x10\'\x12\x1f\n\x1b\x41\x43T_OUTCOME_PROXY_NOT_FOUND\x10(\x12\x1c\n\x18\x41\x43T_OUTCOME_CARD_INVALID\x10)\x12\x1c\n\x18\x41\x43T_OUTCOME_MEETING_FULL\x10*\x12!\n\x1d\x41\x43T_OUTCOME_VOTER_IN_ELECTION\x10\x32\x12\x1e\n\x1a\x41\x43T_OUTCOME_ON_SIGNED_ROLL\x10\x33\x12 \n\x1c\x41\x43T_OUTCOME_ELECTION_DELETED\x10<\x12\x19\n\x15\x41\x43T_OUTCOME_NOT_FINAL\x10=\x12#\n\x1f\x41\x43T_OUTCOME_AWAITS_CASTING_VOTE\x10>\x12!\n\x1d\x41\x43T_OUTCOME_MEETING_NOT_ENDED\x10?\x12 \n\x1c\x41\x43T_OUTCOME_RESULT_TOO_LARGE\x10@\x12 \n\x1c\x41\x43T_OUTCOME_TOO_MANY_NOTICES\x10\x46\x12\x1c\n\x18\x41\x43T_OUTCOME_HAS_NOT_CAST\x10G\x12 \n\x1c\x41\x43T_OUTCOME_ALREADY_DISPUTED\x10H\x12\x18\n\x14\x41\x43T_OUTCOME_NO_PAPER\x10P\x12\x18\n\x14\x41\x43T_OUTCOME_HAS_CAST\x10Q\x12\x1e\n\x1a\x41\x43T_OUTCOME_ALREADY_MARKED\x10R\x12\x1c\n\x18\x41\x43T_OUTCOME_HAS_OWN_KEYS\x10S\x12\x1c\n\x18\x41\x43T_OUTCOME_NOT_ENTITLED\x10T\x12\x1f\n\x1b\x41\x43T_OUTCOME_TOO_MANY_PAPERS\x10U\x12\x1d\n\x19\x41\x43T_OUTCOME_PAPERS_DIFFER\x10V\x12\x1c\n\x18\x41\x43T_OUTCOME_VOTE_INVALID\x10W\x12\x1e\n\x1a\x41\x43T_OUTCOME_TOO_MANY_HANDS\x10X\x12!\n\x1d\x41\x43T_OUTCOME_ELECTION_NOT_OPEN\x10Y\x12\x1e\n\x1a\x41\x43T_OUTCOME_TOO_MANY_MARKS\x10Z2\xd5\x05\n\rOfficeService\x12\x36\n\x03\x41\x63t\x12\x16.quorate.v1.ActRequest\x1a\x17.quorate.v1.ActResponse\x12N\n\x0bListActions\x12\x1e.quorate.v1.ListActionsRequest\x1a\x1f.quorate.v1.ListActionsResponse\x12K\n\nListDrafts\x12\x1d.quorate.v1.ListDraftsRequest\x1a\x1e.quorate.v1.ListDraftsResponse\x12\x45\n\x08GetDraft\x12\x1b.quorate.v1.GetDraftRequest\x1a\x1c.quorate.v1.GetDraftResponse\x12N\n\x0bListFreezes\x12\x1e.quorate.v1.ListFreezesRequest\x1a\x1f.quorate.v1.ListFreezesResponse\x12`\n\x11ListHeldElections\x12$.quorate.v1.ListHeldElectionsRequest\x1a%.quorate.v1.ListHeldElectionsResponse\x12Q\n\x0cListRestores\x12\x1f.quorate.v1.ListRestoresRequest\x1a .quorate.v1.ListRestoresResponse\x12J\n\tPutRecord\x12\x1c.quorate.v1.PutRecordRequest\x1a\x1d.quorate.v1.PutRecordResponse(\x01\x12W\n\x0eListPaperMarks\x12!.quorate.v1.ListPaperMarksRequest\x1a\".quorate.v1.ListPaperMarksResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -34,54 +33,56 @@ if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
   _globals['_DRAFT_WARNINGCODE_PARAMSENTRY']._loaded_options = None
   _globals['_DRAFT_WARNINGCODE_PARAMSENTRY']._serialized_options = b'8\001'
-  _globals['_ACTOUTCOME']._serialized_start=1759
-  _globals['_ACTOUTCOME']._serialized_end=3799
-  _globals['_ACTREQUEST']._serialized_start=79
-  _globals['_ACTREQUEST']._serialized_end=209
-  _globals['_ACTRESPONSE']._serialized_start=212
-  _globals['_ACTRESPONSE']._serialized_end=389
-  _globals['_LISTACTIONSREQUEST']._serialized_start=391
-  _globals['_LISTACTIONSREQUEST']._serialized_end=450
-  _globals['_LISTACTIONSRESPONSE']._serialized_start=452
-  _globals['_LISTACTIONSRESPONSE']._serialized_end=563
-  _globals['_LISTDRAFTSREQUEST']._serialized_start=565
-  _globals['_LISTDRAFTSREQUEST']._serialized_end=623
-  _globals['_LISTDRAFTSRESPONSE']._serialized_start=625
-  _globals['_LISTDRAFTSRESPONSE']._serialized_end=705
-  _globals['_GETDRAFTREQUEST']._serialized_start=707
-  _globals['_GETDRAFTREQUEST']._serialized_end=738
-  _globals['_GETDRAFTRESPONSE']._serialized_start=740
-  _globals['_GETDRAFTRESPONSE']._serialized_end=792
-  _globals['_DRAFT']._serialized_start=795
-  _globals['_DRAFT']._serialized_end=1084
-  _globals['_DRAFT_WARNINGCODE']._serialized_start=951
-  _globals['_DRAFT_WARNINGCODE']._serialized_end=1084
-  _globals['_DRAFT_WARNINGCODE_PARAMSENTRY']._serialized_start=1039
-  _globals['_DRAFT_WARNINGCODE_PARAMSENTRY']._serialized_end=1084
-  _globals['_LISTFREEZESREQUEST']._serialized_start=1086
-  _globals['_LISTFREEZESREQUEST']._serialized_end=1106
-  _globals['_LISTFREEZESRESPONSE']._serialized_start=1108
-  _globals['_LISTFREEZESRESPONSE']._serialized_end=1170
-  _globals['_ROLLFREEZE']._serialized_start=1172
-  _globals['_ROLLFREEZE']._serialized_end=1256
-  _globals['_LISTHELDELECTIONSREQUEST']._serialized_start=1258
-  _globals['_LISTHELDELECTIONSREQUEST']._serialized_end=1284
-  _globals['_LISTHELDELECTIONSRESPONSE']._serialized_start=1286
-  _globals['_LISTHELDELECTIONSRESPONSE']._serialized_end=1328
-  _globals['_LISTRESTORESREQUEST']._serialized_start=1330
-  _globals['_LISTRESTORESREQUEST']._serialized_end=1351
-  _globals['_LISTRESTORESRESPONSE']._serialized_start=1353
-  _globals['_LISTRESTORESRESPONSE']._serialized_end=1414
-  _globals['_PUTRECORDREQUEST']._serialized_start=1416
-  _globals['_PUTRECORDREQUEST']._serialized_end=1448
-  _globals['_PUTRECORDRESPONSE']._serialized_start=1450
-  _globals['_PUTRECORDRESPONSE']._serialized_end=1469
-  _globals['_LISTPAPERMARKSREQUEST']._serialized_start=1471
-  _globals['_LISTPAPERMARKSREQUEST']._serialized_end=1547
-  _globals['_LISTPAPERMARKSRESPONSE']._serialized_start=1549
-  _globals['_LISTPAPERMARKSRESPONSE']._serialized_end=1636
-  _globals['_PAPERMARK']._serialized_start=1638
-  _globals['_PAPERMARK']._serialized_end=1756
-  _globals['_OFFICESERVICE']._serialized_start=3802
-  _globals['_OFFICESERVICE']._serialized_end=4527
+  _globals['_ACTOUTCOME']._serialized_start=1786
+  _globals['_ACTOUTCOME']._serialized_end=3826
+  _globals['_ACTREQUEST']._serialized_start=46
+  _globals['_ACTREQUEST']._serialized_end=176
+  _globals['_ACTRESPONSE']._serialized_start=179
+  _globals['_ACTRESPONSE']._serialized_end=356
+  _globals['_LISTACTIONSREQUEST']._serialized_start=358
+  _globals['_LISTACTIONSREQUEST']._serialized_end=417
+  _globals['_LISTACTIONSRESPONSE']._serialized_start=419
+  _globals['_LISTACTIONSRESPONSE']._serialized_end=530
+  _globals['_LISTDRAFTSREQUEST']._serialized_start=532
+  _globals['_LISTDRAFTSREQUEST']._serialized_end=590
+  _globals['_LISTDRAFTSRESPONSE']._serialized_start=592
+  _globals['_LISTDRAFTSRESPONSE']._serialized_end=672
+  _globals['_GETDRAFTREQUEST']._serialized_start=674
+  _globals['_GETDRAFTREQUEST']._serialized_end=705
+  _globals['_GETDRAFTRESPONSE']._serialized_start=707
+  _globals['_GETDRAFTRESPONSE']._serialized_end=759
+  _globals['_DRAFT']._serialized_start=762
+  _globals['_DRAFT']._serialized_end=1051
+  _globals['_DRAFT_WARNINGCODE']._serialized_start=918
+  _globals['_DRAFT_WARNINGCODE']._serialized_end=1051
+  _globals['_DRAFT_WARNINGCODE_PARAMSENTRY']._serialized_start=1006
+  _globals['_DRAFT_WARNINGCODE_PARAMSENTRY']._serialized_end=1051
+  _globals['_LISTFREEZESREQUEST']._serialized_start=1053
+  _globals['_LISTFREEZESREQUEST']._serialized_end=1073
+  _globals['_LISTFREEZESRESPONSE']._serialized_start=1075
+  _globals['_LISTFREEZESRESPONSE']._serialized_end=1137
+  _globals['_ROLLFREEZE']._serialized_start=1139
+  _globals['_ROLLFREEZE']._serialized_end=1223
+  _globals['_LISTHELDELECTIONSREQUEST']._serialized_start=1225
+  _globals['_LISTHELDELECTIONSREQUEST']._serialized_end=1251
+  _globals['_LISTHELDELECTIONSRESPONSE']._serialized_start=1253
+  _globals['_LISTHELDELECTIONSRESPONSE']._serialized_end=1295
+  _globals['_LISTRESTORESREQUEST']._serialized_start=1297
+  _globals['_LISTRESTORESREQUEST']._serialized_end=1318
+  _globals['_LISTRESTORESRESPONSE']._serialized_start=1320
+  _globals['_LISTRESTORESRESPONSE']._serialized_end=1387
+  _globals['_LISTEDRESTORE']._serialized_start=1389
+  _globals['_LISTEDRESTORE']._serialized_end=1441
+  _globals['_PUTRECORDREQUEST']._serialized_start=1443
+  _globals['_PUTRECORDREQUEST']._serialized_end=1475
+  _globals['_PUTRECORDRESPONSE']._serialized_start=1477
+  _globals['_PUTRECORDRESPONSE']._serialized_end=1496
+  _globals['_LISTPAPERMARKSREQUEST']._serialized_start=1498
+  _globals['_LISTPAPERMARKSREQUEST']._serialized_end=1574
+  _globals['_LISTPAPERMARKSRESPONSE']._serialized_start=1576
+  _globals['_LISTPAPERMARKSRESPONSE']._serialized_end=1663
+  _globals['_PAPERMARK']._serialized_start=1665
+  _globals['_PAPERMARK']._serialized_end=1783
+  _globals['_OFFICESERVICE']._serialized_start=3829
+  _globals['_OFFICESERVICE']._serialized_end=4554
 # @@protoc_insertion_point(module_scope)

@@ -8,7 +8,6 @@ from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
-from quorate_proto.v1 import election_pb2 as _election_pb2
 import builtins as _builtins
 import sys
 import typing as _typing
@@ -717,13 +716,13 @@ class ListRestoresResponse(_message.Message):
 
     RESTORES_FIELD_NUMBER: _builtins.int
     @_builtins.property
-    def restores(self) -> _containers.RepeatedCompositeFieldContainer[_election_pb2.Restore]:
+    def restores(self) -> _containers.RepeatedCompositeFieldContainer[Global___ListedRestore]:
         """the latest 20, oldest first"""
 
     def __init__(
         self,
         *,
-        restores: _abc.Iterable[_election_pb2.Restore] | None = ...,
+        restores: _abc.Iterable[Global___ListedRestore] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
@@ -732,6 +731,30 @@ class ListRestoresResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ListRestoresResponse: _TypeAlias = ListRestoresResponse  # noqa: Y015
+
+@_typing.final
+class ListedRestore(_message.Message):
+    """The times of an election's Restore, in microseconds since 1970 UTC."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    DATA_US_FIELD_NUMBER: _builtins.int
+    RESTORE_US_FIELD_NUMBER: _builtins.int
+    data_us: _builtins.int
+    restore_us: _builtins.int
+    def __init__(
+        self,
+        *,
+        data_us: _builtins.int = ...,
+        restore_us: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["data_us", b"data_us", "restore_us", b"restore_us"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListedRestore: _TypeAlias = ListedRestore  # noqa: Y015
 
 @_typing.final
 class PutRecordRequest(_message.Message):
