@@ -96,7 +96,7 @@ class Post:
             text, subject = text_of(mail), str(mail["Subject"])
             if notice := re.fullmatch("(.*) votes on paper: (.*)", subject):
                 self._read_notice(address, *notice.groups())
-            if notice or subject.startswith("Count the paper ballots"):
+            if notice or subject.startswith(("Count the paper", "Paper ballots were not counted")):
                 continue
             readers = [
                 it
