@@ -7,8 +7,8 @@ import logging
 import os
 import socket
 import sys
-from collections.abc import Generator
-from contextlib import contextmanager, suppress
+from collections.abc import AsyncGenerator, Generator
+from contextlib import asynccontextmanager, contextmanager, suppress
 from pathlib import Path
 
 import uvicorn
@@ -64,7 +64,7 @@ def main(arguments: list[str] | None = None) -> int:
         connect=lambda: Client(client.profile),
     )
     config = uvicorn.Config(
-        make_desk(desk, key),
+        make_desk(desk, key, lambda _: _following_profile(desk)),
         ws="none",
         lifespan="on",
         log_config=None,
@@ -75,19 +75,19 @@ def main(arguments: list[str] | None = None) -> int:
         _browser(link, wanted=not args.no_browser),
         jobs.running(desk),
         suppress(KeyboardInterrupt),
-        asyncio.Runner(loop_factory=config.get_loop_factory()) as runner,
     ):
-        runner.run(_serve(uvicorn.Server(config), listener, desk))
+        uvicorn.Server(config).run(sockets=[listener])
     return 0
 
 
-async def _serve(server: uvicorn.Server, listener: socket.socket, desk: DeskSite) -> None:
-    """Serve the desk, which follows a renewed certificate and other changes of its profile."""
+@asynccontextmanager
+async def _following_profile(desk: DeskSite) -> AsyncGenerator[None]:
+    """Take up a renewed certificate and other changes of the desk's profile."""
     reloading = asyncio.create_task(
         reload_profile(desk.client, desk.settings.cluster, load_officer_profile)
     )
     try:
-        await server.serve(sockets=[listener])
+        yield
     finally:
         reloading.cancel()
 

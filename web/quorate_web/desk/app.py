@@ -4,6 +4,7 @@ from starlette.applications import Starlette
 from starlette.exceptions import HTTPException
 from starlette.middleware import Middleware
 from starlette.routing import Mount, Route
+from starlette.types import Lifespan
 
 from quorate_web.desk import auth
 from quorate_web.desk.auth import AuthMiddleware, DeskSecret
@@ -53,7 +54,9 @@ ROUTES = [
 ]
 
 
-def make_desk(desk: DeskSite, key: DeskSecret) -> Starlette:
+def make_desk(
+    desk: DeskSite, key: DeskSecret, lifespan: Lifespan[Starlette] | None = None
+) -> Starlette:
     """Return the local desk's application, protected by `key`."""
     app = Starlette(
         routes=[
@@ -71,6 +74,7 @@ def make_desk(desk: DeskSite, key: DeskSecret) -> Starlette:
             Middleware(ErrorMiddleware),
         ],
         exception_handlers={HTTPException: http_error},
+        lifespan=lifespan,
     )
     app.state.site = desk
     app.state.key = key
