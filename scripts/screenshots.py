@@ -225,7 +225,7 @@ def open_election(desk: Page) -> None:
     desk.click("summary:text-is('Quorum')")
     desk.fill("#quorum", "1/2")
     desk.check("[name=sealed][value=no]")
-    desk.wait_for_selector("#paper >> text=Cyn Cole")
+    desk.wait_for_selector("#ballot-preview >> text=Cyn Cole")
     save(desk, "desk-form", whole=False)
     press(desk, ".save button")
     save(desk, "desk-draft")

@@ -52,6 +52,7 @@ def test_the_desk_keeps_shares_paper_and_both_majorities(desk):
     page.fill("[name='q0.text']", "Repair the roof?")
     page.check("[name=sealed][value=no]")
     page.check("[name=weighted][value=no]")
+    expect(page.locator("#ballot-preview")).to_contain_text("Repair the roof?")
     expect(page.locator("#paper_days")).to_be_hidden()
     page.check("#paper")
     page.fill("#paper_days", "91")

@@ -109,7 +109,9 @@ def _drafting(window: Window, name: str) -> Iterator[str]:
     texts = {"title": name, "q0.text": "Who?", "q0.choices": "Ann\nBen\nCyn", "q0.seats": "2"}
     for field, text in texts.items():
         page.fill(f"[name='{field}']", text)
-    page.wait_for_selector("#paper .hint >> text=/\\b2 (seats|Sitze|Plätze)/")  # as she types
+    page.wait_for_selector(
+        "#ballot-preview .hint >> text=/\\b2 (seats|Sitze|Plätze)/"
+    )  # as she types
     window.press("button[value=add-motion]")
     page.wait_for_selector("[name='q1.text']:focus")  # she keeps her place
     page.fill("[name='q1.text']", "Raise the fee?")

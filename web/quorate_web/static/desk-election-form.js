@@ -11,8 +11,8 @@ let latest = 0;
 async function updatePreview() {
   const request = ++latest;
   const fields = new URLSearchParams([...new FormData(form)].filter(([, value]) => typeof value === "string"));
-  const paper = (await loadPage("/draft/preview", fields))?.getElementById("paper");
-  if (paper && request === latest) document.getElementById("paper").replaceWith(paper);
+  const paper = (await loadPage("/draft/preview", fields))?.getElementById("ballot-preview");
+  if (paper && request === latest) document.getElementById("ballot-preview").replaceWith(paper);
 }
 
 function showRulesForSecrecy() {
