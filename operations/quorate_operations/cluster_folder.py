@@ -24,7 +24,7 @@ from quorate_common.files.staging import NewContent, replace_together, staging_f
 PROFILE = "cluster.toml"
 WEB_SETTINGS = "web.toml"
 LAN_SETTINGS = "web-lan.toml"
-"""The settings of the web server for a hall. Each `quorate start --lan` writes them anew."""
+"""The settings of the web server for a hall. Each `quorate start --lan` rewrites them."""
 OFF_SITE = "off-site"
 """Holds the target to which `quorate start` copies backups, with its password."""
 DESK_LINK = "desk.link"

@@ -153,7 +153,7 @@ class Watch:
 
     def _ask_nodes(self) -> Sequence[NodeStatus] | None:
         try:
-            profile = Profile.load(self._of.cluster)  # anew, for renewed certificates
+            profile = Profile.load(self._of.cluster)  # again, for renewed certificates
             with Client(profile, timeout_s=STATUS_TIMEOUT_S) as client:
                 first = client.cluster_status()
             return cross_check(profile, first, Client.cluster_status, lambda it: it.nodes).nodes
@@ -212,7 +212,7 @@ class Watch:
             self._of.mail.note_probe(_login_problem(mailer))
 
     def _fetch(self) -> None:
-        """Read what other desks have mailed. What they have seen ending must be seen anew."""
+        """Read what other desks have mailed. What they have seen ending must be seen again."""
         if not sharing.is_shared(self._folder):
             return
         before = self._history.ongoing

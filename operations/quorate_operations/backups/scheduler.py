@@ -2,7 +2,7 @@
 
 Rule 1: a backup is made at the start, after each interval, when the forgetting counter has risen,
 and when a node has a receipt key that the last backup lacks.
-Rule 2: no failure ends the schedule. The cluster's folder is read anew for each backup, so renewed
+Rule 2: no failure ends the schedule. The cluster's folder is reread for each backup, so renewed
 certificates and a new profile need no restart.
 Rule 3: making, copying and reporting are separate tasks, so a slow target delays nothing else.
 Rule 4: of several schedulers, the one with the greatest name whose copying works does it. The nodes
@@ -153,7 +153,7 @@ class _Run:
             with suppress(TimeoutError):
                 async with asyncio.timeout(REPORT_POLLS * self._scheduler.poll_s):
                     await self._has_changed.wait()
-            await cluster.client.cluster_status()  # fails if the client must be made anew
+            await cluster.client.cluster_status()  # fails if the client must be recreated
 
     async def keep_copying(self, copier: Copier, cluster: Connection) -> None:
         await self._has_tried.wait()
