@@ -11,7 +11,7 @@ from support.terminal import Typist
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-QUICKSTART = Path(__file__).parents[2] / "docs/quickstart.md"
+QUICKSTART = Path(__file__).parents[2] / "docs/quickstart-terminal.md"
 PROMPTS = [f"[{status}]> " for status in range(256)]
 ANSWERS = {"your choice (1 to 2): ": "1", "cast it? ": "yes"}
 SCRIPT = f"""#!{sys.executable}
@@ -23,7 +23,7 @@ sys.exit(main())
 
 def tour() -> list[str]:
     """Return the lines that the page tells you to paste."""
-    page = QUICKSTART.read_text().partition("## On the command line")[2]
+    page = QUICKSTART.read_text()
     blocks: list[str] = re.findall(r"^```\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
     return "".join(blocks).splitlines()
 
