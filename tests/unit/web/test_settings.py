@@ -9,7 +9,7 @@ from quorate_client.errors import LocalError
 from quorate_web.__main__ import main
 from quorate_web.server.settings import ServerLimits, load_settings
 
-GUIDE = Path(__file__).parents[3] / "docs/operations/web-server.md"
+GUIDE = Path(__file__).parents[3] / "docs/reference/limits.md"
 
 
 @pytest.mark.parametrize(
