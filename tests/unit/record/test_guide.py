@@ -13,7 +13,7 @@ from support.sealed.people import public, seed
 from support.tampering import packed
 
 ROOT = Path(__file__).parents[3]
-GUIDE = (ROOT / "docs/guides/auditors.md").read_text()
+GUIDE = (ROOT / "docs/guides/terminal/audit.md").read_text()
 E = trust.vectors()["E_printed"]
 RECORD = "tests/support/trust/tiny.qrecord"
 

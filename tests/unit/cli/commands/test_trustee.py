@@ -146,7 +146,7 @@ def test_an_error_is_one_line(papers: Path, terminal: Terminal) -> None:
 
 
 def test_the_guide_names_commands_and_options_that_there_are(terminal: Terminal) -> None:
-    guide = (Path(__file__).parents[4] / "docs/guides/trustees.md").read_text()
+    guide = (Path(__file__).parents[4] / "docs/guides/terminal/trustees.md").read_text()
     shown = re.findall(r"quorate trustee ([a-z-]+)([^`\n]*)", guide)
     assert {command for command, _ in shown} == {
         *("new", "accept", "check", "open", "give-share", "have-key", "stand-in", "destroy"),
