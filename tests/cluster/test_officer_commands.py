@@ -1,4 +1,4 @@
-"""Officers' commands on a real node, starting with those in docs/guides/officers.md."""
+"""Officers' commands on a real node, starting with those in docs/guides/terminal/election.md."""
 
 import re
 import shlex
@@ -17,7 +17,7 @@ from support.terminal import Typist, command_in
 
 pytestmark = pytest.mark.cluster
 
-GUIDE = (Path(__file__).parents[2] / "docs/guides/officers.md").read_text()
+GUIDE = (Path(__file__).parents[2] / "docs/guides/terminal/election.md").read_text()
 SOUP = ("--group", "members", "--choice", "soup", "--choice", "pie")
 LATER, LATEST = "2090-01-01T00:00:00Z", "2091-01-01T00:00:00Z"
 
