@@ -1,4 +1,4 @@
-"""docs/operations/move.md, as written: from a laptop to a server, and the loss of that server.
+"""move.md and lost-server.md, as written: from a laptop to a server, and the loss of that server.
 
 The tests run in order. The network's desk is the laptop, and also has Pebble and an SFTP server.
 """
@@ -241,9 +241,9 @@ def test_one_command_brings_a_lost_server_back(club: Club, officer: HostedOffice
     club.network.destroy(club.hosts["n1"])
     club.rent("second.example.org")
     club.point(SITE, DESK)
-    forget = re.findall("ssh-keygen .*", club.move("If the server is lost", fails=True))[0]
+    forget = re.findall("ssh-keygen .*", club.move("Restore a moved server", fails=True))[0]
     assert "add --restore" in club.move("Move your folder", fails=True, before=forget)
-    told = club.move("If the server is lost", before="unset QUORATE_BACKUP_OFF_SITE")
+    told = club.move("Restore a moved server", before="unset QUORATE_BACKUP_OFF_SITE")
     print(told)  # noqa: T201
     assert "annulled: secret" in told
     assert "no backup has left" not in told

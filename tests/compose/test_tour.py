@@ -12,6 +12,7 @@ import ssl
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from textwrap import dedent
 from urllib.parse import parse_qs, urlsplit
 from urllib.request import urlopen
 
@@ -42,22 +43,24 @@ SITE, DESK, PORTAL = f"https://{DOMAIN}", f"https://desk.{DOMAIN}", f"members.{D
 TITLE = "Treasurer"
 MEMBERS = b"name,email\nZoe Adler,zoe@example.org\nTom Berg,tom@example.org\nMia Cole,\n"
 SERVERS = (*WEB, "desk", "backups")
+GUIDES = ("one-server.md", "compose-maintenance.md", "emergencies/lost-server.md")
 
 expect.set_options(timeout=TIMEOUT_MS)
 
 
 def blocks(guide: str) -> list[str]:
-    return (ROOT / "docs/operations" / guide).read_text().split("```")[1::2]
+    text = (ROOT / "docs/operations" / guide).read_text()
+    return [dedent(each) for each in text.split("```")[1::2]]
 
 
-def block(words: str, guide: str = "docker-compose.md") -> str:
+def block(words: str) -> str:
     """Return the one block of commands that has these words."""
-    [found] = [each for each in blocks(guide) if words in each]
+    [found] = [each for guide in GUIDES for each in blocks(guide) if words in each]
     return found
 
 
 def tour() -> str:
-    """Return the commands of "Hold an election"."""
+    """Return the commands from "Start the containers" to "Take it down"."""
     every = "".join(blocks("docker-compose.md"))
     return every[: every.index(DOWN) + len(DOWN)]
 
@@ -180,7 +183,7 @@ def link(project: Project, tmp_path_factory):
             "QUORATE_DOMAIN": DOMAIN,
             "QUORATE_PORTAL_DOMAIN": PORTAL,
         }
-        commands = block("QUORATE_DOMAIN=", "going-public.md").split(">> .env\n")[1]
+        commands = block("QUORATE_DOMAIN=").split(">> .env\n")[1]
         [printed] = re.findall(rf"{DESK}/\S+", paste(project, commands))
         project.wait_ready()
         for name in (DOMAIN, f"desk.{DOMAIN}", PORTAL):
@@ -304,7 +307,7 @@ def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_pro
     printed = paste(project, in_the_desk(project) + ending)
     assert re.search(r"Barbara\s+1\b.*Radia \(again\)\s+1\b", printed, re.DOTALL), printed
     docker("exec", project.container("backups"), "quorate", "backups", "run", "/backups", "--once")
-    paste(project, block("> backup.key", "going-public.md") + block("> backups.tar"))
+    paste(project, block("> backup.key") + block("> backups.tar"))
     officers = officers_in(project, "desk", "/home/quorate")
     paste(project, DOWN)
     assert not project.containers()

@@ -8,6 +8,7 @@ import sys
 from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
+from textwrap import dedent
 
 import httpx2
 
@@ -50,12 +51,17 @@ def why_not(*more: str) -> str:
 
 def commands(heading: str) -> str:
     """Return the commands below a heading, which must occur once in the operations guides."""
-    pages = (page for page in GUIDES.glob("*.md") if page.name != "docker-compose.md")
-    sections = re.split(r"^#+ ", "".join(map(Path.read_text, pages)), flags=re.MULTILINE)
+    pages = "".join(map(Path.read_text, GUIDES.rglob("*.md")))
+    sections = re.split(r"^#+ ", pages, flags=re.MULTILINE)
     below = (each for each in sections if each.startswith(f"{heading}\n"))
-    blocks = (re.findall(r"^```\n(.*?)^```$", each, re.MULTILINE | re.DOTALL) for each in below)
-    [found] = filter(None, blocks)
-    return "".join(found)
+    [found] = filter(None, map(_commands_in, below))
+    return found
+
+
+def _commands_in(section: str) -> str:
+    """Return the blocks that name no language, also those that are indented in a list."""
+    blocks = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", section, re.MULTILINE | re.DOTALL)
+    return "".join(dedent(block) for language, block in blocks if not language)
 
 
 class Servers:

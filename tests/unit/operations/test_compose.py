@@ -516,7 +516,7 @@ def test_the_compose_files_init_service_matches_the_override_template() -> None:
 @pytest.mark.parametrize("name", ["BASE_IMAGE", "CADDY_IMAGE"])
 def test_the_manual_names_the_dockerfiles_default_images(name: str) -> None:
     (image,) = re.findall(rf"ARG DEFAULT_{name}=(.+)", DOCKERFILE)
-    manual = (ROOT / "docs/operations/docker-compose.md").read_text()
+    manual = (ROOT / "docs/reference/deployment.md").read_text()
     assert re.search(rf"^\| `{name}` .*`{re.escape(image)}`", manual, re.MULTILINE)
     assert f"{name}: ${{{name}:-}}\n" in COMPOSE  # a default here would look like one's own image
 
