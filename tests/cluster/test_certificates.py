@@ -43,7 +43,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 KEY = Ed25519PrivateKey.generate()
 LEAF_LIFE = dt.timedelta(days=825)
-GUIDE = Path(__file__).parents[2] / "docs/operations/certificates.md"
+GUIDES = Path(__file__).parents[2] / "docs/operations"
 
 
 def now() -> dt.datetime:
@@ -256,10 +256,11 @@ def test_a_certificate_that_has_expired_is_said_to_have_and_is_renewed_without_a
 
 
 def chapter() -> list[str]:
-    """Return the commands of the guide."""
-    text = GUIDE.read_text()
-    blocks: list[str] = re.findall(r"^```\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)
-    return "".join(blocks).splitlines()
+    """Return the commands of the guide, with those for a stolen key before the change of CA."""
+    before, after = (GUIDES / "certificates.md").read_text().split("\n## Replace the CA\n")
+    text = before + (GUIDES / "emergencies/stolen-key.md").read_text() + after
+    blocks: list[str] = re.findall(r"^ *```\n(.*?)^ *```$", text, re.MULTILINE | re.DOTALL)
+    return [line.strip() for line in "".join(blocks).splitlines()]
 
 
 def type_line(line: str, folder: Path) -> None:

@@ -21,7 +21,10 @@ from support.pages.web_server import WebServer, vote_on_page, wait_ready
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-GUIDE = Path(__file__).parents[2] / "docs/operations/membership.md"
+GUIDES = [
+    Path(__file__).parents[2] / "docs/operations" / page
+    for page in ("membership.md", "emergencies/lost-node.md")
+]
 EXIT_REMOVED = 72
 BETWEEN = 30  # ballots answered before the next change
 
@@ -188,7 +191,7 @@ def test_the_guides_commands_do_what_it_says(
 
     def follow(heading: str) -> str:
         """Type what the guide has below a heading, for machines that are all this one."""
-        _, _, section = GUIDE.read_text().partition(f"\n{heading}\n")
+        _, _, section = "".join(map(Path.read_text, GUIDES)).partition(f"\n{heading}\n")
         section = section.partition("\n#")[0]
         [typed] = re.findall(r"^```\nquorate (.*?)\n```$", section, re.MULTILINE)
         port = free_ports(3)
@@ -200,7 +203,7 @@ def test_the_guides_commands_do_what_it_says(
         GrowingCluster(tmp_path / "c", nodes=3) as cluster,
         WebServer(tmp_path / "web", cluster.folder) as web,
     ):
-        assert "3 members: one may fail" in follow("## List the members")
+        assert "3 members: one may fail" in follow("## List the nodes")
         assert "4 members: one may fail; add a fifth" in follow("## Add a node")
         cluster.start("n4")
         eventually(lambda: _members(cluster)["n4"], "n4 votes")

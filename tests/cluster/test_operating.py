@@ -425,7 +425,7 @@ systemctl start quorate-node@{name}
 @pytest.mark.usefixtures("held")
 def test_a_backup_is_tried_beside_the_cluster_that_runs(servers: Servers) -> None:
     assert "monday.backup is intact" in servers.follow("Make a backup")
-    restored, asked = commands("Restore a backup").split("\n", 1)
+    restored, asked = commands("Practise a restore").split("\n", 1)
     assert "the old cluster has no ballot, election or voter that came after" in servers.type(
         restored
     )
@@ -486,7 +486,8 @@ def test_one_backup_and_its_key_bring_back_the_cluster_and_both_desks(
 systemctl stop quorate-node@{node} quorate-web quorate-desk quorate-backup
 rm -rf /var/lib/quorate{{,-web,-desk,-backup}}/* /etc/default/quorate-*
 """)
-    told = servers.type(servers.with_hosts(commands("Restore three servers")))
+    restore = commands("Restore three servers").replace(" off-site ", " newest.zip.age ")
+    told = servers.type(servers.with_hosts(restore))
     assert "quorate desk resume" in told
     officer.sign_in()
     assert "The invitations are sent" in officer.open("/mail?election=agm")

@@ -3,6 +3,7 @@
 import configparser
 import re
 import subprocess
+import textwrap
 from importlib import resources
 from pathlib import Path
 
@@ -16,6 +17,7 @@ from support.monitoring import DEPLOY, NEEDED, PROGRAMS, dashboard_expressions
 
 RULES = DEPLOY / "prometheus/quorate.rules.yml"
 GUIDE = Path(__file__).parents[2] / "docs/operations/monitoring.md"
+ALERTS = Path(__file__).parents[2] / "docs/reference/monitoring.md"
 
 
 @pytest.mark.skipif(not PROGRAMS, reason=NEEDED)
@@ -37,7 +39,7 @@ def test_the_alerts_are_valid_and_come_when_they_should(check: tuple[str, ...]) 
 
 def test_each_alert_is_tried_out_and_the_guide_says_what_to_do() -> None:
     alerts = re.findall(r"alert: (\w+)", RULES.read_text())
-    tried, guide = (RULES.parent / "quorate.rules.test.yml").read_text(), GUIDE.read_text()
+    tried, guide = (RULES.parent / "quorate.rules.test.yml").read_text(), ALERTS.read_text()
     assert alerts
     assert [alert for alert in alerts if alert not in tried] == []
     assert [alert for alert in alerts if f"`{alert}`" not in guide] == []
@@ -46,7 +48,8 @@ def test_each_alert_is_tried_out_and_the_guide_says_what_to_do() -> None:
 def test_a_node_takes_the_settings_that_the_guide_shows(tmp_path: Path) -> None:
     provision(tmp_path / "c", plan_cluster(nodes=1, client_port=7401))
     file = tmp_path / "c/nodes/n1/node.toml"
-    blocks = re.findall(r"^```\n(.*?)^```$", GUIDE.read_text(), re.MULTILINE | re.DOTALL)
+    blocks = re.findall(r"^ *```\n(.*?)^ *```$", GUIDE.read_text(), re.MULTILINE | re.DOTALL)
+    blocks = [textwrap.dedent(block) for block in blocks]
     (logs,) = (block for block in blocks if block.startswith("log_level"))
     listens = [block for block in blocks if block.startswith("[listen]\nmetrics")]
     assert len(listens) == 2
