@@ -1,0 +1,48 @@
+"""The exercise's vote creator: log in, and create an election."""
+
+import argparse
+import time
+
+from google.protobuf.timestamp_pb2 import Timestamp
+
+from course import Cluster, load_or_register, log_in, report, run
+from quorate_proto import voting_pb2 as voting
+
+CREATE_ELECTION = {
+    0: "election created successfully",
+    1: "invalid authentication token",
+    2: "missing groups or choices",
+    3: "another error, such as an election name that is taken",
+}
+
+
+def main() -> int:
+    """Return 0 if the election was created."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("name", help="your name as a voter")
+    parser.add_argument("election", help="the name of the new election")
+    parser.add_argument("choices", nargs="*", help="the choices on the ballot")
+    parser.add_argument("--group", default="students", help="who may vote (default: students)")
+    parser.add_argument("--seconds", type=int, default=60, help="time to vote (default: 60)")
+    args = parser.parse_args()
+
+    cluster = Cluster()
+    key = load_or_register(cluster, args.name, args.group)
+    token = log_in(cluster, args.name, key)
+    election = voting.Election(
+        name=args.election,
+        groups=[args.group],
+        choices=args.choices,
+        end_date=Timestamp(seconds=int(time.time()) + args.seconds),
+        token=token,
+    )
+    status = cluster.call(lambda stub: stub.CreateElection, election)
+    report("CreateElection", status.code, CREATE_ELECTION)
+    if status.code != 0:
+        return 1
+    print(f"Voting ends at {time.strftime('%X', time.localtime(election.end_date.seconds))}.")
+    return 0
+
+
+if __name__ == "__main__":
+    run(main)
