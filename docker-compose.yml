@@ -1,6 +1,6 @@
 # Quorate on one machine: three nodes, the voting site, the desk and scheduled backups.
 # With QUORATE_DOMAIN in `.env`, Caddy serves the site and the desk over HTTPS. Without it, only
-# this machine reaches them. See docs/operations/going-public.md and docker-compose.md beside it.
+# this machine reaches them. See docs/operations/one-server.md and docker-compose.md beside it.
 #
 # More nodes: `quorate compose --nodes 5 > docker-compose.override.yml`, which repeats the node
 # settings below. This file works with Compose 2 and newer, and with 1.29.
@@ -77,7 +77,7 @@ x-web: &web
   healthcheck: *health-check
   networks: [cluster, proxy]
   volumes: ["web:/web:ro", "organisation:/organisation:ro"]
-  tmpfs: ["/tmp:size=256m"]  # records of sealed elections: see docs/operations/web-server.md
+  tmpfs: ["/tmp:size=256m"]  # records of sealed elections
 
 # `init` checks these, and writes the addresses into /web/addresses.env. The services that
 # read that file get them too, so that Compose restarts those services after a change.

@@ -1,4 +1,4 @@
-# Alerts on a Quorate cluster. docs/operations/monitoring.md says what each means, and what to do.
+# Alerts on a Quorate cluster. docs/reference/monitoring.md says what each means, and what to do.
 #
 # severity: critical   ballots are not accepted, or soon will not be: act now
 #           warning    one more failure may cause an outage: act today

@@ -1,6 +1,6 @@
 """Version 0.1, as it is in the repository's history, becomes this one: node by node, under load.
 
-docs/operations/upgrading.md promises what is tried here.
+docs/reference/versions.md promises what is tried here.
 """
 
 import random

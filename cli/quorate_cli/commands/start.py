@@ -144,7 +144,7 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
             metavar="URL",
             callback=_public_url,
             help="Serve the voting site at this https address, through a reverse proxy on this "
-            "machine. It is remembered. See docs/operations/going-public.md.",
+            "machine. It is remembered. See docs/operations/own-computer.md.",
         ),
     ] = None,
     lan: Annotated[

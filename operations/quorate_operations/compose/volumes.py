@@ -62,7 +62,7 @@ from quorate_operations.recovery.recover import Restored, restore
 
 CLUSTER, NODE = "cluster", "node"
 """The folder names inside the volumes: NODE in a node's volume, CLUSTER in most others."""
-_GUIDE = "docs/operations/going-public.md"
+_GUIDE = "docs/operations/one-server.md"
 
 
 @dataclass(frozen=True, slots=True)

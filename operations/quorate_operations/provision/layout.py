@@ -51,7 +51,7 @@ def local_web_settings(plan: Plan) -> bytes | None:
     site_urls = "".join(f'    "http://127.0.0.1:{first + n}",\n' for n in range(servers))
     return f"""\
 # Settings of the voting site. `quorate start` and `quorate up --web` serve it on this machine.
-# docs/operations/going-public.md shows how to make the site reachable for others.
+# docs/operations/own-computer.md shows how to make the site reachable for others.
 cluster = "cluster.toml"
 listen = "127.0.0.1:{first}"
 site_urls = [

@@ -110,7 +110,7 @@ class NodeStatus(_message.Message):
     reads_format: _builtins.int
     """* the newest data format that it reads; 0: a version before 0.2, which reads 2"""
     format: _builtins.int
-    """* the newest enabled data format it knows of; see docs/operations/upgrading.md"""
+    """* the newest enabled data format it knows of; see docs/reference/versions.md"""
     receipt_key: _builtins.bytes
     """* Ed25519: definitions of sealed elections name it"""
     receipt_key_exported: _builtins.bool

@@ -566,7 +566,7 @@ class PutRollBatchRequest(_message.Message):
     @_builtins.property
     def acts(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
         """Each in canonical JSON (RFC 8785), at most 1,000 and 200 KiB of them. Bytes are base64url
-        without padding, a name is a salted hash (docs/guides/voter-roll.md):
+        without padding, a name is a salted hash (docs/reference/member-list.md):
           {"act":"add","ballot_key","group","login_key","name","number","weight"}
           {"act":"change","group","number","weight"}
           {"act":"reissue","ballot_key","login_key","number","version"}

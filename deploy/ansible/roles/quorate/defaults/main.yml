@@ -1,4 +1,4 @@
-# The variables that a host list may set. docs/operations/install.md describes them.
+# The variables that a host list may set. docs/reference/deployment.md describes them.
 
 # quorate_domain has no default.
 quorate_address: "{{ ansible_host | default(inventory_hostname) }}"
