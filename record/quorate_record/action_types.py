@@ -396,7 +396,7 @@ def _word_draft(fields: Fields) -> str:
 def _word_roll(fields: Fields) -> str:
     if "electorate" in fields:
         return _("changed the list of voters of an election or a meeting")
-    return _("changed the signed roll")
+    return _("changed the member list")
 
 
 def _word_take_over(fields: Fields) -> str:
@@ -628,8 +628,8 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         since=DataFormat.SEALED_V4,
     ),
     # Sealed elections only.
-    "freeze": ActionType(_("froze the roll for a sealed election"), sealed=True),
-    "thaw": ActionType(_("unfroze the roll"), sealed=True),
+    "freeze": ActionType(_("froze the member list for a secret ballot"), sealed=True),
+    "thaw": ActionType(_("unfroze the member list"), sealed=True),
     "close-early": ActionType(
         _("ended the voting in %(name)s early"), sealed=True, since=DataFormat.ELECTORATES
     ),
@@ -643,7 +643,7 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     "confirm": ActionType(_("confirmed the outcome of %(name)s"), sealed=True),
     # Written by nodes, for officers' unsigned calls.
     "register": ActionType(_("registered a voter, or replaced a voter's key")),
-    "unregister": ActionType(_("removed a voter from the roll")),
+    "unregister": ActionType(_("removed a voter from the member list")),
     "roll": ActionType(_word_roll),
     # Written by nodes, for events.
     "count": ActionType(_("counted %(name)s")),

@@ -133,7 +133,7 @@ def test_who_did_not_vote_learns_whether_somebody_did_in_her_name(booth: Booth) 
     election.close()
     written = record(election.files(), election)
     assert booth.run(look, record=written, number=2) == [{"what": "nobody", "state": "found"}]
-    with pytest.raises(BoothError, match="Nobody on the roll has number 99"):
+    with pytest.raises(BoothError, match="Nobody on the list of voters has number 99"):
         booth.run(look, record=written, number=99)
 
 

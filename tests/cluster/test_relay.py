@@ -274,7 +274,7 @@ def test_the_desk_moves_on_by_itself_and_asks_only_for_the_officers_yes(cluster,
     eventually(lambda: club.subjects("Cyn") or None, "all have their links")
     for name in NAMES:
         club.make_key(name)
-    shows(desk, "Next, freeze the roll")
+    shows(desk, "Next, freeze the member list")
     yes = {"file": "e.toml", "sure": "yes"}
     eventually(lambda: club.subjects("Votes") or None, "the officer is told")
     desk.post("/sealed/go-on", data=yes | {"step": "FREEZE"})

@@ -30,7 +30,7 @@ REASONS = {
     "code exposed": ("former address of .* still work", "old address still works"),
     "changes a vote": ("may gain or lose the right to vote",) * 2,
     "takes part": ("can vote in budget",) * 2,
-    "frozen": ("roll is frozen for a sealed election", "(member list|list of members) is frozen"),
+    "frozen": ("roll is frozen for a sealed election", "member list is frozen"),
     "has voted": ("has voted in a sealed election", "has voted in a secret ballot"),
     "latecomer": ("cannot vote in 'board'", "cannot vote in board"),
     "not invited": ("no invitation has been sent", "You have not sent the invitation"),

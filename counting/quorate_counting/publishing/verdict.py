@@ -277,10 +277,13 @@ def _withheld(words: CountWording) -> Iterator[str]:
     result, gettext = words.result, words.gettext
     if not result.withheld:
         return
-    yield gettext(
+    text = gettext(
         "Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay "
-        "sealed."
-    ).format(words.withheld())
+        "unopened."
+    )
+    if not words.neutral:  # JSON, CSV and the terminal keep the formats' word
+        text = text.replace("stay unopened", "stay sealed")
+    yield text.format(words.withheld())
     if result.decision == "undecided":
         yield gettext("To reach a decision, the vote must be repeated.")
     else:

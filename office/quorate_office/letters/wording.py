@@ -211,8 +211,8 @@ TEXTS: Mapping[str, str] = {
     "code.sealed": (
         "We created it, so we know it and could vote before you. The page would then say that you"
         " have already voted. If so, complain, and not only to us. Keys that only you know must "
-        "be made before the roll is frozen. It is too late for this election; for the next one: "
-        "{command}"
+        "be made before the member list is frozen. It is too late for this election; for the next "
+        "one: {command}"
     ),
     "code.election": "It works for this election only.",
     "code.meeting": "It works for this meeting only.",
@@ -227,7 +227,7 @@ TEXTS: Mapping[str, str] = {
     ),
     "code.ahead": (
         "We created it, so we know it and could vote before you. To prevent that, make your own "
-        "keys now. Once the roll is frozen for an election, it is too late: {command}"
+        "keys now. Once the member list is frozen for an election, it is too late: {command}"
     ),
     "page.title": "The page.",
     "page.sealed": (

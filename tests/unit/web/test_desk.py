@@ -720,6 +720,16 @@ def miss_the_majority(cluster: OfficeStandIn) -> str:
     return name
 
 
+def test_a_result_with_trustees_is_called_a_secret_ballot(
+    desk: TestClient, cluster: OfficeStandIn
+) -> None:
+    name = miss_the_majority(cluster)
+    for path in ("/result", "/certificate"):
+        page = desk.get(path, params={"name": name}).text
+        assert f"Secret ballot {cluster.sealed.fingerprint}" in page
+        assert "Sealed" not in page
+
+
 def test_withheld_ballots_lead_to_a_repeat_and_to_no_runoff(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:

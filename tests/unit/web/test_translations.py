@@ -14,6 +14,9 @@ from quorate_web.server.i18n.locales import Localizer
 TRANSLATED = LANGUAGES[1:]
 PLACEHOLDER = re.compile(r"%\(\w+\)s|\{\w*(?=[:}])|</?\w+>")
 BOOTH_KEY = re.compile(r'"([a-z]+\.[\w.-]+)"')
+TERM_OF_THE_FORMATS = re.compile(
+    r"\b(un)?seal|\brolls?\b(?! call)|list of members|siegel|wählerverzeichnis", re.IGNORECASE
+)
 HINT = "run: python -m quorate_web.i18n.update"
 
 
@@ -80,3 +83,15 @@ def test_a_day_is_written_as_its_language_does() -> None:
     at = datetime(2027, 1, 1, 20, tzinfo=UTC)
     assert Localizer("de", UTC).format_timestamp(at).startswith("Freitag, 1. Januar 2027, ")
     assert Localizer("en", UTC).format_timestamp(at).startswith("Friday, 1 January 2027, ")
+
+
+@pytest.mark.parametrize("language", TRANSLATED)
+def test_people_read_secret_ballot_and_member_list(language: str) -> None:
+    texts = [
+        text
+        for message in read_catalogue(language)
+        for forms in (message.id, message.string)
+        for text in ([forms] if isinstance(forms, str) else forms)
+    ]
+    worded = (PLACEHOLDER.sub("", text) for text in texts if "envelope" not in text)
+    assert [text for text in worded if TERM_OF_THE_FORMATS.search(text)] == []

@@ -9,7 +9,7 @@
 /** Every code with its sentence. */
 export const ERROR_MESSAGES = Object.freeze({
   "browser-insecure": "Secret votes need HTTPS, and this address has none. Another browser will not help. Tell the people who hold the vote.",
-  "browser-old": "This browser can't seal a ballot: it takes Chrome 103, Firefox 115 or Safari 15.5.",
+  "browser-old": "This browser can't encrypt a ballot. You need at least Chrome 103, Firefox 115 or Safari 15.5.",
   "code-letters": "A code has no {letters}.",
   "code-length": "A code has 26 letters and digits, and this has {count}.",
   "code-wrong": "A letter or digit of the code is wrong: compare it with the letter.",
@@ -27,7 +27,7 @@ export const ERROR_MESSAGES = Object.freeze({
   "answer-alone": "{node} refuses the ballot, but most of the servers do not.",
   "record-unreadable": "This is not an election record, or it is incomplete.",
   "record-other": "This is the record of another election.",
-  "number-unknown": "Nobody on the roll has number {number}: take yours from your letter.",
+  "number-unknown": "Nobody on the list of voters has number {number}: take yours from your letter.",
   // What `checkRecord` finds. It names only those whose good signatures show it.
   "file-missing": "{file} is missing, and what comes after it is there.",
   "file-wrong": "{file} can't be read.",
@@ -40,19 +40,19 @@ export const ERROR_MESSAGES = Object.freeze({
   "opening-forbidden": "{file}: a trustee opened ballots for another without the required permission and help.",
   "ballots-lost": "{file}: ballots were lost or did not open before this step, and no officer allowed the count to continue.",
   "signature-invalid": "{file} has an invalid signature.",
-  "roll-wrong": "{file}, row {row}: this change of the roll is not validly signed, or was not allowed at its time.",
+  "roll-wrong": "{file}, row {row}: this change of the list of voters is not validly signed, or was not allowed at its time.",
   "action-wrong": "{file}, row {row}: this action is not validly signed, or was not allowed at its time.",
   "step-misplaced": "{file} was made at the wrong time, such as before voting closed or after an annulment.",
   "casting-vote-wrong": "A casting vote was given although this question is not tied: {question}",
   "file-stray": "{file} does not belong in this record.",
-  "ballot-invalid": "Ballot {row} on the public list is not signed by a different voter on the roll.",
-  "entitled-wrong": "The list of those who could vote does not match the signed roll and the signed proxies.",
+  "ballot-invalid": "Ballot {row} on the public list is not signed by a different voter on the list of voters.",
+  "entitled-wrong": "The list of those who could vote does not match the signed member list and the signed proxies.",
   "paper-wrong": "A mark for a paper ballot was not allowed, or the stated number of papers is wrong.",
   "outcome-wrong": "The published outcome differs from the record in this part: {part}.",
   "count-wrong": "The recount gives another result for this question: {question}",
   "ballot-not-on-board": "Your ballot is not on the public list of ballots.",
   "weight-other":
-    "Your ballot was sealed for a weight of {sealed}, and the roll has {weight}: it does not open.",
+    "Your ballot was encrypted for a weight of {sealed}, but the list of voters has {weight}, so it does not open.",
   "ballot-dropped": "Your ballot was there before {trustee} opened it, and not afterwards.",
 });
 

@@ -96,7 +96,9 @@ def load_officer_profile(folder: Path) -> Profile:
     """Read a cluster's files, which must have a registrar's certificate. Raises LocalError."""
     profile = Profile.load(folder)
     if not profile.lab and "registrar" not in profile.officers:
-        raise LocalError(f"{folder}: has no registrar's certificate; see docs/guides/officers.md")
+        raise LocalError(
+            f"{folder}: has no registrar's certificate; see docs/guides/first-election.md"
+        )
     return profile
 
 

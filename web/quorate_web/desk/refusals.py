@@ -55,7 +55,7 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.TOO_MANY_EXTENSIONS: lazy("The end was moved as often as is allowed."),
     ActionOutcome.VOTER_NOT_FOUND: lazy("There is no such member."),
     ActionOutcome.VOTER_IN_ELECTION: lazy("This person cannot be erased yet"),
-    ActionOutcome.ON_SIGNED_ROLL: lazy("The list of members has just changed. Try again."),
+    ActionOutcome.ON_SIGNED_ROLL: lazy("The member list has just changed. Try again."),
     ActionOutcome.TOO_MANY_ELECTIONS: lazy("The limit on the number of elections is reached."),
     ActionOutcome.TOO_MUCH_TEXT: lazy("The limit on the total text of all elections is reached."),
     ActionOutcome.ROLL_DIFFERS: lazy("The member list has changed meanwhile. Do it again."),
@@ -76,8 +76,8 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.HAS_NOT_CAST: lazy("Nobody has voted with this code. Replace it instead."),
     ActionOutcome.ALREADY_DISPUTED: lazy("This ballot is already disputed."),
     ActionOutcome.ANOTHER_VOTE_OPEN: lazy("Another vote is open. Close it first."),
-    ActionOutcome.ATTENDANCE_DIFFERS: lazy("The list of members has just changed. Try again."),
-    ActionOutcome.CARD_INVALID: lazy("The list of members has just changed. Try again."),
+    ActionOutcome.ATTENDANCE_DIFFERS: lazy("The member list has just changed. Try again."),
+    ActionOutcome.CARD_INVALID: lazy("The member list has just changed. Try again."),
     ActionOutcome.MEETING_ENDED: lazy("The meeting has ended."),
     ActionOutcome.MEETING_FULL: lazy(
         "This meeting has reached its limit of votes, proxies or check-ins."

@@ -32,7 +32,7 @@ const signingKey = (value, where) => {
 /** @type {import("./schema.js").Schema<Uint8Array>} */
 const sealingKey = (value, where) => {
   const key = data(32)(value, where);
-  if (!isPublicKey(key)) throw fieldError(where, "is no key that something can be sealed to");
+  if (!isPublicKey(key)) throw fieldError(where, "is not a valid encryption key");
   return key;
 };
 

@@ -18,4 +18,4 @@ export const saveBallot = async (ballot) =>
 export const fileName = (title) =>
   [...title.replace(/[^\p{L}\p{M}\p{N}_.-]+/gu, "-").replace(/^[-.]+|[-.]+$/g, "")]
     .slice(0, MAX_NAME_CHARACTERS)
-    .join("") || "sealed";
+    .join("") || "election";

@@ -188,7 +188,7 @@ async function resultSection(definition, question, result, withheld) {
     { class: "answer" },
     verbatim("h2", question.text),
     isUndecided ? headline(() => _("No decision: withheld ballots could change the outcome.")) : decisionLines(result),
-    votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay sealed.", share(unit, votes)))),
+    votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay unopened.", share(unit, votes)))),
     counts.length > 0 && ["irv", "meek", "scottish-stv"].includes(question.method) && hint("verify.first"),
     make("table", {}, Boolean(heads) && make("tr", {}, make("td"), measures.map((key) => make("th", { class: "figure", scope: "col" }, localized(key)))), rows),
   );

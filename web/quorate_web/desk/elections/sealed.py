@@ -95,17 +95,17 @@ async def approve_page(ctx: DeskContext) -> Response:
 STEP_TEXTS: Mapping[Step, Text] = {
     Step.DRAFT: lazy("Invite the trustees"),
     Step.KEYS: lazy("Waiting for the trustees' keys."),
-    Step.FREEZE: lazy("All trustees' keys are here. Next, freeze the roll."),
-    Step.THAW: lazy("The end passed before the election was announced. Unfreeze the roll."),
-    Step.ACCEPT: lazy("The roll is frozen. Waiting for the trustees to accept."),
+    Step.FREEZE: lazy("All trustees' keys are here. Next, freeze the member list."),
+    Step.THAW: lazy("The end passed before the election was announced. Unfreeze the member list."),
+    Step.ACCEPT: lazy("The member list is frozen. Waiting for the trustees to accept."),
     Step.COLLECT: lazy("All trustees have accepted. Next, combine their signatures."),
     Step.CHECK: lazy("Waiting for the trustees to check what all have accepted."),
     Step.ANNOUNCE: lazy("All trustees have checked. The election can be announced."),
 }
 BUTTONS: Mapping[Step, Text] = {
     Step.DRAFT: lazy("Make the draft"),
-    Step.FREEZE: lazy("Freeze the roll"),
-    Step.THAW: lazy("Unfreeze the roll"),
+    Step.FREEZE: lazy("Freeze the member list"),
+    Step.THAW: lazy("Unfreeze the member list"),
     Step.COLLECT: lazy("Combine the signatures"),
     Step.ANNOUNCE: lazy("Announce it"),
 }

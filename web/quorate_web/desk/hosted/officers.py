@@ -53,10 +53,8 @@ _EVENTS: Mapping[EventKind, Text] = {
     EventKind.ROLE_CHANGED: lazy("Changed the role of %(name)s"),
     EventKind.PROVIDER_SAVED: lazy("Let members sign in with %(name)s"),
     EventKind.PROVIDER_REMOVED: lazy("Turned off the members' sign-in"),
-    EventKind.ACCOUNT_LINKED: lazy("Changed the account of the member with roll number %(name)s"),
-    EventKind.ACCOUNT_UNLINKED: lazy(
-        "Unlinked the account of the member with roll number %(name)s"
-    ),
+    EventKind.ACCOUNT_LINKED: lazy("Changed the account of number %(name)s on the member list"),
+    EventKind.ACCOUNT_UNLINKED: lazy("Unlinked the account of number %(name)s on the member list"),
 }
 
 

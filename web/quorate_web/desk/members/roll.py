@@ -96,5 +96,5 @@ async def export(ctx: DeskContext) -> Response:
     unit = await asyncio.to_thread(lambda: settled_unit(ctx.desk.codes()))
     accounts = await asyncio.to_thread(lambda: exported_accounts(ctx.desk.codes()))
     written = roll_as_csv(everybody, unit, accounts).encode("utf-8-sig")  # Excel looks for the mark
-    headers = {"Content-Disposition": 'attachment; filename="roll.csv"'}
+    headers = {"Content-Disposition": 'attachment; filename="member-list.csv"'}
     return Response(written, media_type="text/csv", headers=headers)

@@ -10,7 +10,7 @@ TEXTS = {
     "door-shut": lazy("The meeting is not in progress, so nobody can check in."),
     "guest-gives": lazy("%(name)s is a guest, and has no vote to give away."),
     "guest-impossible": lazy(
-        "This meeting has no list of members of its own, so only members can hold proxies."
+        "This meeting has no member list of its own, so only members can hold proxies."
     ),
     "guest-is-member": lazy(
         "%(name)s is a member, so clear the box below. For another person of that name, add "

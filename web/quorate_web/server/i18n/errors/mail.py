@@ -62,7 +62,7 @@ TEXTS = {
         "New codes would break the links of the election %(name)s, which is under way."
     ),
     "renewal-frozen": lazy(
-        "The roll is frozen for this sealed election, so it is too late for new codes."
+        "The member list is frozen for this secret ballot, so it is too late for new codes."
     ),
     "renewal-refused": lazy("The codes could not be replaced: %(reason)s"),
     "mail-server-invalid": lazy("Write the mail server as %(example)s, without user or password."),
@@ -143,9 +143,9 @@ TEXTS = {
     ),
     "letter-nobody": lazy("Nobody on this list gets a letter: %(file)s"),
     "letter-all-mailed": lazy("Everybody can be reached by e-mail, so nobody needs a letter."),
-    "letter-voter-removed": lazy("not on the roll any more"),
+    "letter-voter-removed": lazy("no longer on the member list"),
     "letter-code-replaced": lazy("has a newer code, which is on another list"),
     "letter-voter-late": lazy("added too late to vote in this election"),
     "letter-voter-missing": lazy("not among this election's voters; you can add them"),
-    "letter-voter-unlisted": lazy("on the roll, and not on this list"),
+    "letter-voter-unlisted": lazy("on the member list, but not on this list"),
 }

@@ -119,12 +119,12 @@ TEXTS = {
         " need different member numbers or e-mail addresses."
     ),
     "maybe-renamed": lazy(
-        "%(name)s is new, and %(other)s is on the roll but not in your list. If they are one "
+        "%(name)s is new, and the member %(other)s is not in your list. If they are one "
         "person, first correct the name on that member's page, or that person gets two ballots."
     ),
     "key-taken": lazy(
-        "A key of %(name)s belongs to %(other)s, who is on the roll. If they are one person, "
-        "correct the name on that member's page."
+        "A key of %(name)s belongs to the member %(other)s. If they are one person, correct the "
+        "name on that member's page."
     ),
     "match-assumed": lazy(
         "%(name)s is taken for the member %(other)s, and keeps that code. Check that they are one "
@@ -163,10 +163,10 @@ TEXTS = {
     ),
     "member-number-invalid": lazy("The member number: %(problem)s"),
     "member-group-empty": lazy("Choose a group for this member."),
-    "name-confusable": lazy("%(name)s looks the same as %(other)s, who is on the roll."),
-    "name-on-roll": lazy("%(name)s is already on the roll."),
+    "name-confusable": lazy("%(name)s looks the same as %(other)s, who is on the member list."),
+    "name-on-roll": lazy("%(name)s is already on the member list."),
     "number-differs": lazy(
-        "%(name)s has the number %(number)s on the roll. Is this another person?"
+        "%(name)s has the number %(number)s on the member list. Is this another person?"
     ),
     "registered-with-other-key": lazy(
         "%(name)s was registered from the command line, with another key. If this is the same "

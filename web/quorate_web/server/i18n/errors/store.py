@@ -66,7 +66,7 @@ TEXTS = {
         "The file %(file)s is damaged. Replace it with the handover file from another desk."
     ),
     "renewal-sealed": lazy(
-        "The list of members is frozen for the secret ballot %(name)s. Replace the codes when it "
+        "The member list is frozen for the secret ballot %(name)s. Replace the codes when it "
         "has ended. If you suspect misuse, annul it."
     ),
     # Checking and repairing the store
@@ -76,13 +76,11 @@ TEXTS = {
     "check-other-list": lazy(
         "Nobody in %(file)s is a member here. The file may belong to another organisation."
     ),
-    "check-stale": lazy(
-        "The desk's list of members for %(file)s differs from the one on the servers."
-    ),
+    "check-stale": lazy("The desk's member list for %(file)s differs from the one on the servers."),
     "check-unfinished": lazy("Changes to members in %(file)s that were left unfinished: %(count)s"),
     "check-in-doubt": lazy(
         "Changes to members that the servers never confirmed: %(count)s. They are dropped with "
-        "the next change to the list of members."
+        "the next change to the member list."
     ),
     "check-kept": lazy(
         "The damaged file is kept as %(file)s. Any sending of e-mails is paused. The file has "
