@@ -1,5 +1,8 @@
 """The table of actions: every action has a handler, and a wording in each language."""
 
+import re
+from importlib import resources
+
 import pytest
 
 from quorate_office.i18n import LANGUAGES, translations
@@ -38,6 +41,16 @@ def test_every_action_has_a_handler():
 
 def test_rows_that_nodes_write_are_in_the_table():
     assert CLUSTER_ACTIONS | UNSIGNED_ACTIONS | {"count"} <= set(ACTION_TYPES)
+
+
+def test_the_browsers_audit_knows_every_row_of_a_sealed_election():
+    """It refuses any other, and trustees in a browser could then not open the ballots."""
+    script = (resources.files("quorate_web") / "booth/audit/actions.js").read_text("utf-8")
+    [rules] = re.findall(r"(?ms)^const RULES = \{$(.*?)^\};$", script)
+    assert set(re.findall(r'(?m)^  "?([\w-]+)"?:', rules)) == {*SEALED_HANDLERS, *CLUSTER_ACTIONS}
+    for name, kinds in (("CLUSTER_ROWS", CLUSTER_ACTIONS), ("UNSIGNED_CALLS", UNSIGNED_ACTIONS)):
+        [listed] = re.findall(rf"(?s)const {name} = \[(.*?)\];", script)
+        assert set(re.findall(r'"([^"]+)"', listed)) == kinds
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
