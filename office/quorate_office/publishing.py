@@ -73,24 +73,22 @@ def fetch_publication(
     sealed = now.election.sealed
     election = client.get_sealed_election(name, e=sealed) if sealed else None
     about_sealed = describe_sealed(election, language) if election else ()
-    return read_publication(name, results, now, about_sealed, sealed=election, language=language)
+    return read_publication(name, results, now, about_sealed, sealed=election)
 
 
-def read_publication(  # noqa: PLR0913 - the optional facts are keywords
+def read_publication(
     name: str,
     results: Results,
     now: ElectionDetails | None,
     about_sealed: Iterable[str] = (),
     *,
     sealed: SealedElection | None = None,
-    language: str = SOURCE_LANGUAGE,
 ) -> Publication:
     """Build a publication from a node's AVAILABLE results. Raises LocalError.
 
     `now` is ignored if the results have only counts, as from a node of version 0.1 or with an end
-    after the year 2255. `about_sealed` has the sentences of `describe_sealed`, in `language`. A
-    sealed election needs `sealed`, fetched after the results: only that says which ballots are
-    withheld.
+    after the year 2255. `about_sealed` has the sentences of `describe_sealed`. A sealed election
+    needs `sealed`, fetched after the results: only that says which ballots are withheld.
     """
     if now is None or not results.result:
         choices = [count.choice for count in results.counts]
@@ -115,14 +113,10 @@ def read_publication(  # noqa: PLR0913 - the optional facts are keywords
         found = replace(found, voted_weight=None)  # such a board may have every ballot at weight 1
     if sealed is not None:
         found = apply_withholding(found, sealed)
-    about_sealed = tuple(about_sealed)
-    if sealed is not None and about_sealed:
-        for_people = _describe(sealed, language, translations(language).gettext)
-        found = replace(found, about_secret_ballot=tuple(for_people))
     starts = (now.election.open_time, now.election.announce_time)
     return replace(
         found,
-        about_sealed=about_sealed,
+        about_sealed=tuple(about_sealed),
         opened_us=max(each.ToMicroseconds() for each in starts),
         closed_us=now.election.end_time.ToMicroseconds(),
         corrections=_read_corrections(now.election),
@@ -249,21 +243,9 @@ def describe_sealed(election: SealedElection, language: str = SOURCE_LANGUAGE) -
     """Yield the sentences below a sealed election's published result. Raises ValueError.
 
     They are its fingerprint, who held the keys, any irregularities, and whether the result is
-    final. In English they are values of the result's JSON, so they keep the formats' word "sealed".
+    final.
     """
-    if language != SOURCE_LANGUAGE:
-        return _describe(election, language, translations(language).gettext)
-
-    def as_released(text: str) -> str:
-        if text == "Secret ballot {}" and not election.definition.key_holder:
-            return "Sealed election {}"
-        return text.replace("stay unopened", "stay sealed")
-
-    return _describe(election, language, as_released)
-
-
-def _describe(election: SealedElection, language: str, translate: Translate) -> Iterator[str]:
-    definition = election.definition
+    definition, translate = election.definition, translations(language).gettext
     yield translate("Secret ballot {}").format(election.fingerprint)
     if definition.key_holder:
         yield translate("An election officer held the key to the ballots.")

@@ -16,13 +16,6 @@ from quorate_record.action_types import describe_action
 
 _CLUSTER = "(cluster)"
 _ID_BYTES = 16
-_OWN_WORDING = {
-    "changed the member list": "changed the signed roll",
-    "froze the member list for a secret ballot": "froze the roll for a sealed election",
-    "unfroze the member list": "unfroze the roll",
-    "removed a voter from the member list": "removed a voter from the roll",
-}
-"""The command line says "roll" and "sealed", as its commands do."""
 
 
 def _ids(values: list[str] | None) -> list[str]:
@@ -113,7 +106,7 @@ def _describe(action: AuditLogEntry) -> str:
     words = action.what
     if described := describe_action(action.what, action.object):
         template, values = described
-        words = _OWN_WORDING.get(template, template) % {
+        words = template % {
             k: format_minute(v) if isinstance(v, datetime) else v for k, v in values.items()
         }
     return words if not action.error else f"{words}  <- {action.error}"

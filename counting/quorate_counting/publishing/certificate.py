@@ -59,7 +59,7 @@ def certificate(
         hashes=[(label, value) for label, value in hashes if value],
         corrections=describe_corrections(publication, gettext, format_time),
         small_print=gettext("For anybody who wants to check the count"),
-        about_sealed=publication.about_secret_ballot or publication.about_sealed,
+        about_sealed=publication.about_sealed,
         declaration=gettext("We certify that this is the result of the vote."),
         signers=(gettext("Election officer"), gettext("Chair or witness")),
         blanks=(gettext("Name"), gettext("Place and date"), gettext("Signature")),

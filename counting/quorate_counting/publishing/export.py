@@ -87,7 +87,9 @@ def write_json(publication: Publication) -> bytes:
     if publication.corrections:
         document["corrections"] = corrections_json(publication)
     if publication.about_sealed:
-        document["about_sealed"] = list(publication.about_sealed)
+        # Programs find the fingerprint by the words before it, which the format therefore keeps.
+        first, *others = publication.about_sealed
+        document["about_sealed"] = [first.replace("Secret ballot", "Sealed election"), *others]
     return (json.dumps(document, indent=2) + "\n").encode()
 
 

@@ -77,7 +77,6 @@ class Publication:
         heading: the title of a meeting's vote. If that is secret, its definition has only its name.
         paper: its paper ballots, if the election allowed any. `voted` includes them.
         tellers: who counted those, if the reader knows. Only the certificate names them.
-        about_secret_ballot: `about_sealed` in the words of pages and certificates, if known.
     """
 
     name: str
@@ -95,7 +94,6 @@ class Publication:
     heading: str = ""
     paper: PaperCount | None = None
     tellers: tuple[str, ...] = ()
-    about_secret_ballot: tuple[str, ...] = ()
 
     @classmethod
     def read(  # noqa: PLR0913 - the optional facts are keywords

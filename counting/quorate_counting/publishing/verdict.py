@@ -277,13 +277,10 @@ def _withheld(words: CountWording) -> Iterator[str]:
     result, gettext = words.result, words.gettext
     if not result.withheld:
         return
-    text = gettext(
+    yield gettext(
         "Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay "
         "unopened."
-    )
-    if not words.neutral:  # JSON, CSV and the terminal keep the formats' word
-        text = text.replace("stay unopened", "stay sealed")
-    yield text.format(words.withheld())
+    ).format(words.withheld())
     if result.decision == "undecided":
         yield gettext("To reach a decision, the vote must be repeated.")
     else:

@@ -221,6 +221,12 @@ def test_every_row_of_the_csv_has_a_number_as_its_amount(example):
     assert {"outcome", "method", "note", "SHA-256"} <= {row["what"].split(":")[0] for row in rows}
 
 
+def test_json_names_the_fingerprint_as_it_was_released():
+    about = ("Secret ballot ABCD", "Trustees: Tess.")
+    document = json.loads(write_json(replace(published(EXAMPLES["adopted"]), about_sealed=about)))
+    assert document["about_sealed"] == ["Sealed election ABCD", "Trustees: Tess."]
+
+
 @pytest.mark.parametrize("method", ["plurality", "irv", "scottish-stv", "schulze"])
 @pytest.mark.parametrize(("ties", "by"), [("lot", "lot"), ("ballot-order", "order on the ballot")])
 def test_the_headline_names_what_broke_a_tie(method, ties, by):

@@ -67,7 +67,7 @@ def test_every_form_says_no_decision_and_the_signed_result_is_unchanged(example)
     before, after = (json.loads(write_json(each)) for each in (signed, shown))
     assert (after["result"], after["digest"]) == (before["result"], before["digest"])
     [said] = after["outcomes"]
-    assert "they stay sealed" in said["sentence"]
+    assert "they stay unopened" in said["sentence"]
     assert b"sealed" not in write_page(shown) + write_certificate(shown)
     assert (after["undecided"], said["decision"], said["elected"]) == (["q0"], "undecided", [])
 

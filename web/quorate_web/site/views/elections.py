@@ -212,7 +212,7 @@ def _read(
     language: str,
 ) -> Publication:
     about_sealed = describe_sealed(sealed, language) if sealed else ()
-    return read_publication(name, results, now, about_sealed, sealed=sealed, language=language)
+    return read_publication(name, results, now, about_sealed, sealed=sealed)
 
 
 async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Response:

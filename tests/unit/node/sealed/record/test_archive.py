@@ -60,7 +60,7 @@ def test_the_result_reports_unopened_and_duplicate_ballots(tmp_path: Path) -> No
             )
         )
     )
-    assert output[0].startswith("Sealed election ")  # released programs read it in the JSON
+    assert output[0].startswith("Secret ballot ")
     assert "Ballots that did not open, and don't count: 1." in output
     assert "Copies of other ballots, which don't count: 1." in output
 
