@@ -15,7 +15,7 @@ demo: .venv/ready  ## an election on three nodes that loses its leader, in under
 deb: .venv/ready  ## build the servers' package in dist/; for another system: PYTHON_VERSION=3.12 ARCH=arm64
 	@scripts/make-deb
 
-test: .venv/ready  ## lint, types, import contracts, generated code, tests: about 6 minutes on two cores
+test: .venv/ready  ## lint, types, import contracts, generated code and tests
 	@rm -f .tox/skipped
 	@.venv/bin/tox run-parallel --parallel-live; status=$$?; cat .tox/skipped 2>/dev/null; exit $$status
 
@@ -84,9 +84,9 @@ bench: .venv/ready  ## what a voter and a ballot cost beside etcd, in bench/: RO
 reference: .venv/ready  ## regenerate the reference pages for commands, settings and APIs from the code
 	@.venv/bin/python scripts/generate_reference.py
 
-screenshots: .venv/ready  ## remake the manual's screenshots in docs/images/; needs Chromium
+screenshots: .venv/ready  ## remake the manual's screenshots in docs/images/, or only those of SCENES="..."; needs Chromium
 	@.venv/bin/python -m pip install -q --group screenshots
-	@PYTHONPATH=tests .venv/bin/python scripts/screenshots.py
+	@PYTHONPATH=scripts:tests .venv/bin/python -m screenshots $(SCENES)
 
 docs: reference  ## build the manual as a site with search, in site/; view it with `.venv/bin/zensical serve`
 	@.venv/bin/python -m pip install -q --group docs

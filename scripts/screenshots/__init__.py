@@ -1,0 +1,1 @@
+"""The manual's screenshots, taken from the real product with Chromium: `make screenshots`."""
