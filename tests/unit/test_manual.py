@@ -10,10 +10,11 @@ import pytest
 
 ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs"
-PAGES = sorted([*ROOT.glob("*.md"), *DOCS.rglob("*.md")])
+PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("examples/*.md"), *DOCS.rglob("*.md")])
+GUIDES = sorted([*DOCS.glob("guides/**/*.md"), *DOCS.glob("operations/**/*.md")])
 TOP_DIRECTORIES = (
-    "benchmarks|cli|client|common|counting|deploy|docs|node|office|operations|proto|record"
-    "|replication|scripts|tests|web"
+    "benchmarks|cli|client|common|counting|deploy|docs|examples|node|office|operations|proto"
+    "|record|replication|scripts|tests|web"
 )
 
 
@@ -57,6 +58,27 @@ def test_every_link_leads_to_a_file_and_heading(page):
 def test_every_path_into_the_repository_exists(page):
     paths = re.findall(rf"`((?:{TOP_DIRECTORIES})/[\w./@-]*)`", without_code_blocks(page))
     assert [path for path in paths if not (ROOT / path).exists()] == []
+
+
+def test_every_page_that_the_product_names_exists():
+    """Messages, comments and the desk's screens send their readers to pages of the manual."""
+    files = [file for folder in ("*/quorate_*", "deploy") for file in ROOT.glob(f"{folder}/**/*")]
+    files += [*ROOT.glob("proto/**/*.proto"), ROOT / "docker-compose.yml", ROOT / ".env.example"]
+    text = b"".join(each.read_bytes() for each in files if each.is_file() and each.suffix != ".pyc")
+    named = {path.decode() for path in re.findall(rb"docs/[\w/-]+\.md", text)}
+    assert len(named) > 20
+    assert [path for path in sorted(named) if not (ROOT / path).exists()] == []
+
+
+def test_every_screenshot_is_shown():
+    text = "".join(page.read_text(encoding="utf-8") for page in PAGES)
+    assert [each.name for each in DOCS.glob("images/*") if f"images/{each.name}" not in text] == []
+
+
+@pytest.mark.parametrize("page", GUIDES, ids=name_of)
+def test_guides_say_secret_ballot_and_member_list(page):
+    prose = re.sub(r"`[^`]*`|\]\([^)]*\)", "", without_code_blocks(page))
+    assert re.findall(r"(?i)\bsealed\b|\broll\b(?![ -](?:call|back))", prose) == []
 
 
 def test_the_site_navigation_lists_every_page():
