@@ -223,9 +223,11 @@ def test_a_refused_file_changes_nothing(chair):
     chair.save("kept-3", "")
     chair.save("kept", MOTION)
     before = client.list_meetings(), client.get_meeting("kept")
-    rows = len(client.read_audit_log().actions)
     assert "101 votes" in chair.save("long", MOTION * 101, status=3).err
-    assert len(client.read_audit_log().actions) == rows
+    # Not the number of rows: the desk may still be counting another test's secret vote.
+    named = {action.object.get("name") for action in client.read_audit_log().actions}
+    assert "kept" in named
+    assert "long" not in named
     assert "NAME_TAKEN" in chair.save("taken", MOTION * 2, status=3).err
     assert "NAME_TAKEN" in chair.save("kept", BY_WEIGHT + MOTION * 3, "--replace", 3).err
     assert (client.list_meetings(), client.get_meeting("kept")) == before

@@ -122,7 +122,8 @@ def test_only_the_latest_copy_of_an_open_election_is_there_whatever_fails(
         assert "off-site-failed" in {
             each.code for each in CHECKS["backups"](load_target(cluster.folder))
         }
-        assert "quorate_backup_off_site_failing 1.0" in get(cluster, "n1", "/metrics")[1]
+        failing = "quorate_backup_off_site_failing 1.0"
+        eventually(lambda: failing in get(cluster, "n1", "/metrics")[1], "the next sample has it")
         first.close()
         server.start()
         wait_for_another_open_copy()
