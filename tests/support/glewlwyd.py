@@ -72,6 +72,13 @@ _AS_INSTALLED = {
     "pkce-allowed": False,
 }
 """What Glewlwyd's administration page proposes for a new OpenID Connect plugin."""
+_TYPE_AND_PRESS = """fields => {
+  for (const [id, text] of Object.entries(fields)) {
+    document.getElementById(id).select();
+    document.execCommand("insertText", false, text);
+  }
+  document.getElementById("loginbut").click();
+}"""
 USER_NAMES = {
     "claims": [{"name": "preferred_username", "user-property": "username", "mandatory": True}]
 }
@@ -175,16 +182,15 @@ class Glewlwyd:
 
 
 def log_in(page: Page, name: str) -> None:
-    """Go through the login page. While that loads, it puts the last user's name back."""
+    """Go through the login page.
 
-    def is_accepted() -> bool:
-        page.fill("#password", _password(name))
-        page.fill("#username", name)
-        with page.expect_response("**/api/auth/") as answer:
-            page.click("#loginbut")
-        return answer.value.ok
-
-    eventually(is_accepted, f"Glewlwyd accepts the password of {name}")
+    While it loads, each answer from the provider empties the password and puts the last user's
+    name back. So typing and pressing happen in one script, which no answer can interrupt.
+    """
+    page.wait_for_selector("#username:enabled")
+    with page.expect_response("**/api/auth/") as answer:
+        page.evaluate(_TYPE_AND_PRESS, {"username": name, "password": _password(name)})
+    assert answer.value.ok, f"Glewlwyd refuses the password of {name}"
     page.get_by_role("button", name="Continue").click()
 
 
