@@ -694,7 +694,9 @@ def test_a_sealed_election_is_saved_as_a_file_and_overwrites_no_other(
     assert (again["trustees"], again["wait_board"]) == (["Ada\nBea"], ["0"])
     assert again["complaints"] == ["1w"]
     change = {**again, "sealed": "yes", "do": "save", "trustees": "Ada", "wait_last": "1d12h"}
-    assert "Make the draft" in desk.post("/draft/write", data=change).text
+    saved = desk.post("/draft/write", data=change).text
+    assert "Make the draft" in saved
+    assert "With fewer than 3 ballots, none is counted" in saved
     written = read_election_file(file).sealed
     assert written is not None
     assert (written.trustees, written.min_cast, written.min_class) == (("Ada",), 3, 5)
