@@ -177,7 +177,7 @@ def _counts_chart(words: CountWording) -> Chart:
                 threshold=_length(needed, scale * result.unit) if needed and can_win else "",
             )
         )
-    percentages = of_base(question, of, gettext("Percentages"), gettext)
+    percentages = words.measured(of_base(question, of, gettext("Percentages"), gettext))
     return Chart(
         capitalized(counts_label(question, gettext)),
         rows,

@@ -129,6 +129,12 @@ def test_a_motions_chart_marks_the_threshold_and_leaves_abstentions_out_of_the_b
     assert chart.key == "Percentages of yes and no votes (45 in all)"
 
 
+def test_a_weighted_chart_does_not_give_a_weight_as_the_number_of_ballots():
+    question, result = EXAMPLES["adopted"]
+    chart = totals_chart(CountWording(question, result, question.choices, weighted=True))
+    assert chart.key == "Percentages of yes and no votes by weight (45 in all)"
+
+
 def test_a_round_shows_where_the_votes_went():
     first, second = round_charts(wording("meek"))
     ann, ben, *_ = second.rows
