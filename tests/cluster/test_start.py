@@ -164,7 +164,8 @@ def test_an_expired_folder_starts_and_comes_back_from_its_off_site_copy(folder, 
         where = [folder / "cluster", "--key", key, "--desk-folder", folder]
         restored = programs.run("quorate", "restore", "off-site", *where, env=environment)
         assert restored.returncode == 0, restored.stderr
-        assert "quorate start" in restored.stdout
+        assert "next:\n  quorate start" in restored.stdout
+        assert "ca.key signs new certificates: leave it here" in restored.stdout
         assert not setting.exists()  # a trial leaves the target alone
 
         target.stop()

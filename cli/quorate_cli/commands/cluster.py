@@ -131,7 +131,12 @@ def summary_lines(
             "officers/registrar.pem: certificate for managing the roll and elections",
             "officers/operator.pem: certificate for managing the nodes",
         ]
-    lines.append("ca.key signs new certificates: move it to a safe place away from the nodes")
+    is_for_start = desk_folder is not None and desk_folder.resolve() == directory.resolve().parent
+    lines.append(
+        "ca.key signs new certificates: leave it here, since `quorate start` renews them with it"
+        if is_for_start and not plan.distributed
+        else "ca.key signs new certificates: move it to a safe place away from the nodes"
+    )
     lines.append("backup.key opens the scheduled backups: keep a copy of it on another machine")
     status = command_line("quorate", "--cluster", str(directory), "status")
     if plan.distributed:
@@ -143,7 +148,7 @@ def summary_lines(
             "  quorate-node --config NAME/node.toml  (see docs/operations/install-by-hand.md)",
             f"  {status} --wait",
         ]
-    if desk_folder is not None and desk_folder.resolve() == directory.resolve().parent:
+    if is_for_start:
         start = f"  {command_line('quorate', 'start', *folder)}"
         return [*lines, "next:", start, "  (if it replaces a lost computer, add --off-site ask)"]
     return [
