@@ -21,7 +21,7 @@ from quorate_cli.options.locale import Language, check_zone
 from quorate_cli.options.mail_account import as_option_error
 from quorate_cli.options.prompts import read_text
 from quorate_cli.output import console
-from quorate_cli.output.mail import print_unverified, warn_of_local_links
+from quorate_cli.output.mail import count_of, print_unverified, warn_of_local_links
 from quorate_cli.output.progress import count_progress
 from quorate_cli.output.roll import print_skipped
 from quorate_client import LocalError
@@ -169,8 +169,8 @@ def letters(  # noqa: PLR0913 - what letters differ in
     }
     console.print_result(
         document,
-        f"written: {target}, {len(found.letters):,} letters; keep them secret, since anyone can "
-        "vote with them",
+        f"written: {target}, {count_of(len(found.letters), 'letter')}; keep them secret, since "
+        "anyone can vote with them",
         *([f"  fingerprint  {e}"] if e else []),
         f"Open {next(iter(files))} in a browser, and print it on one side of the paper",
         as_json=settings.json,

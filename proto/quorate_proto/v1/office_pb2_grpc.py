@@ -90,7 +90,7 @@ class OfficeServiceServicer:
         key did not make. INVALID_ARGUMENT, with google.rpc.BadRequest, names the text and the limit.
 
         The table of actions. `object` is canonical JSON (RFC 8785) with exactly these fields. Times are
-        microseconds since 1970 UTC, hashes are SHA-256 as base64url without padding. All are the
+        microseconds since 1970 UTC, hashes are SHA-256 as base64url without padding. All are
         signed by a registrar.
 
         what       object                                             what it does

@@ -39,6 +39,13 @@ def test_letters_are_written_and_no_code_is_printed(terminal: Terminal, codes: C
     assert "codes: already exists; remove it, or choose another folder" in err
 
 
+def test_one_letter_is_named_in_the_singular(terminal: Terminal) -> None:
+    listed = CodeList(Path("codes.csv"))
+    listed.issue("Ada", "members", 1, with_code=True)
+    listed.save()
+    assert terminal.run(*LETTERS)[0].startswith("written: codes, 1 letter;")
+
+
 def test_no_letters_are_written_for_an_address_that_cannot_be_served(
     terminal: Terminal, codes: CodeList
 ) -> None:
