@@ -38,7 +38,7 @@ COPY . /build/source/
 # `install` drops Caddy's file capability, with which a container without capabilities cannot run it.
 RUN cd /build/source && ../pip/bin/hatchling build -t wheel -d /build/dist \
  && ../pip/bin/pip --python /opt/quorate install -q --no-deps --no-index /build/dist/*.whl \
- && install /build/caddy deploy/compose/http-ready /opt/quorate/bin \
+ && install /build/caddy deploy/compose/* /opt/quorate/bin \
  && install -D -m 0644 deploy/caddy/Caddyfile /opt/quorate/etc/Caddyfile
 
 
@@ -77,10 +77,9 @@ ENV PATH=/opt/quorate/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
 USER 10001:10001
 ENTRYPOINT ["quorate-node"]
 CMD ["--config", "/var/lib/quorate/node/node.toml"]
-# On a busy machine Python takes seconds to start, so a short timeout would mark a working node as
-# unhealthy. The check has its own timeout of 5 s for a node that does not answer.
-# Each check starts a Python, so a shorter interval would cost more CPU than an idle node does.
+# On a busy machine a check can take seconds to start, so a short timeout would mark a working node
+# as unhealthy. The check has its own timeout of 5 s for a node that does not answer.
 HEALTHCHECK --interval=10s --timeout=60s --start-period=5m --retries=3 \
-    CMD ["python3", "-P", "-m", "quorate_node.commands.health", "--config", "/var/lib/quorate/node/node.toml"]
+    CMD ["node-ready", "/var/lib/quorate/node/node.toml"]
 COPY --from=base / /
 COPY --from=build /opt/quorate /opt/quorate

@@ -264,8 +264,8 @@ services:
     command: []
     healthcheck:
       <<: *health-check
-      test: ["CMD", "quorate", "backups", "check", "/backups", "--latest"]
-      interval: 30s  # each check starts a Python
+      test: ["CMD", "backup-recent", "/backups"]
+      interval: 30s  # each check reads the newest backup
     environment: *off-site
     working_dir: /home/quorate
     mem_limit: 1g

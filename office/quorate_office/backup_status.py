@@ -13,7 +13,7 @@ GRACE = timedelta(minutes=1)
 def max_age(interval: timedelta) -> timedelta:
     """Return the age from which the last backup is old: one may be missed, but not two.
 
-    The alert in deploy/prometheus has the same formula.
+    The alert in deploy/prometheus and deploy/compose/backup-recent have the same formula.
     """
     return 2 * interval + GRACE
 

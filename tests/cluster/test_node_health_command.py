@@ -1,4 +1,4 @@
-"""`quorate-node health`: what a container's health check is told."""
+"""`quorate-node health`: ready, not ready, or unable to ask."""
 
 import os
 import subprocess

@@ -27,7 +27,7 @@ from support.cluster import eventually, free_ports
 
 LABEL = "com.docker.compose"
 WEB = ("w1", "w2", "w3")
-# A node's check starts a Python, which costs more than an idle node. `link` waits for the desk's.
+# The engine starts several processes for each check. `link` waits for the desk's.
 HEALTH_INTERVAL, DESK_HEALTH_INTERVAL = "30s", "15s"
 SETTINGS = (
     "DOMAIN",

@@ -1,8 +1,9 @@
 """`quorate-node health`: ask the local node whether it is ready.
 
-A container's health check runs this every few seconds, so it imports nothing heavy. It calls the
-health service at the officers' port with the node's certificate, so that a flood at the voters'
-port cannot make the node look unhealthy. Lab mode has only one port.
+Scripts run this in a loop, and so does the health check of a container without metrics, so it
+imports nothing heavy. It calls the health service at the officers' port with the node's
+certificate, so that a flood at the voters' port cannot make the node look unhealthy. Lab mode has
+only one port.
 """
 
 import os
