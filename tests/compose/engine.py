@@ -100,6 +100,7 @@ def why_not() -> str:
 
 needs_engine = [
     pytest.mark.compose,
+    pytest.mark.long,
     pytest.mark.skipif(bool(why_not()), reason=why_not()),
     pytest.mark.timeout(1500),  # the first one waits for the image
 ]

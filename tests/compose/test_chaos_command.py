@@ -12,7 +12,7 @@ from support import programs
 from support.cluster import eventually
 from support.firewall import needs_iptables
 
-pytestmark = needs_engine
+pytestmark = [*needs_engine, pytest.mark.extended]
 BRIDGES = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
 needs_filtered_bridges = pytest.mark.skipif(
     not BRIDGES.exists() or BRIDGES.read_text().strip() != "1",

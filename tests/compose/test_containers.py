@@ -12,7 +12,7 @@ from compose.project import TIMEOUT_S, Project
 from quorate_operations.compose import override
 from support.cluster import eventually
 
-pytestmark = needs_engine
+pytestmark = [*needs_engine, pytest.mark.extended]
 
 OWN = {"backup.pub", "ca.pem", "cluster.secret", "data", "node.key", "node.pem", "node.toml"}
 USER = "10001:10001"
@@ -107,7 +107,6 @@ def test_a_reboot_without_init_renews_expired_certificates(project: Project) -> 
 
 
 @pytest.mark.usefixtures("variables")
-@pytest.mark.long  # so the system stage builds the image: alone, a build leaves a core idle
 def test_the_image_runs_without_any_volume() -> None:
     command = ("docker", "run", "--rm", "--entrypoint", "quorate", IMAGE, "compose", "--nodes", "5")
     assert run(*command).stdout == override(5, officers=False)

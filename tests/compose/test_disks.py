@@ -4,12 +4,14 @@ from collections.abc import Generator
 from contextlib import contextmanager
 from functools import partial
 
+import pytest
+
 from compose.engine import docker, needs_engine
 from compose.image import IMAGE
 from compose.project import LABEL, Project
 from support.cluster import eventually
 
-pytestmark = needs_engine
+pytestmark = [*needs_engine, pytest.mark.extended]
 
 
 def test_a_node_whose_volume_was_deleted_does_not_vote_until_it_is_told_and_has_caught_up(

@@ -10,6 +10,8 @@ from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
+import pytest
+
 from chaos.checker import check
 from chaos.load.workload import Size, Workload
 from chaos.records import Fault, Run
@@ -18,7 +20,7 @@ from compose.project import TIMEOUT_S, Project
 from quorate_client import AsyncClient
 from support.cluster import eventually
 
-pytestmark = needs_engine
+pytestmark = [*needs_engine, pytest.mark.extended]
 
 SEED = 20261125
 LOAD = Size(voters=150, more_voters_per_s=2.0, casters=6, pause_s=0.1, readers_pause_s=0.3)

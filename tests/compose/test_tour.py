@@ -35,7 +35,7 @@ from support.pages.secret_ballot import NODES_MS, links_of_letters, start_secret
 from support.pages.web_server import vote_on_page
 from support.pages.window import DESKTOP, TIMEOUT_MS, Window
 
-pytestmark = needs_engine
+pytestmark = [*needs_engine, pytest.mark.extended]
 
 RESULT, DOWN = "quorate election result", "docker compose down --volumes"
 UP = "docker compose up --detach --wait\n"
