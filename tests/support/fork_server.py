@@ -114,6 +114,7 @@ def _preload(program: str) -> Any:
         commands = import_module("quorate_cli.commands")
         for module in pkgutil.walk_packages(commands.__path__, f"{commands.__name__}."):
             import_module(module.name)
+        dict(import_module("quorate_cli.app").build().commands)  # a lookup builds a parser
     return script.load()
 
 
