@@ -1,7 +1,11 @@
 """The command table of `quorate`.
 
-A command's module is imported only when the command is used. To add a command, write it in
-`commands/` and list it in `ROLES`. If it needs Linux, also list it in `linux_only.py`.
+A command's module is imported only when the command is used, and its parser is built once in a
+process. `quorate --help` needs only this table, so nothing here imports the client library before a
+command does.
+
+To add a command, write it in `commands/` and list it in `ROLES`. If it needs Linux, also list it in
+`linux_only.py`.
 
 Older names of commands and options keep working, and `--help` lists them in panels of their own.
 Help texts and hints use only the current names.
@@ -12,7 +16,7 @@ import inspect
 from collections.abc import Callable, Iterator, Mapping
 from copy import copy
 from importlib import import_module
-from typing import Annotated, cast
+from typing import Annotated, Any, cast
 
 import typer
 from typer.core import TyperCommand, TyperGroup, TyperOption
@@ -20,9 +24,7 @@ from typer.main import get_command, get_group
 from typer.models import CommandInfo, TyperInfo
 
 from quorate_cli import streams
-from quorate_cli.linux_only import disable_unless_linux
-from quorate_cli.options.common import Settings, with_settings
-from quorate_cli.version import VERSION_LINE
+from quorate_cli.options.root import add_common_options
 from quorate_common.startup import importing
 
 OLD_COMMANDS = {
@@ -70,57 +72,85 @@ def add_old_commands(name: str, group: TyperGroup) -> None:
         group.commands[old] = alias
 
 
-# The commands by role, in the order of the help. Each names a module of `commands/`, and in it a
-# function or a group.
+# The commands by role, in the order of the help. Each has a module of `commands/`, a function or a
+# group in it, and the first paragraph of its help. A test holds that equal to the command's own.
 ROLES = {
     "Commands for voters": {
-        "vote": ("vote", "vote"),
-        "verify": ("verify", "verify"),
-        "complain": ("verify", "complain"),
-        "key": ("key", "app"),
+        "vote": ("vote", "vote", "Cast a ballot, or check one with --check."),
+        "verify": ("verify", "verify", "Check that your sealed ballot was counted."),
+        "complain": ("verify", "complain", "Save evidence that your sealed ballot was dropped."),
+        "key": ("key", "app", "Make, show or replace your voting key."),
     },
     "Commands for officers": {
-        "start": ("start", "start"),
-        "move": ("move", "move"),
-        "desk": ("desk", "app"),
-        "organisation": ("organisation", "app"),
-        "practice": ("practice", "app"),
-        "election": ("election", "app"),
-        "meeting": ("meeting", "app"),
-        "paper": ("paper", "app"),
-        "roll": ("roll", "app"),
-        "voter": ("voter", "app"),
-        "mail": ("mail", "app"),
-        "letters": ("letters", "letters"),
-        "code": ("voter", "code_app"),
-        "ballots": ("ballots", "app"),
-        "count": ("count", "count"),
-        "log": ("audit_log", "log"),
+        "start": ("start", "start", "Start here: run Quorate on this machine, and open your desk."),
+        "move": (
+            "move",
+            "move",
+            "Move from this computer to a server, and print the link to your desk there.",
+        ),
+        "desk": ("desk", "app", "Manage the roll and elections in your browser."),
+        "organisation": (
+            "organisation",
+            "app",
+            "Set your organisation's name, voting site and mail account once.",
+        ),
+        "practice": ("practice", "app", "Try an election with sample members."),
+        "election": ("election", "app", "Create and manage elections, and see their results."),
+        "meeting": ("meeting", "app", "Hold a general meeting, with votes by phone."),
+        "paper": ("paper", "app", "Mark members for paper ballots, and count the papers."),
+        "roll": ("roll", "app", "Import and export the roll: the list of who may vote."),
+        "voter": ("voter", "app", "Add, remove and list single voters who have their own keys."),
+        "mail": ("mail", "app", "E-mail invitations, reminders and results to voters."),
+        "letters": ("letters", "letters", "Write voters' letters, ready to print or mail-merge."),
+        "code": ("voter", "code_app", "Replace the code of a voter who lost their letter."),
+        "ballots": (
+            "ballots",
+            "app",
+            "Cast many ballots at once, such as those of a polling station.",
+        ),
+        "count": ("count", "count", "Count ballot files from another election. Needs no cluster."),
+        "log": ("audit_log", "log", "Show the audit log: what officers did, oldest first."),
     },
     "Commands for trustees and auditors": {
-        "trustee": ("trustee", "app"),
-        "record": ("record", "app"),
-        "audit": ("record", "audit_record"),
-        "page": ("page", "app"),
+        "trustee": (
+            "trustee",
+            "app",
+            "Make your trustee key and open ballots. Only `next` needs a network.",
+        ),
+        "record": ("record", "app", "Download or witness the record of a sealed election."),
+        "audit": (
+            "record",
+            "audit_record",
+            "Check the record of a sealed election. Needs no cluster.",
+        ),
+        "page": ("page", "app", "Check that a sealed election's voting page is genuine."),
     },
     "Commands for operators": {
-        "init": ("cluster", "init"),
-        "up": ("cluster", "up"),
-        "down": ("cluster", "down"),
-        "status": ("status", "status"),
-        "doctor": ("doctor", "doctor"),
-        "member": ("member", "app"),
-        "node": ("node", "app"),
-        "certificate": ("certificate", "app"),
-        "secret": ("certificate", "secret_app"),
-        "backup": ("backup", "backup"),
-        "backups": ("backups", "app"),
-        "restore": ("backup", "restore"),
-        "recover": ("backup", "recover"),
-        "deploy": ("deploy", "app"),
-        "compose": ("compose", "compose_app"),
-        "chaos": ("chaos", "app"),
-        "demo": ("demo", "demo"),
+        "init": ("cluster", "init", "Create a cluster's folder: keys, certificates and settings."),
+        "up": ("cluster", "up", "Run a cluster's nodes on this machine until Ctrl-C."),
+        "down": ("cluster", "down", "Stop a cluster's nodes and web servers on this machine."),
+        "status": ("status", "status", "Show each node's role and whether it is ready."),
+        "doctor": ("doctor", "doctor", "Find problems in a cluster or node, and suggest fixes."),
+        "member": ("member", "app", "List, add, remove, move and replace the cluster's nodes."),
+        "node": ("node", "app", "Run one node, check its data, or back up its receipt key."),
+        "certificate": ("certificate", "app", "List, renew, issue and revoke certificates."),
+        "secret": ("certificate", "secret_app", "Rotate the secret that signs login tokens."),
+        "backup": ("backup", "backup", "Back up a running cluster to a file."),
+        "backups": ("backups", "app", "Make, list and check scheduled, encrypted backups."),
+        "restore": ("backup", "restore", "Create a new cluster from a backup."),
+        "recover": (
+            "backup",
+            "recover",
+            "Rebuild a cluster that has lost most of its disks for good.",
+        ),
+        "deploy": ("deploy", "app", "Run single steps of the Ansible playbooks."),
+        "compose": (
+            "compose",
+            "compose_app",
+            "Print a Docker Compose override for a larger new cluster.",
+        ),
+        "chaos": ("chaos", "app", "Test fault tolerance: kill, pause or cut off nodes."),
+        "demo": ("demo", "demo", "Run a demo election that survives a crash of the leader."),
     },
 }
 COMMANDS = {name: (role, *at) for role, names in ROLES.items() for name, at in names.items()}
@@ -128,10 +158,12 @@ COMMANDS = {name: (role, *at) for role, names in ROLES.items() for name, at in n
 Command = TyperCommand | TyperGroup
 
 
+@functools.cache
 def build() -> TyperGroup:
-    """Return the `quorate` command."""
+    """Return the `quorate` command. All callers share it."""
     base = typer.Typer(
         name="quorate",
+        cls=_Root,
         add_completion=False,
         pretty_exceptions_enable=False,  # `program.py` prints one line instead
     )
@@ -142,49 +174,79 @@ def build() -> TyperGroup:
     return group
 
 
+def print_help() -> None:
+    """Print what `quorate --help` prints, without the parser, which imports pydantic."""
+    typer.echo(typer.Context(build(), info_name="quorate").get_help())
+
+
+class _Root(TyperGroup):
+    """The `quorate` command, whose help lists the commands from `ROLES`."""
+
+    def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - private in typer
+        listing = copy(self)
+        listing.commands = {
+            name: TyperCommand(name, help=summary, rich_help_panel=role)
+            for name, (role, _, _, summary) in COMMANDS.items()
+        }
+        TyperGroup.format_help(listing, ctx, formatter)
+
+
 def _version(wanted: bool) -> None:
     if wanted:
+        from quorate_cli.version import VERSION_LINE  # noqa: PLC0415 - it is slow to load
+
         typer.echo(VERSION_LINE)
         raise typer.Exit
 
 
-@with_settings
+@add_common_options
 def _root(
-    _settings: Settings,  # kept by the decorator for the command that follows
+    ctx: typer.Context,
     _version: Annotated[
         bool, typer.Option("--version", help="Show the version.", is_eager=True, callback=_version)
     ] = False,
+    **common: object,
 ) -> None:
     """Hold elections on a fault-tolerant cluster."""
+    from quorate_cli.options.common import apply_settings  # noqa: PLC0415 - it is slow to load
+
+    apply_settings(ctx, common)  # for the command that follows
 
 
 class _LazyCommands(Mapping[str, Command]):
-    """The commands by name, imported and built on lookup."""
+    """The commands by name, imported and built at their first lookup."""
 
     def __getitem__(self, name: str) -> Command:
-        role, module, attribute = COMMANDS[name]
-        with importing():
-            found: object = getattr(import_module(f"quorate_cli.commands.{module}"), attribute)
-        if isinstance(found, typer.Typer):
-            _reflow(found)
-            command: Command = get_group(found)
-        else:
-            single = typer.Typer(add_completion=False)
-            single.command()(found)  # type: ignore[type-var]
-            _reflow(single)
-            command = cast("TyperCommand", get_command(single))
-        command.name, command.rich_help_panel = name, role
-        disable_unless_linux(name, command)
-        _prepare(command)
-        if isinstance(command, TyperGroup):
-            add_old_commands(name, command)
-        return command
+        return _load(name)
 
     def __iter__(self) -> Iterator[str]:
         return iter(COMMANDS)
 
     def __len__(self) -> int:
         return len(COMMANDS)
+
+
+@functools.cache
+def _load(name: str) -> Command:
+    role, module, attribute, _ = COMMANDS[name]
+    with importing():
+        from quorate_cli.linux_only import disable_unless_linux  # noqa: PLC0415 - slow to load
+
+        found: object = getattr(import_module(f"quorate_cli.commands.{module}"), attribute)
+    if isinstance(found, typer.Typer):
+        _reflow(found)
+        command: Command = get_group(found)
+    else:
+        single = typer.Typer(add_completion=False)
+        single.command()(found)  # type: ignore[type-var]
+        _reflow(single)
+        command = cast("TyperCommand", get_command(single))
+    command.name, command.rich_help_panel = name, role
+    disable_unless_linux(name, command)
+    _prepare(command)
+    if isinstance(command, TyperGroup):
+        add_old_commands(name, command)
+    return command
 
 
 def _prepare(command: Command) -> None:

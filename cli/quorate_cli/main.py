@@ -1,7 +1,7 @@
 """Entry point of `quorate`.
 
 It sets up the standard streams and Ctrl-C handling (`streams.py`) before the slow imports, then
-calls `program.py`. A lone `--version` is answered without those imports.
+calls `program.py`. A lone `--version` or `--help` is answered without most of those imports.
 """
 
 import sys
@@ -21,8 +21,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Run `quorate` with `arguments` (default: the process's) and return its exit code."""
     with streams.StartupInterruptGuard():
         streams.prepare_streams()
-        words = list(sys.argv[1:] if arguments is None else arguments)
+        words = list(sys.argv[1:] if arguments is None else arguments) or ["--help"]
         if words == ["--version"] and _print_version():
+            return 0
+        if words == ["--help"] and _print_help():
             return 0
         # Imported under the guard, because the import is slow.
         with importing():
@@ -41,5 +43,17 @@ def _print_version() -> bool:
     try:
         print(VERSION_LINE, flush=True)  # noqa: T201 - `output/console.py` is slow to import
     except OSError:
+        return False
+    return True
+
+
+def _print_help() -> bool:
+    """Print the help. Return False if the output fails, which `program.py` then reports."""
+    try:
+        with importing():  # printing imports rich
+            from quorate_cli.app import print_help  # noqa: PLC0415 - slow, so under the guard
+
+            print_help()
+    except (OSError, SystemExit):  # rich raises the second at a closed pipe
         return False
     return True

@@ -39,7 +39,7 @@ _LINE_BREAK = re.compile(r"\s*\n\s*")  # spaces within a line may be part of a n
 
 def run(args: list[str]) -> int:
     """Run `quorate ARGS...` and return its exit status."""
-    code = _run(args or ["--help"])
+    code = _run(args)
     console.discard_unwritten()  # or a failed flush at exit would change the exit status
     return code
 

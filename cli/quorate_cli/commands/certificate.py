@@ -11,20 +11,18 @@ from quorate_cli.options.common import FolderArgument, JsonOption, end_time, fil
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_time
-from quorate_client import LocalError, Profile
 from quorate_client.profile import OFFICER_ROLES
 from quorate_operations.pki.ca_rotation import STEPS, RotationStep, rotate_ca
 from quorate_operations.pki.due import renew_due
 from quorate_operations.pki.inventory import (
     CA_ROLE,
-    RENEWAL_WINDOW,
     CertificateInfo,
     list_certificates,
 )
 from quorate_operations.pki.issue import Renewal, issue_node, issue_officer
 from quorate_operations.pki.issue import renew as renew_certificates
 from quorate_operations.pki.revoke import revoke as revoke_certificates
-from quorate_operations.pki.store import CertificateStore, FileChanges, read_certificates
+from quorate_operations.pki.store import CertificateStore, FileChanges
 from quorate_operations.secret_rotation import rotate_secret
 
 app = typer.Typer(help="List, renew, issue and revoke certificates.")
@@ -302,20 +300,6 @@ def warnings(
         )
     if elsewhere:
         yield f"the folders of {', '.join(elsewhere)} are not here (--also)"
-
-
-def officer_expiry_warnings(profile: Profile) -> Iterator[str]:
-    """Yield a warning for each officer certificate that expires soon or has expired."""
-    now = datetime.now(UTC)
-    for role, officer in profile.officers.items():
-        try:
-            end = read_certificates(officer.certificate)[0].not_valid_after_utc
-        except LocalError:
-            continue  # reported when the certificate is used
-        if end - now <= RENEWAL_WINDOW:
-            when = "has expired, on" if end <= now else "expires on"
-            who = "the holder of ca.key can renew it"
-            yield f"the {role}'s certificate {when} {end:%Y-%m-%d} ({officer.certificate}); {who}"
 
 
 def renewal_lines(renewal: Renewal) -> Iterator[str]:

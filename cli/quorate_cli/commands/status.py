@@ -4,22 +4,23 @@ import math
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
-from datetime import UTC
+from datetime import UTC, datetime
 from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.certificate import officer_expiry_warnings
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.output import console
 from quorate_cli.output.times import format_iso
-from quorate_client import Client, NotDone, QuorateError
+from quorate_client import Client, LocalError, NotDone, Profile, QuorateError
 from quorate_client.status_check import cross_check
 from quorate_client.validation import format_duration
 from quorate_office.backup_status import BackupStatus, OffSiteStatus
 from quorate_office.disk_space import describe_space, is_low
 from quorate_office.sealed.signers import SigningNodes
 from quorate_operations.members.change import signing_nodes
+from quorate_operations.pki.inventory import RENEWAL_WINDOW
+from quorate_operations.pki.store import read_certificates
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 
@@ -84,7 +85,7 @@ def status(
     leader = next((n.name for n in cluster.nodes if n.reachable and n.role == Role.ROLE_LEADER), "")
     backups = BackupStatus.of(cluster.nodes)
     if not settings.json:
-        console.warn(*officer_expiry_warnings(settings.profile()), *_backup_warnings(backups))
+        console.warn(*_officer_expiry_warnings(settings.profile()), *_backup_warnings(backups))
     if settings.json:
         console.print_json(
             {
@@ -111,6 +112,20 @@ def status(
         ready, voters = _ready(cluster), len(_voters(cluster))
         message = f"{ready} of {voters} nodes are ready, which is not a majority"
         raise NotDone(f"{message}; wait with --wait, or look at the logs of the others")
+
+
+def _officer_expiry_warnings(profile: Profile) -> Iterator[str]:
+    """Yield a warning for each officer certificate that expires soon or has expired."""
+    now = datetime.now(UTC)
+    for role, officer in profile.officers.items():
+        try:
+            end = read_certificates(officer.certificate)[0].not_valid_after_utc
+        except LocalError:
+            continue  # reported when the certificate is used
+        if end - now <= RENEWAL_WINDOW:
+            when = "has expired, on" if end <= now else "expires on"
+            who = "the holder of ca.key can renew it"
+            yield f"the {role}'s certificate {when} {end:%Y-%m-%d} ({officer.certificate}); {who}"
 
 
 def _backup_warnings(backups: BackupStatus) -> Iterator[str]:

@@ -1,7 +1,6 @@
 """Options, arguments, value parsers and usage errors that many commands share."""
 
 import functools
-import inspect
 import os
 import re
 from collections.abc import Callable, Generator, Mapping
@@ -15,13 +14,18 @@ import typer
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli.options.access import Access
+from quorate_cli.options.root import CLUSTER_VARIABLE as CLUSTER_VARIABLE  # noqa: PLC0414
+from quorate_cli.options.root import COMMON, DEFAULT_TIMEOUT_S, add_common_options
+from quorate_cli.options.root import add_options as add_options  # noqa: PLC0414
+from quorate_cli.options.root import check_timeout as check_timeout  # noqa: PLC0414
+from quorate_cli.options.root import file_name as file_name  # noqa: PLC0414
+from quorate_cli.options.root import non_empty as non_empty  # noqa: PLC0414
 from quorate_cli.output.console import with_names
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, Profile, VoterKey
 from quorate_client.profile import FILE_NAME
 from quorate_client.validation import (
     MAX_REQUEST_ID_BYTES,
-    MAX_SECONDS,
     REQUEST_ID_BYTES,
     parse_duration,
     parse_time,
@@ -29,10 +33,7 @@ from quorate_client.validation import (
 from quorate_office.cluster_choice import KEY_FILE, using_cluster
 from quorate_record.formats.definition import parse_fingerprint
 
-CLUSTER_VARIABLE = "QUORATE_CLUSTER"
 DEFAULT_FOLDER = Path("cluster")
-DEFAULT_TIMEOUT_S = 30.0
-MIN_TIMEOUT_S = 0.1  # a call
 MAX_NAME_BYTES = 256  # what the cluster takes; a test compares both with the cluster's own
 MAX_TEXTS = 200  # groups, or choices, of an election
 _OFFICE_COMMANDS = {"election", "letters", "mail", "meeting", "paper", "practice"}
@@ -109,25 +110,6 @@ class Settings:
         return client
 
 
-def check_timeout(seconds: float | None) -> float | None:
-    """Validate a timeout. NaN is refused too."""
-    if seconds is not None and not MIN_TIMEOUT_S <= seconds <= MAX_SECONDS:
-        raise typer.BadParameter(f"must be {MIN_TIMEOUT_S} to {MAX_SECONDS:.0f} seconds")
-    return seconds
-
-
-def non_empty(value: str) -> str:
-    """Refuse an empty value: `--endpoints "$NODES"` must not mean another cluster."""
-    if not value:
-        raise typer.BadParameter("must not be empty")
-    return value
-
-
-def file_name(value: str) -> Path:
-    """Parse a path. An empty one is refused, since Path would make it the current folder."""
-    return Path(non_empty(value))
-
-
 def file_option(names: str, description: str, metavar: str = "FILE") -> object:
     """Declare an option whose value is a path. Spaces separate its `names`."""
     return typer.Option(*names.split(), metavar=metavar, parser=file_name, help=description)
@@ -166,77 +148,26 @@ def _check_given_name(value: str | None) -> str | None:
     return None if value is None else check_name(value)
 
 
-_option = functools.partial(typer.Option, rich_help_panel="Common options")
-_COMMON: dict[str, object] = {
-    "cluster": Annotated[
-        Path | None,
-        _option(
-            "--cluster",
-            metavar="DIR",
-            parser=file_name,
-            help=f"The cluster's folder. Default: ${CLUSTER_VARIABLE} or ./cluster.",
-        ),
-    ],
-    "endpoints": Annotated[
-        str | None,
-        _option(
-            "--endpoints",
-            metavar="HOST:PORT,...",
-            parser=non_empty,
-            help="Addresses of the nodes, instead of --cluster.",
-        ),
-    ],
-    "ca": Annotated[
-        Path | None,
-        _option(
-            "--ca",
-            metavar="FILE",
-            parser=file_name,
-            help="With --endpoints: the cluster's CA certificate.",
-        ),
-    ],
-    "plaintext": Annotated[
-        bool,
-        _option("--plaintext", help="With --endpoints: connect without TLS, to a lab cluster."),
-    ],
-    "timeout": Annotated[
-        float | None,
-        _option(
-            "--timeout",
-            metavar="SECONDS",
-            callback=check_timeout,
-            help="Time limit for each request, including retries. Default: "
-            f"{DEFAULT_TIMEOUT_S:.0f}.",
-        ),
-    ],
-    "read_with": Annotated[
-        Path | None,
-        _option(
-            "--read-with",
-            metavar="FILE",
-            parser=file_name,
-            help="For an election for members only: a file with your code, or your link.",
-        ),
-    ],
-    "json": Annotated[bool, _option("--json", help="Print the result as JSON.")],
-}
-
-
 def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable[..., None]:
     """Add the common options to `command`, and pass them as its first argument."""
 
     @functools.wraps(command)
     def wrapper(ctx: typer.Context, *args: P.args, **kwargs: P.kwargs) -> None:
-        common = {name: kwargs.pop(name) for name in _COMMON}
-        settings = with_defaults(Settings(**common), outer_settings(ctx))  # type: ignore[arg-type] # typer saw to it
-        ctx.find_root().obj = settings
-        ctx.with_resource(using_cluster(settings.profile))
-        if ctx.parent and ctx.find_root().invoked_subcommand in _OFFICE_COMMANDS:
+        settings = apply_settings(ctx, {name: kwargs.pop(name) for name in COMMON})
+        if ctx.find_root().invoked_subcommand in _OFFICE_COMMANDS:
             paths = [each for each in kwargs.values() if isinstance(each, Path)]
             catch_up(Path(), *paths, *(each.parent for each in paths))
         command(settings, *args, **kwargs)
 
-    return add_options(wrapper, _COMMON, Settings())
+    return add_common_options(wrapper)
+
+
+def apply_settings(ctx: typer.Context, given: Mapping[str, object]) -> Settings:
+    """Add common options to those given earlier, and use their cluster until `ctx` closes."""
+    settings = with_defaults(Settings(**given), outer_settings(ctx))  # type: ignore[arg-type] # typer saw to it
+    ctx.find_root().obj = settings
+    ctx.with_resource(using_cluster(settings.profile))
+    return settings
 
 
 def catch_up(*folders: Path) -> None:
@@ -254,25 +185,6 @@ def with_defaults(own: Options, outer: Options) -> Options:
     given: Any = own
     merged = {f.name: getattr(own, f.name) or getattr(outer, f.name) for f in fields(given)}
     return type(own)(**merged)
-
-
-def add_options(
-    wrapper: Callable[..., None], options: Mapping[str, object], defaults: object
-) -> Callable[..., None]:
-    """Make typer pass its context, and `options`, instead of a command's first argument."""
-    own = list(inspect.signature(wrapper).parameters.values())[1:]
-    keyword = inspect.Parameter.KEYWORD_ONLY
-    parameters = [
-        inspect.Parameter("ctx", inspect.Parameter.POSITIONAL_OR_KEYWORD, annotation=typer.Context),
-        *(parameter.replace(kind=keyword) for parameter in own),
-        *(
-            inspect.Parameter(name, keyword, default=getattr(defaults, name), annotation=kind)
-            for name, kind in options.items()
-        ),
-    ]
-    wrapper.__annotations__ = {parameter.name: parameter.annotation for parameter in parameters}
-    vars(wrapper)["__signature__"] = inspect.Signature(parameters)
-    return wrapper
 
 
 def check_names(values: list[str] | None) -> list[str]:

@@ -3,9 +3,12 @@
 import re
 import subprocess
 import sys
+from collections.abc import Hashable
+from pathlib import Path
 
 import pytest
 
+from quorate_cli import app
 from quorate_cli.app import COMMANDS, OLD_COMMANDS, OLD_OPTIONS, ROLES, build
 
 
@@ -81,3 +84,65 @@ def test_a_command_imports_no_other_command():
     )
     ran = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
     assert ran.stdout.split() == [b"quorate_cli.commands.key"]
+
+
+def imported_by(*words):
+    """Return the modules that a fresh interpreter has after `quorate WORDS...`."""
+    program = (
+        f"import sys; from quorate_cli.main import main; main({words!r});"
+        "print(*sys.modules, file=sys.stderr)"
+    )
+    ran = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
+    assert b"Usage:" in ran.stdout
+    return set(ran.stderr.decode().split())
+
+
+@pytest.mark.parametrize("words", [(), ("--help",)])
+def test_the_help_imports_no_command_and_no_client(words):
+    slow = {"grpc", "cryptography", "pydantic", "quorate_client", "quorate_office"}
+    assert imported_by(*words) & {"quorate_cli.commands", *slow} == set()
+
+
+@pytest.mark.parametrize(
+    ("words", "modules"),
+    [(("--json", "--help"), set()), (("status", "--help"), {"quorate_cli.commands.status"})],
+)
+def test_the_parser_imports_only_the_command_that_is_named(words, modules):
+    imported = imported_by(*words)
+    assert {name for name in imported if name.startswith("quorate_cli.commands.")} == modules
+
+
+def test_the_table_has_each_commands_own_summary(commands):
+    listed = {name: summary for name, (*_, summary) in COMMANDS.items()}
+    assert listed == {name: commands[f"quorate {name}"].help.split("\n\n")[0] for name in COMMANDS}
+
+
+def test_the_help_is_the_same_with_and_without_the_parser(terminal):
+    assert terminal.run() == terminal.run("--help") == terminal.run("--json", "--help")
+
+
+def test_a_help_that_cannot_be_written_is_an_error(terminal, monkeypatch):
+    with Path("/dev/full").open("w") as full, monkeypatch.context() as patch:
+        patch.setattr(sys, "stdout", full)
+        _, err = terminal.run("--help", exit_code=6)
+    assert err == "error: No space left on device\n"
+
+
+def test_a_parser_is_built_once(terminal, monkeypatch):
+    lines = [("key", "--help"), ("status", "--help")]
+    before = [terminal.run(*words) for words in lines]
+    for converter in ("get_group", "get_command"):
+        monkeypatch.delattr(app, converter)
+    assert [terminal.run(*words) for words in lines] == before
+
+
+def test_a_call_leaves_no_options_to_the_next(terminal):
+    first = terminal.run("key", "show", "alice.pem")
+    assert terminal.run("--json", "key", "show", "alice.pem") != first
+    assert terminal.run("key", "show", "alice.pem", "--json") != first
+    assert terminal.run("key", "show", "alice.pem") == first
+
+
+def test_no_default_can_be_changed_by_a_call(commands):
+    defaults = (each.default for command in commands.values() for each in command.params)
+    assert [each for each in defaults if not isinstance(each, Hashable)] == []

@@ -30,6 +30,8 @@ sys.exit(main({arguments!r}))
     ("module", "arguments"),
     [
         ("quorate_cli.program", ["init", "c"]),
+        ("typer", ["--help"]),
+        ("rich", []),
         ("grpc", ["vote", "lunch"]),
         ("cryptography", ["demo"]),
         ("quorate_cli.commands.cluster", ["up", "c"]),
