@@ -4,13 +4,14 @@ import asyncio
 import os
 import tempfile
 import threading
-from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterator
 from contextlib import contextmanager
 from contextvars import copy_context
 from functools import wraps
 from pathlib import Path
 from types import GenericAlias
 from typing import (
+    Any,
     Concatenate,
     ParamSpec,
     Protocol,
@@ -92,10 +93,9 @@ class Client:
             return
         with self._exclusive():
             try:
-                silence_late_grpc_errors(self._runner).run(self._client.close())
+                self._release()
             finally:
                 self._closed = True
-                self._runner.close()
 
     announce_election = _blocking(AsyncClient.announce_election)
     announce_sealed = _blocking(AsyncClient.announce_sealed)
@@ -256,8 +256,15 @@ class Client:
             results.append(await method(*args, **kwargs))
 
         with self._exclusive():
-            silence_late_grpc_errors(self._runner).run(called(), context=copy_context())
+            self._wait(called())
         return results.pop()
+
+    def _wait(self, work: Coroutine[Any, Any, None]) -> None:
+        silence_late_grpc_errors(self._runner).run(work, context=copy_context())
+
+    def _release(self) -> None:
+        with self._runner:
+            self._wait(self._client.close())
 
     @contextmanager
     def _exclusive(self) -> Generator[None]:

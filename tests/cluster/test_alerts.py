@@ -12,6 +12,7 @@ import pytest
 from starlette.testclient import TestClient
 
 from quorate_client import Client, LocalError, Profile
+from quorate_client.pool import POOL
 from quorate_office import sharing
 from quorate_office.jobs import troubles
 from quorate_office.mail_account import MailAccount
@@ -86,7 +87,7 @@ def desk_at(folder: Path, cluster: LocalCluster) -> DeskSite:
         client=ClusterClient(profile),
         renderer=Renderer(settings),
         folder=folder,
-        connect=lambda: Client(profile),
+        connect=lambda: POOL.client(profile),
     )
 
 

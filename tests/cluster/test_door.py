@@ -7,6 +7,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from quorate_client import Client, LocalError, Profile, Unauthenticated
+from quorate_client.pool import POOL
 from quorate_counting.shares import WeightUnit
 from quorate_office.accounts.model import Rights, Role
 from quorate_office.electorate import Electorate
@@ -84,7 +85,7 @@ def ada(folder, letters):
         client=ClusterClient(profile),
         renderer=Renderer(settings),
         folder=letters.path.parent,
-        connect=lambda: Client(profile),
+        connect=lambda: POOL.client(profile),
         hosted=True,
     )
     with signed_in_client(make_hosted_desk(desk, "https://desk.example.org"), "Ada") as browser:

@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 import pytest
 
 from quorate_client import Client, Profile
+from quorate_client.pool import POOL
 from quorate_office.accounts.model import EventKind
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_web.desk.hosted.app import make_hosted_desk
@@ -54,7 +55,7 @@ def ben(folder):
         client=ClusterClient(profile),
         renderer=Renderer(settings),
         folder=folder,
-        connect=lambda: Client(profile),
+        connect=lambda: POOL.client(profile),
         hosted=True,
     )
     with signed_in_client(make_hosted_desk(desk, "https://desk.example.org"), "Ben") as browser:

@@ -10,6 +10,7 @@ from starlette.testclient import TestClient
 
 from quorate_client import Client, Profile, acting_for
 from quorate_client.keys import write_key_files
+from quorate_client.pool import POOL
 from quorate_office.accounts.store import AccountStore
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation, load_password, save_password
@@ -90,7 +91,7 @@ def browser(folder):
         client=ClusterClient(profile),
         renderer=Renderer(settings),
         folder=folder,
-        connect=lambda: Client(profile),
+        connect=lambda: POOL.client(profile),
         served_site=SITE,
         hosted=True,
     )

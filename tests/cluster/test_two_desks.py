@@ -12,6 +12,7 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, Profile
+from quorate_client.pool import POOL
 from quorate_office import sharing
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList
@@ -44,7 +45,7 @@ def browser_at(folder: Path, cluster: Path) -> Generator[DeskBrowser]:
         client=ClusterClient(profile),
         renderer=Renderer(settings),
         folder=folder,
-        connect=lambda: Client(profile),
+        connect=lambda: POOL.client(profile),
         hosted=True,
     )
     app = make_hosted_desk(desk, URL, lambda: time.time() + clock.ahead_s)

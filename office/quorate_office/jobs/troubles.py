@@ -20,6 +20,7 @@ from pathlib import Path
 from threading import Lock
 
 from quorate_client import Client, LocalError, Profile, QuorateError
+from quorate_client.pool import POOL
 from quorate_client.status_check import cross_check
 from quorate_common.messages import Message, message_of
 from quorate_office import sharing
@@ -154,7 +155,7 @@ class Watch:
     def _ask_nodes(self) -> Sequence[NodeStatus] | None:
         try:
             profile = Profile.load(self._of.cluster)  # again, for renewed certificates
-            with Client(profile, timeout_s=STATUS_TIMEOUT_S) as client:
+            with POOL.client(profile, timeout_s=STATUS_TIMEOUT_S) as client:
                 first = client.cluster_status()
             return cross_check(profile, first, Client.cluster_status, lambda it: it.nodes).nodes
         except QuorateError:

@@ -13,8 +13,9 @@ from pathlib import Path
 
 import uvicorn
 
-from quorate_client import Client, LocalError, Profile
+from quorate_client import LocalError, Profile
 from quorate_client.files.io import write_file
+from quorate_client.pool import POOL
 from quorate_common.browser import open_privately
 from quorate_common.memory import reuse_freed_memory
 from quorate_web.desk import jobs
@@ -61,7 +62,7 @@ def main(arguments: list[str] | None = None) -> int:
         renderer=Renderer(settings),
         folder=args.folder,
         served_site=args.site,
-        connect=lambda: Client(client.profile),
+        connect=lambda: POOL.client(client.profile),
     )
     config = uvicorn.Config(
         make_desk(desk, key, lambda _: _following_profile(desk)),

@@ -83,7 +83,7 @@ def keep_recent(recent: dict[str, T], key: str, value: T) -> None:
 class DeskSite(Site):
     """The site of one officer, or of several who share a hosted desk.
 
-    `folder` holds letters and sealed elections' files. `connect` makes a synchronous client with
+    `folder` holds letters and sealed elections' files. `connect` lends a synchronous client with
     the officer's certificate, for work in a thread.
     """
 

@@ -353,6 +353,8 @@ async def reload_profile(
     A renewed registrar's certificate is a change too, although it keeps its path.
     """
     warnings, certificate = once_a_minute(__name__), b""
+    with suppress(LocalError):
+        certificate = _registrar_certificate(client.profile)
     async with asyncio.TaskGroup() as draining:
         while True:
             await asyncio.sleep(RELOAD_S)
@@ -361,8 +363,7 @@ async def reload_profile(
                 endpoints = client.endpoints
             try:
                 profile = load(cluster)
-                registrar = profile.officers.get("registrar")
-                renewed = read_file(registrar.certificate) if registrar else b""
+                renewed = _registrar_certificate(profile)
                 if (profile, renewed) == (before, certificate):
                     continue
                 former, certificate = client.use(profile), renewed
@@ -373,6 +374,11 @@ async def reload_profile(
                 client.add_endpoints(endpoints)
             draining.create_task(_close_later(former))
             log.info("reloaded %s and its CA", cluster)
+
+
+def _registrar_certificate(profile: Profile) -> bytes:
+    registrar = profile.officers.get("registrar")
+    return read_file(registrar.certificate) if registrar else b""
 
 
 async def _close_later(routes: Routes) -> None:

@@ -4,14 +4,12 @@ Any thread may call, also one that runs an event loop: the clients have a loop o
 """
 
 import asyncio
-import atexit
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from enum import StrEnum, auto
-from functools import cache
 from pathlib import Path
-from threading import Lock, Thread
+from threading import Lock
 from typing import TypeVar
 
 from quorate_client import (
@@ -23,8 +21,7 @@ from quorate_client import (
     Unknown,
     Unsupported,
 )
-from quorate_client.event_loop import silence_late_grpc_errors
-from quorate_client.files.io import read_file
+from quorate_client.pool import ConnectionPool
 from quorate_office.cluster_choice import Loader, chosen_cluster
 from quorate_office.store.replication import errors
 from quorate_office.store.replication.office_key import Head, load_key
@@ -34,7 +31,8 @@ T = TypeVar("T")
 TIMEOUT_S = 10.0
 _BEYOND = 2**63  # no revision is higher
 _RELOAD_S = 2.0
-_IDLE_S = 3 * TIMEOUT_S  # then no call is under way any more
+_POOL = ConnectionPool("shared store")
+"""Its own, so that a lease is renewed in time while a page or a job keeps the other loop busy."""
 
 
 class State(StrEnum):
@@ -79,8 +77,7 @@ class Connection:
         self.followed: Path | None = None
         self.profile: Profile | None = None
         self._lock = Lock()
-        self._client: AsyncClient | None = None
-        self._certificate, self._loaded_at = b"", 0.0
+        self._loaded_at = 0.0
         self._loaded_by: Loader | Path | None = None
 
     @property
@@ -100,7 +97,7 @@ class Connection:
             return await asyncio.wait_for(work(client), timeout_s)
 
         try:
-            result = asyncio.run_coroutine_threadsafe(run(self._current()), _loop()).result()
+            result = _POOL.call(self._current(), run, timeout_s=TIMEOUT_S)
         except Unknown:
             raise
         except Unsupported as error:
@@ -126,21 +123,13 @@ class Connection:
     def _fail(self, state: State) -> None:
         self.state, self._failed_at = state, time.monotonic()
 
-    def _current(self) -> AsyncClient:
-        """Return the client, which is made again when the cluster's files change."""
+    def _current(self) -> Profile:
+        """Return the profile, which is read again after _RELOAD_S."""
         with self._lock:
             now, loader = time.monotonic(), self.followed or chosen_cluster()
-            if self._client and loader == self._loaded_by and now < self._loaded_at + _RELOAD_S:
-                return self._client
-            profile = self._load(loader)
-            registrar = profile.officers.get("registrar")
-            certificate = read_file(registrar.certificate) if registrar else b""
-            if not self._client or (profile, certificate) != (self.profile, self._certificate):
-                self._client = AsyncClient(profile, timeout_s=TIMEOUT_S)
-                self.profile, self._certificate = profile, certificate
-                asyncio.run_coroutine_threadsafe(self._close_when_idle(self._client), _loop())
-            self._loaded_by, self._loaded_at = loader, now
-            return self._client
+            if not self.profile or loader != self._loaded_by or now >= self._loaded_at + _RELOAD_S:
+                self.profile, self._loaded_by, self._loaded_at = self._load(loader), loader, now
+            return self.profile
 
     def _load(self, loader: Loader | Path | None) -> Profile:
         if isinstance(loader, Path):
@@ -153,19 +142,6 @@ class Connection:
             raise LocalError("no cluster is named")
         return Profile.load(self.folder / key.cluster)
 
-    async def _close_when_idle(self, client: AsyncClient) -> None:
-        try:
-            while True:
-                await asyncio.sleep(_IDLE_S)
-                with self._lock:
-                    if self._client is not client:
-                        break
-                    if time.monotonic() > self._loaded_at + _RELOAD_S + _IDLE_S:
-                        self._client = None
-            await asyncio.sleep(_IDLE_S)
-        finally:
-            await client.close()
-
 
 _connections = dict[Path, Connection]()
 
@@ -174,30 +150,3 @@ def connection_of(folder: Path) -> Connection:
     """Return a folder's connection, which all threads share."""
     folder = folder.resolve()
     return _connections.get(folder) or _connections.setdefault(folder, Connection(folder))
-
-
-_starting = Lock()
-
-
-def _loop() -> asyncio.AbstractEventLoop:
-    with _starting:
-        return _start_loop()
-
-
-@cache
-def _start_loop() -> asyncio.AbstractEventLoop:
-    runner = silence_late_grpc_errors(asyncio.Runner(loop_factory=asyncio.SelectorEventLoop))
-    loop = runner.get_loop()
-
-    def run() -> None:
-        with runner:  # its end cancels the tasks, which close their clients
-            loop.run_forever()
-
-    def stop() -> None:
-        loop.call_soon_threadsafe(loop.stop)
-        thread.join(_RELOAD_S)
-
-    thread = Thread(target=run, name="shared store", daemon=True)
-    thread.start()
-    atexit.register(stop)
-    return loop

@@ -15,9 +15,10 @@ import uvicorn
 import uvloop
 from pydantic import ValidationError
 
-from quorate_client import Client, LocalError
+from quorate_client import LocalError
 from quorate_client.errors import UsageError
 from quorate_client.files.io import writing
+from quorate_client.pool import POOL
 from quorate_common.address import parse_address
 from quorate_common.memory import reuse_freed_memory
 from quorate_common.messages import message_of
@@ -137,7 +138,7 @@ async def _serve(  # noqa: PLR0913 - its options
             served_site=site,
             hosted=True,
             portal_url=portal.origin if portal else "",
-            connect=lambda: Client(client.profile),
+            connect=lambda: POOL.client(client.profile),
         )
         app = make_hosted_desk(desk, origin)
         access: Access = app.state.access

@@ -1,0 +1,158 @@
+"""A connection pool, for a process whose threads each need a client for a short time.
+
+Rule 1. Clients with the same profile share their connections, and so know which node is dead.
+Rule 2. They share nothing else. Each has its own logins and read tokens, and each call runs in its
+        caller's context, with that caller's `acting_for` and `reading_with`.
+Rule 3. An officer's certificate or key that has changed on disk gets new connections. Clients that
+        are open keep the former ones.
+Rule 4. Connections close after IDLE_S to twice that without a client.
+
+All calls run on the pool's event loop. A callback must not block it for long, or use the pool.
+"""
+
+import asyncio
+import atexit
+from collections.abc import Awaitable, Callable, Coroutine, Generator
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
+from dataclasses import dataclass
+from hashlib import sha256
+from threading import Lock, RLock, Thread
+from typing import Any, TypeVar
+
+from quorate_client.aio import AsyncClient
+from quorate_client.errors import LocalError
+from quorate_client.event_loop import silence_late_grpc_errors
+from quorate_client.files.io import read_file
+from quorate_client.profile import Profile
+from quorate_client.sync import Client
+from quorate_client.tokens import TokenCache
+from quorate_client.transport.routes import Routes
+
+T = TypeVar("T")
+IDLE_S = 60.0
+_STOP_TIMEOUT_S = 2.0
+
+
+@dataclass(slots=True, eq=False)
+class _Entry:
+    identity: tuple[Profile, bytes]
+    routes: Routes
+    clients: int = 0
+    was_used: bool = False
+
+
+class ConnectionPool:
+    """Lends clients to any thread. Its own thread, called `name`, starts with the first."""
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+        self._lock = RLock()  # the garbage collector may return a client at any time
+        self._entries = list[_Entry]()
+        self._loop: asyncio.AbstractEventLoop | None = None
+
+    def client(self, profile: Profile, *, timeout_s: float = 30.0) -> Client:
+        """Return a synchronous client. Closing it leaves its connections open for the next."""
+        return _PooledClient(self._borrow(profile, timeout_s))
+
+    def call(
+        self, profile: Profile, work: Callable[[AsyncClient], Awaitable[T]], *, timeout_s: float
+    ) -> T:
+        """Wait for what `work` does with a client. The caller may be on another event loop."""
+        with self._borrow(profile, timeout_s) as client:
+
+            async def run() -> T:
+                return await work(client)
+
+            return client.wait(run())
+
+    @contextmanager
+    def _borrow(self, profile: Profile, timeout_s: float) -> Generator["_Borrower"]:
+        identity = profile, _hash_credentials(profile)
+        with self._lock:
+            loop = self._loop = self._loop or _start_loop(self._name)
+            entry = next((each for each in self._entries if each.identity == identity), None)
+            if entry is None:
+                self._entries.append(entry := _Entry(identity, Routes(profile)))
+                asyncio.run_coroutine_threadsafe(self._close_when_idle(entry), loop)
+            entry.clients += 1
+        try:
+            yield _Borrower(profile, timeout_s, entry.routes, loop)
+        finally:
+            with self._lock:
+                entry.clients, entry.was_used = entry.clients - 1, True
+
+    async def _close_when_idle(self, entry: _Entry) -> None:
+        try:
+            while True:
+                await asyncio.sleep(IDLE_S)
+                with self._lock:
+                    if not (entry.clients or entry.was_used):
+                        self._entries.remove(entry)
+                        return
+                    entry.was_used = False
+        finally:
+            await entry.routes.close()
+
+
+class _Borrower(AsyncClient):
+    """A client on the pool's routes and event loop."""
+
+    def __init__(
+        self, profile: Profile, timeout_s: float, routes: Routes, loop: asyncio.AbstractEventLoop
+    ) -> None:
+        super().__init__(profile, timeout_s=timeout_s)
+        self._routes, self._tokens, self._loop = routes, TokenCache(routes.logins), loop
+
+    def wait(self, work: Coroutine[Any, Any, T]) -> T:
+        """Run `work` in a copy of the caller's context. Ctrl-C cancels it."""
+        future = asyncio.run_coroutine_threadsafe(work, self._loop)
+        try:
+            return future.result()
+        finally:
+            future.cancel()
+
+
+class _PooledClient(Client):
+    _client: _Borrower
+
+    def __init__(self, loan: AbstractContextManager[_Borrower]) -> None:
+        self._loan = ExitStack()
+        self._client = self._loan.enter_context(loan)
+        self._in_use, self._closed = Lock(), False
+
+    def _wait(self, work: Coroutine[Any, Any, None]) -> None:
+        self._client.wait(work)
+
+    def _release(self) -> None:
+        self._loan.close()
+
+
+def _hash_credentials(profile: Profile) -> bytes:
+    """Hash the officers' files. A call that needs an unreadable one reports that."""
+    hashed = sha256()
+    for officer in profile.officers.values():
+        with suppress(LocalError):
+            hashed.update(read_file(officer.certificate) + read_file(officer.key))
+    return hashed.digest()
+
+
+def _start_loop(name: str) -> asyncio.AbstractEventLoop:
+    runner = silence_late_grpc_errors(asyncio.Runner(loop_factory=asyncio.SelectorEventLoop))
+    loop = runner.get_loop()
+
+    def run() -> None:
+        with runner:  # its end cancels the tasks, which close their connections
+            loop.run_forever()
+
+    def stop() -> None:
+        loop.call_soon_threadsafe(loop.stop)
+        thread.join(_STOP_TIMEOUT_S)
+
+    thread = Thread(target=run, name=name, daemon=True)
+    thread.start()
+    atexit.register(stop)
+    return loop
+
+
+POOL = ConnectionPool("cluster")
+"""The pool of a desk's pages and jobs."""
