@@ -41,6 +41,7 @@ TURN_S = 60
 _STORE_CALLS = {"ReadRecords", "CommitRecords", "PutCommitPart", "PutLease"}
 _WRITING = os.O_WRONLY | os.O_RDWR
 _TEMPORARY = re.compile(r"\.\w+\.tmp$")
+_CACHED = re.compile(r"\.(pyc|cache)\b")  # written only by the first run that needs them
 _running = ContextVar("running", default=(None, False))
 _in_transaction = ContextVar("in_transaction", default=False)
 _awaits_code_list = ContextVar("awaits_code_list", default=False)
@@ -240,7 +241,7 @@ def _changing(function, verb, is_change=lambda *_, **__: True):
     def at_point(subject, *arguments, **options):
         if _running.get()[0] and is_change(*arguments, **options):
             name = Path(subject).name if isinstance(subject, str | Path) else ""
-            if not isinstance(subject, int) and ".pyc" not in name:
+            if not isinstance(subject, int) and not _CACHED.search(name):
                 _pass(f"before {verb} {_TEMPORARY.sub('.tmp', name)}".strip())
         return function(subject, *arguments, **options)
 

@@ -16,6 +16,8 @@ from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po
 from babel.support import Translations
 
+from quorate_common.files.cache import load_cached, save_cached
+
 CATALOGUE_FOLDER = Path(__file__).parent
 SOURCE_LANGUAGE = "en"
 LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in CATALOGUE_FOLDER.glob("*.po")))
@@ -32,10 +34,11 @@ def translations(language: str) -> NullTranslations:
     """Return a language's translations. A text without one stays English."""
     if language == SOURCE_LANGUAGE:
         return NullTranslations()
-    compiled = BytesIO()
-    write_mo(compiled, read_catalogue(language))
-    compiled.seek(0)
-    return Translations(compiled)
+    name, source = f"catalogue-{language}", (CATALOGUE_FOLDER / f"{language}.po").read_bytes()
+    if (compiled := load_cached(name, source)) is None:
+        write_mo(file := BytesIO(), read_catalogue(language))
+        save_cached(name, source, compiled := file.getvalue())
+    return Translations(BytesIO(compiled))
 
 
 def minute_after(at: datetime) -> datetime:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Hashable, Iterator, Mapping, MutableMappin
 from datetime import UTC, datetime
 from functools import cache, lru_cache, partial
 from gettext import NullTranslations
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 from zoneinfo import ZoneInfo
@@ -21,6 +22,7 @@ from jinja2.lexer import Token, TokenStream
 from markupsafe import Markup, escape
 
 from quorate_client.validation import from_microseconds
+from quorate_common.files.cache import load_cached, save_cached
 from quorate_counting.publishing.export import TEMPLATES
 from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.rules import describe_rules
@@ -33,7 +35,7 @@ from quorate_web.server.i18n.errors import warning_texts
 from quorate_web.server.i18n.locales import LANGUAGE_NAMES, Localizer
 from quorate_web.server.middleware.security import content_security_policy
 from quorate_web.server.settings import Language, Settings
-from quorate_web.server.static_files import add_versions, inline_styles, logo_version
+from quorate_web.server.static_files import add_versions, inline_styles, logo_version, static_files
 
 MAX_CACHED_TEXTS = 128
 """Times and descriptions, as formatted for a page: every voter sees the same few."""
@@ -85,23 +87,36 @@ class _VersionedFiles(Extension):
 
 
 class _CompiledTemplates(jinja2.BytecodeCache):
-    """Keeps compiled templates in memory, for the renderers that follow a change of settings."""
+    """Keeps compiled templates in the user's cache, for the next start.
 
-    def __init__(self) -> None:
+    They also stay in memory, for the renderers that follow a change of settings.
+    """
+
+    def __init__(self, language: Language, catalogue: NullTranslations, colour: str) -> None:
         self._compiled: dict[str, bytes] = {}
+        self._settings = language, colour
+        texts = getattr(catalogue, "_catalog", type(catalogue))
+        versions = [jinja2.__version__, *(each.version for each in static_files().values())]
+        # Jinja itself compares the template's source and Python's version.
+        self._inputs = sha256(
+            Path(__file__).read_bytes() + repr((texts, versions)).encode()
+        ).digest()
+
+    def get_cache_key(self, name: str, filename: str | None = None) -> str:
+        del filename
+        return super().get_cache_key(repr((name, *self._settings)))
 
     def load_bytecode(self, bucket: Bucket) -> None:
-        bucket.bytecode_from_string(self._compiled.get(bucket.key, b""))
+        if bucket.key not in self._compiled:
+            self._compiled[bucket.key] = load_cached(bucket.key, self._inputs) or b""
+        bucket.bytecode_from_string(self._compiled[bucket.key])
 
     def dump_bytecode(self, bucket: Bucket) -> None:
-        self._compiled[bucket.key] = bucket.bytecode_to_string()
+        compiled = self._compiled[bucket.key] = bucket.bytecode_to_string()
+        save_cached(bucket.key, self._inputs, compiled)
 
 
-@cache
-def _compiled_templates(catalogue: NullTranslations, colour: str) -> _CompiledTemplates:
-    """Return the cache for the settings that compiling depends on."""
-    del catalogue, colour
-    return _CompiledTemplates()
+_compiled_templates = cache(_CompiledTemplates)
 
 
 class _ConstantTexts(Extension):
@@ -138,7 +153,9 @@ def _environment(
         loader=jinja2.ChoiceLoader([jinja2.FunctionLoader(_read_template), TEMPLATES]),
         autoescape=True,
         auto_reload=False,
-        bytecode_cache=_compiled_templates(localizer.catalogue, settings.colour),
+        bytecode_cache=_compiled_templates(
+            localizer.language, localizer.catalogue, settings.colour
+        ),
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,
