@@ -16,7 +16,7 @@ from xdist.workermanage import WorkerController
 
 from quorate_office.mail.providers import PROVIDERS
 from quorate_office.mail_account import parse_server
-from support import seeds, skips
+from support import cheap_hashing, seeds, skips
 from support.cluster import LocalCluster
 from support.signals import ignore_alone, ignored
 from support.single_raft_node import lone
@@ -33,6 +33,7 @@ IGNORED = ignored()  # before anything is changed
 # Tests of real processes, which a busy machine can make late. Not chaos or the simulation: there, a
 # run that does not end is a finding.
 SECOND_TRY_FOLDERS = ("browser", "cluster", "compose", "conformance", "hostile", "release", "web")
+REAL_HASHING_FOLDERS = ("compose", "release")
 OWN_CONTAINERS = ("compose/test_tour", "compose/test_readme")
 LONGEST_FIRST = (
     "simulation",
@@ -126,8 +127,17 @@ def pytest_collection() -> Generator[None, object, object]:
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(key=_turn)
     for item in items:
-        if item.path.relative_to(TESTS).parts[0] in SECOND_TRY_FOLDERS:
+        folder = item.path.relative_to(TESTS).parts[0]
+        if folder in SECOND_TRY_FOLDERS:
             item.add_marker(pytest.mark.second_try)
+        if folder in REAL_HASHING_FOLDERS:
+            item.add_marker(pytest.mark.real_hashing)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    is_real = item.get_closest_marker("real_hashing")
+    cheap_hashing.set_cost(cheap_hashing.REAL if is_real else cheap_hashing.CHEAP)
 
 
 def _turn(item: pytest.Item) -> int:

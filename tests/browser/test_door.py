@@ -2,8 +2,6 @@
 
 import re
 import socket
-import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -19,10 +17,10 @@ from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
 from quorate_record.meetings import MeetingTerms
+from support import programs
 from support.cluster import LocalCluster, eventually, free_ports
 from support.pages.accessibility import barriers
 from support.pages.hosted_desk import enrol
-from support.pages.officer import QUORATE
 from support.pages.window import DESKTOP, Window
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -65,15 +63,11 @@ def ada(tmp_path_factory, chromium):
         thread.submit(begin_meeting, folder).result()  # Playwright has an event loop in this one
         with store.changing() as accounts:
             link = invitation_link(url, accounts.invite("Ada", None)[1])
-        command = [sys.executable, "-P", "-c", QUORATE, "desk", *words]
-        with subprocess.Popen(command, cwd=folder) as desk:
-            try:
-                window = Window(chromium, url, viewport=DESKTOP)
-                eventually(lambda: is_listening(port), "the desk listens")
-                enrol(window.page, link)
-                yield window
-            finally:
-                desk.terminate()
+        with programs.desk(*words, cwd=folder):
+            window = Window(chromium, url, viewport=DESKTOP)
+            eventually(lambda: is_listening(port), "the desk listens")
+            enrol(window.page, link)
+            yield window
 
 
 def begin_meeting(folder):

@@ -5,7 +5,6 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -22,11 +21,11 @@ from quorate_office.accounts.store import AccountStore
 from quorate_operations.pki.issue import renew
 from quorate_operations.pki.revoke import revoke
 from quorate_record.meetings import MeetingTerms
+from support import programs
 from support.cluster import LocalCluster, eventually, free_ports
 from support.pages.accessibility import barriers, too_wide
 from support.pages.hosted_desk import Authenticator, enrol, sign_in, sign_out
 from support.pages.https import DOMAIN, write_certificate
-from support.pages.officer import QUORATE
 from support.pages.window import DESKTOP, Window, next_page
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -67,18 +66,19 @@ class Server:
         self.store = AccountStore(folder / "files")
         self.log = folder / "desk.log"
 
-    def command(self, *words: str, folder: str = "files") -> list[str]:
-        return [sys.executable, "-P", "-c", QUORATE, "desk", *words, "--folder", folder]
+    def run(self, *words: str, folder: str = "files") -> str:
+        done = programs.run("quorate", "desk", *words, "--folder", folder, cwd=self.folder)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
 
     def start(self) -> None:
         self.process = self.start_desk(self.listen, "files")
         eventually(self.is_ready, "the proxy reaches the desk")
 
-    def start_desk(self, listen: str, folder: str) -> subprocess.Popen[bytes]:
+    def start_desk(self, listen: str, folder: str) -> programs.Process:
         words = ["--public-url", self.url, "--listen", listen, "--site", self.site]
-        with self.log.open("ab") as log:
-            command = self.command(*words, folder=folder)
-            return subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log)
+        words += ["--folder", folder]
+        return programs.start("quorate", "desk", *words, log=self.log, cwd=self.folder)
 
     def is_ready(self, url: str = "") -> bool:
         with suppress(httpx2.HTTPError), httpx2.Client(verify=False, trust_env=False) as client:
@@ -142,10 +142,8 @@ def unfold(page: Page, name: str, summary: str) -> str:
 
 
 def test_from_the_first_link_to_a_colleague_who_loses_a_passkey(chromium: Browser, server: Server):
-    printed = subprocess.run(
-        server.command("invite", "--json"), cwd=server.folder, capture_output=True, check=True
-    )
-    first = json.loads(printed.stdout)["link"]
+    printed = server.run("invite", "--json")
+    first = json.loads(printed)["link"]
     ada, ben = window_of(chromium, server), window_of(chromium, server, locale="de")
     ben.page.goto(first)  # a mail scanner that runs scripts does not use it up
     ben.page.wait_for_selector("#enrol")
@@ -284,8 +282,7 @@ def test_the_officer_and_the_projector_go_on_when_their_desk_falls_silent(
     cyn: Window, server: Server
 ):
     for words, folder in ((["share", "--output"], "files"), (["join"], "spare")):
-        command = server.command(*words, "office.handover", folder=folder)
-        subprocess.run(command, cwd=server.folder, capture_output=True, check=True)
+        server.run(*words, "office.handover", folder=folder)
 
     def plan_meeting(title: str) -> None:
         with Client(server.folder / "cluster") as client:
@@ -312,7 +309,7 @@ def test_the_officer_and_the_projector_go_on_when_their_desk_falls_silent(
         projector.close()
     finally:
         server.process.send_signal(signal.SIGCONT)
-        spare.terminate()
+        spare.send_signal(signal.SIGTERM)
         assert spare.wait(60) == 0
     eventually(server.is_ready, "the proxy is back at the first desk")
 

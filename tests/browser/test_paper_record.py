@@ -18,7 +18,6 @@ from quorate_record.audit.report import PaperReport
 from quorate_record.crypto.onion import seal_ballot
 from quorate_record.formats import archive, signed_messages
 from quorate_record.meetings import VoteDraft, guest_name
-from quorate_record.trustees import keystore
 from quorate_record.voters.ballot_file import BallotFile
 from support import second_reader
 from support.cluster import LocalCluster
@@ -93,14 +92,13 @@ def hold_vote(hall: Hall) -> tuple[bytes, bytes]:
 
 @pytest.mark.cluster
 @pytest.mark.long
-def test_every_reader_accepts_a_real_vote_with_paper(chromium, tmp_path, monkeypatch):
+def test_every_reader_accepts_a_real_vote_with_paper(chromium, tmp_path):
     def in_the_hall():
         with Client(cluster.folder) as client:
             enroll(client)
             settings = {"codes": "election", "paper": True, "weight_unit": "0.01"}
             return hold_vote(Hall(client, tmp_path, "agm", **settings))
 
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     with LocalCluster(tmp_path / "cluster", nodes=1) as cluster, ThreadPoolExecutor(1) as pool:
         e, record = pool.submit(in_the_hall).result()  # Playwright has this thread's event loop
         report, read = audit(archive.read(record), e=e)

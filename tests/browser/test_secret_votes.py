@@ -15,7 +15,6 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.formats.signed_messages import Signer
 from quorate_record.meetings import Proxy
-from quorate_record.trustees import keystore
 from support import second_reader
 from support.cluster import LocalCluster, eventually
 from support.pages.trustee import BrowserTrustee
@@ -50,8 +49,7 @@ def served(run, tmp_path_factory):
 
 
 @pytest.fixture
-def hall(run, served, tmp_path, request, monkeypatch):
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
+def hall(run, served, tmp_path, request):
     settings = getattr(request, "param", {})
     hall = run(lambda: Hall(served[0], tmp_path, request.node.name[:20], **settings))
     run(hall.arrive, "ada", "bob", "cyd", "flo")

@@ -129,7 +129,7 @@ class Foundation:
 @pytest.fixture
 def cluster(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    with LocalCluster(tmp_path / "cluster") as running:
+    with LocalCluster(tmp_path / "cluster", nodes=1) as running:
         monkeypatch.setenv("QUORATE_CLUSTER", str(running.folder))
         yield running
 

@@ -1,7 +1,6 @@
 """The desk starts with a damaged store, and its page repairs that."""
 
 import re
-import subprocess
 from functools import partial
 
 import httpx2
@@ -50,18 +49,12 @@ def test_a_hosted_desk_starts_with_an_empty_store_and_serves_after_the_repair(tm
     (tmp_path / "office.sqlite").touch()
     port = free_ports(1)
     url = f"http://localhost:{port}"
-    words = ["desk", "--public-url", url, "--listen", f"127.0.0.1:{port}"]
-    command = [programs.installed("quorate"), *words]
+    words = ["--public-url", url, "--listen", f"127.0.0.1:{port}"]
     with (
         LocalCluster(tmp_path / "cluster", nodes=1),
-        subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as process,
+        programs.desk(*words, cwd=tmp_path) as (_, line),
     ):
-        try:
-            assert "listens on" in process.stdout.readline()
-            assert httpx2.get(f"{url}/ready", timeout=60).status_code == 200
-            assert check_folder(
-                tmp_path, partial(Client, tmp_path / "cluster"), repair=True
-            ).repaired
-            assert "passkey" in httpx2.get(url, timeout=60).text
-        finally:
-            process.terminate()
+        assert "listens on" in line
+        assert httpx2.get(f"{url}/ready", timeout=60).status_code == 200
+        assert check_folder(tmp_path, partial(Client, tmp_path / "cluster"), repair=True).repaired
+        assert "passkey" in httpx2.get(url, timeout=60).text

@@ -37,7 +37,6 @@ from quorate_office.sealed import actions, announcing, setups
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.meetings import MeetingTerms
-from quorate_record.trustees import keystore
 from quorate_record.trustees.files import PublicKeys
 from support.cli_user import Desk
 from support.cluster import LocalCluster, eventually
@@ -72,7 +71,6 @@ def client(cluster, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("QUORATE_CLUSTER", str(cluster.folder))
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     with Client(cluster.folder) as client:
         yield client
 

@@ -25,7 +25,6 @@ from quorate_client import (
 from quorate_office.mail.queue import sender_lock
 from quorate_office.roll.credentials import CodeList
 from quorate_record.formats.definition import format_fingerprint
-from quorate_record.trustees import keystore
 from support.cli_user import Desk
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer
@@ -64,7 +63,6 @@ def officer(cluster, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("QUORATE_CLUSTER", str(cluster.folder))
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / ".state"))
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     return Desk(capsys)
 
 

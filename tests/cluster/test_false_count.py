@@ -12,7 +12,6 @@ from quorate_office.elections import manage
 from quorate_office.meetings import secret, votes
 from quorate_office.sealed.actions import publication
 from quorate_record.formats import archive
-from quorate_record.trustees import keystore
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.session import RefusedError
 from support.cli_user import Desk
@@ -54,7 +53,6 @@ def client(tmp_path, monkeypatch):
     monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)
     monkeypatch.setenv("QUORATE_CLUSTER", str(tmp_path / "cluster"))
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     monkeypatch.chdir(tmp_path)
     with LocalCluster(tmp_path / "cluster", nodes=1) as cluster, Client(cluster.folder) as client:
         yield client

@@ -2,8 +2,6 @@
 
 import json
 import signal
-import subprocess
-import sys
 from collections import Counter
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace
@@ -25,6 +23,7 @@ from quorate_office.mail.queue import MailQueue
 from quorate_office.mail.runs import Runs
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
+from support import programs
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer
 
@@ -90,14 +89,9 @@ def election(client):
 @contextmanager
 def desk_in(folder):
     """Yield a desk's process, and a browser that is signed in there."""
-    command = [sys.executable, "-m", "quorate_web.desk", "--cluster=../cluster", "--no-browser"]
-    with ExitStack() as stack:
-        process = stack.enter_context(
-            subprocess.Popen([*command, "--json"], cwd=folder, stdout=subprocess.PIPE)
-        )
-        stack.callback(process.send_signal, signal.SIGINT)
-        stack.callback(process.send_signal, signal.SIGCONT)
-        here, _, secret = json.loads(process.stdout.readline())["link"].partition("/#")
+    words = "--cluster=../cluster", "--no-browser", "--json"
+    with programs.desk(*words, cwd=folder) as (process, line), ExitStack() as stack:
+        here, _, secret = json.loads(line)["link"].partition("/#")
         options = {"headers": {"Origin": here}, "follow_redirects": True, "timeout": 60}
         browser = stack.enter_context(httpx2.Client(base_url=here, **options))
         browser.post("/open", data={"secret": secret})

@@ -44,7 +44,7 @@ def club(tmp_path_factory):
         name: VoterKey(name, Ed25519PrivateKey.generate(), Ed25519PrivateKey.generate())
         for name in NAMES
     }
-    with LocalCluster(tmp_path_factory.mktemp("club") / "cluster", nodes=3) as cluster:
+    with LocalCluster(tmp_path_factory.mktemp("club") / "cluster", nodes=1) as cluster:
         with Client(cluster.folder) as client:
             enroll(client, voters, {name: number for number, name in enumerate(NAMES, 1)})
         yield cluster, voters
@@ -61,7 +61,6 @@ def officer(club, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("QUORATE_CLUSTER", str(club[0].folder))
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     return Desk(capsys)
 
 

@@ -34,7 +34,7 @@ from quorate_proto.signing.codes import derive_card_code
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats import archive
 from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
-from quorate_record.trustees import decrypt, keystore, session
+from quorate_record.trustees import decrypt, session
 from quorate_record.trustees.files import AllAccepted, PublicKeys
 from support.cluster import LocalCluster, eventually
 
@@ -63,8 +63,7 @@ def office(tmp_path_factory):
 
 
 @pytest.fixture
-def client(office, monkeypatch):
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
+def client(office):
     with Client(office[0]) as connected:
         yield connected
 

@@ -9,7 +9,6 @@ from quorate_client import Client, Profile, SealedStage
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList
-from quorate_record.trustees import keystore
 from support.cli_user import Desk
 from support.cluster import LocalCluster
 from support.mail_server import MailServer
@@ -33,7 +32,6 @@ def officer(tmp_path, monkeypatch, capsys):
     """A terminal at a cluster with two open elections. Only `lenient` admits latecomers."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     Path("members.csv").write_text("name\nAda\nBen\nCyn\nDan\nEve\n")
     with LocalCluster(tmp_path / "cluster", nodes=1) as cluster, Client(cluster.folder) as client:
         monkeypatch.setenv("QUORATE_CLUSTER", str(cluster.folder))

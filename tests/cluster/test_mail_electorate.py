@@ -18,7 +18,6 @@ from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.members import add_member, remove_member
 from quorate_proto.signing.encoding import from_base64
-from quorate_record.trustees import keystore
 from support.cli_user import Desk
 from support.cluster import LocalCluster
 from support.mail_server import MailServer, text_of
@@ -49,7 +48,6 @@ def server():
 @pytest.fixture
 def officer(tmp_path, monkeypatch, capsys, server):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     monkeypatch.setattr(entries, "LOOK_EVERY_S", 0)
     rows = [f"{name},members,{name.lower()}@example.org" for name in ("Ada", "Ben", "Cyn", "Dan")]
     Path("members.csv").write_text("\n".join(("name,group,email", *rows, "Eve,members,")))

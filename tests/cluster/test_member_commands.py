@@ -9,7 +9,6 @@ import pytest
 from quorate_client import Client, SealedStage
 from quorate_office.electorate import follow_roll
 from quorate_proto.signing.encoding import to_base64
-from quorate_record.trustees import keystore
 from support.cli_user import Desk
 from support.cluster import LocalCluster
 from support.electorates import HELD, USUAL, announce, import_members
@@ -35,7 +34,6 @@ def client(cluster, tmp_path, monkeypatch):
     Path("cluster.toml").write_text(profile)
     monkeypatch.setenv("QUORATE_CLUSTER", str(tmp_path))
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     with Client(cluster.folder) as client:
         yield client
 

@@ -12,7 +12,7 @@ import httpx2
 import pytest
 
 from quorate_cli.linux_only import INSTEAD
-from support import programs
+from support import cheap_hashing, programs
 from support.cluster import LocalCluster
 from support.mail_server import MailServer
 from support.other_systems import MACOS, WINDOWS, ZONE, computer, environment
@@ -129,7 +129,7 @@ def test_a_plain_election_runs_from_its_invitations_to_its_certificate(pc):
 
 @on_windows
 def test_a_secret_ballot_is_cast_opened_and_audited(pc):
-    pc.python("from quorate_record.trustees import keystore; keystore.SCRYPT_COST = 2")
+    pc.python(f"exec(open({cheap_hashing.__file__!r}, 'rb').read()); set_cost()")
     write_election(pc, "Chair: who?", 'key_holder = "officer"')
     name = "'Chair: who?'"  # no file can have it
     [e] = re.findall('"e": "(.+?)"', pc.type("election announce election.toml --yes --json"))

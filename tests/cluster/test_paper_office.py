@@ -19,7 +19,6 @@ from quorate_office.paper import Poll, counting, marking, notices, sheet
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import Refused
 from quorate_record.offline_votes import SALT_BYTES, PaperStack
-from quorate_record.trustees import keystore
 from support import paper_club as club
 from support.cli_user import Desk
 from support.cluster import LocalCluster
@@ -57,7 +56,6 @@ def folder(tmp_path_factory, server):
 def client(folder, monkeypatch):
     monkeypatch.chdir(folder)
     monkeypatch.setenv("XDG_STATE_HOME", str(folder / "state"))
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     with Client(folder / "cluster") as connected:
         yield connected
 

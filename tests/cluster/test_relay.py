@@ -17,7 +17,6 @@ from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_proto.signing.encoding import to_base64
-from quorate_record.trustees import keystore
 from quorate_record.trustees.files import LossNotice
 from support.cli_user import Desk
 from support.cluster import LocalCluster, eventually
@@ -113,7 +112,6 @@ class Foundation:
 @pytest.fixture
 def club(cluster, tmp_path, capsys, monkeypatch):
     monkeypatch.setenv("QUORATE_CLUSTER", str(cluster.folder))
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 1 << 4)
     with MailServer() as mail, web_app(anonymous(cluster)) as site:
         made = Foundation(tmp_path, Desk(capsys), monkeypatch, mail, site)
         shutil.copy(cluster.folder.with_name("letters.csv"), made.office)

@@ -102,7 +102,7 @@ def test_a_club_holds_a_sealed_election_and_one_trustee_loses_her_key(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     desk = Desk(capsys)
-    with LocalCluster(tmp_path / "cluster") as cluster, Client(cluster.folder) as client:
+    with LocalCluster(tmp_path / "cluster", nodes=1) as cluster, Client(cluster.folder) as client:
         monkeypatch.setenv("QUORATE_CLUSTER", str(cluster.folder))
         club = Club(desk, tmp_path, monkeypatch)
         members = "".join(f"voter{number},members\n" for number in range(VOTERS))

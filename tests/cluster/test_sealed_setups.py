@@ -16,7 +16,6 @@ from quorate_office.sealed import actions, announcing, setup_folder, setups
 from quorate_office.sealed.freezes import abandon_freeze
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.crypto.trustee_keys import derive_keys
-from quorate_record.trustees import keystore
 from quorate_record.trustees.files import PublicKeys
 from support.cluster import LocalCluster
 from support.killing import is_killed
@@ -54,7 +53,6 @@ def cluster(tmp_path_factory):
 
 @pytest.fixture
 def client(cluster, monkeypatch):
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     monkeypatch.setattr(actions, "SIGNATURE_TIMEOUT_S", 0)
     with Client(cluster.folder) as client:
         yield client

@@ -24,7 +24,6 @@ from quorate_office.sign_in.delivery import ALONE, Deliverer, NoLink
 from quorate_office.sign_in.identity import Identity
 from quorate_proto.signing.codes import RANDOM_BYTES, make_code
 from quorate_record.meetings import MeetingTerms
-from quorate_record.trustees import keystore
 from quorate_web.desk.portal.app import close_portal, make_portal
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.rendering import Renderer
@@ -83,7 +82,6 @@ class Office:
 @pytest.fixture(scope="module")
 def office(tmp_path_factory):
     with ExitStack() as stack:
-        stack.enter_context(pytest.MonkeyPatch.context()).setattr(keystore, "SCRYPT_COST", 2)
         yield Office(tmp_path_factory.mktemp("sign-in"), stack)
 
 

@@ -1,9 +1,12 @@
 """A fork server: imports one of Quorate's programs once, and forks it on request.
 
 `support.programs` starts it as `python fork_server.py PROGRAM SOCKET PADDING`. A request is one
-message on the socket: JSON with the command, folder, umask and environment, and four descriptors.
-The first is a pipe that gets the child's pid and later its exit status. The others become the
-child's standard streams. When the socket closes, the server kills its children and ends.
+message on the socket: JSON with the command, folder, umask, environment and cost of password
+hashing, and four descriptors. The first is a pipe that gets the child's pid and later its exit
+status. The others become the child's standard streams. When the socket closes, the server kills its
+children and ends.
+
+`quorate desk` hands its process over to a new interpreter. A child goes on in its own instead.
 """
 
 import ctypes
@@ -25,6 +28,7 @@ from typing import Any, TextIO
 NUMBER = struct.Struct("i")
 MAX_REQUEST_BYTES = 1 << 17
 _SYS_PIDFD_OPEN = 434
+_DESKS = ("quorate_web.desk", "quorate_web.desk.hosted")
 _ARG_START = 45  # proc_pid_stat(5) has it as field 48; the first two are cut off
 
 
@@ -86,6 +90,7 @@ def _become(request: dict[str, Any], pipe: int, streams: list[int]) -> dict[str,
     os.umask(request["umask"])
     os.environ.clear()
     os.environ.update(request["env"])
+    import_module("quorate_record.trustees.keystore").SCRYPT_COST = request["scrypt_cost"]
     return request
 
 
@@ -115,7 +120,34 @@ def _preload(program: str) -> Any:
         for module in pkgutil.walk_packages(commands.__path__, f"{commands.__name__}."):
             import_module(module.name)
         dict(import_module("quorate_cli.app").build().commands)  # a lookup builds a parser
+        for desk in _DESKS:
+            import_module(f"{desk}.__main__")
+    import_module("quorate_record.trustees.keystore")
     return script.load()
+
+
+class _BecomesDesk(BaseException):
+    """Unwinds the command line. Its argument is the desk's command."""
+
+
+def _run(main: Any) -> int:
+    """Run the program, and then the desk that it would replace itself with."""
+    execv = os.execv
+
+    def replace(path: str, command: list[str]) -> None:
+        if command[1:3] == ["-P", "-m"] and command[3] in _DESKS:
+            raise _BecomesDesk(command)
+        execv(path, command)
+
+    os.execv = replace
+    try:
+        return main()
+    except _BecomesDesk as handover:
+        [command] = handover.args
+    _set_command_line(command)
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    sys.argv = command[3:]
+    return import_module(f"{command[3]}.__main__").main()
 
 
 if __name__ == "__main__":
@@ -124,4 +156,4 @@ if __name__ == "__main__":
     gc.freeze()  # collections in the children then leave the shared pages alone
     gc.enable()
     sys.argv = serve(socket.socket(fileno=int(sys.argv[2])))["command"]
-    sys.exit(main())
+    sys.exit(_run(main))

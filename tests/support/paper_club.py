@@ -1,7 +1,5 @@
 """A club whose elections take paper ballots, on real nodes, in the current folder."""
 
-import subprocess
-import sys
 from datetime import UTC, datetime, timedelta
 from itertools import count
 from pathlib import Path
@@ -10,9 +8,9 @@ from quorate_client import CastBallotOutcome, Client, GetResultsOutcome
 from quorate_office.paper import Poll, marking
 from quorate_office.roll.credentials import codes_in
 from quorate_proto.signing.encoding import from_json
+from support import programs
 from support.cluster import eventually
 from support.electorates import PLAIN, announce_file, codes_of
-from support.pages.officer import QUORATE
 
 HERE = Path()
 MEMBERS = """\
@@ -71,7 +69,8 @@ def import_club(members: str = MEMBERS, unit: str = "") -> None:
     Path("members.csv").write_text(members, "utf-8")
     shares = ["--weight-unit", unit] if unit else []
     words = ["roll", "import", "members.csv", "--codes", "letters.csv", "--yes", *shares]
-    subprocess.run([sys.executable, "-P", "-c", QUORATE, *words], check=True)
+    done = programs.run("quorate", *words)
+    assert done.returncode == 0, done.stderr
 
 
 def announce(

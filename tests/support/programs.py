@@ -16,14 +16,14 @@ import signal
 import socket
 import subprocess
 import sys
-from collections.abc import Mapping
+from collections.abc import Generator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from functools import cache
 from pathlib import Path
 from typing import IO
 
-from support import fork_server
+from support import cheap_hashing, fork_server
 from support.fork_server import NUMBER
 
 _READ_AT_START = ("PYTHON", "LD_", "GRPC_", "LANG", "LC_", "TZ")
@@ -81,10 +81,26 @@ def installed(program: str) -> str:
     return str(Path(sys.executable).with_name(program))
 
 
-def start(program: str, *arguments: str | Path, log: Path) -> Process:
+def start(program: str, *arguments: str | Path, log: Path, cwd: Path | None = None) -> Process:
     """Start a program in a session of its own. Its output is appended to `log`."""
     with Path(os.devnull).open("rb") as nothing, log.open("ab") as output:
-        return _spawn(program, arguments, (nothing, output, output), Path.cwd(), os.environ)
+        return _spawn(program, arguments, (nothing, output, output), cwd or Path.cwd(), os.environ)
+
+
+@contextmanager
+def desk(*arguments: str | Path, cwd: Path) -> Generator[tuple[Process, str]]:
+    """Yield the process of `quorate desk` and its first line. End it with Ctrl-C."""
+    reading, writing = os.pipe()
+    with os.fdopen(reading) as output:
+        with Path(os.devnull).open("rb") as nothing, os.fdopen(writing, "wb") as theirs:
+            streams = nothing, theirs, sys.__stderr__
+            process = _spawn("quorate", ("desk", *arguments), streams, cwd, os.environ)
+        try:
+            yield process, output.readline()
+        finally:
+            process.send_signal(signal.SIGCONT)
+            process.send_signal(signal.SIGINT)
+            process.wait(60)
 
 
 def kill_group(process: Process) -> None:
@@ -154,7 +170,7 @@ def _spawn(
         )
     fixed = frozenset(item for item in env.items() if item[0].startswith(_READ_AT_START))
     request = {"command": command, "cwd": str(cwd.absolute()), "umask": _umask(), "env": dict(env)}
-    message = json.dumps(request).encode()
+    message = json.dumps(request | {"scrypt_cost": cheap_hashing.current_cost()}).encode()
     server = _server(program, fixed)
     ours, theirs = os.pipe()
     try:

@@ -4,6 +4,7 @@ import fcntl
 import subprocess
 import sys
 
+from quorate_record.trustees import keystore
 from support import programs
 
 # Linux frees a dying process's memory before it closes its files.
@@ -26,3 +27,9 @@ def test_a_killed_group_has_released_the_locks_of_a_wrapped_program(tmp_path):
         with (tmp_path / "lock").open() as lock:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
     assert wrapper.returncode < 0
+
+
+def test_only_the_tests_hash_cheaply():
+    program = "from quorate_record.trustees import keystore; print(keystore.SCRYPT_COST)"
+    assert int(subprocess.check_output([sys.executable, "-c", program])) == 1 << 16
+    assert keystore.SCRYPT_COST == 2

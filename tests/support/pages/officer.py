@@ -2,9 +2,6 @@
 
 import json
 import secrets
-import signal
-import subprocess
-import sys
 from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -15,12 +12,12 @@ from quorate_office.electorate import Electorate
 from quorate_office.microsoft_account import save_cloud
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import open_codes
+from support import programs
 from support.microsoft import APPLICATION, TENANT, USER, Microsoft
 from support.pages.council import Council
 from support.pages.tour import Elections
 from support.pages.window import Window
 
-QUORATE = "from quorate_cli.main import main; main()"
 SEALED = "The sealed one"
 _MISTAKES = "name,group\nSøren,\nJo,staff\nJo,staff\n"
 _HOLD_STILL = (  # no refresh
@@ -35,14 +32,9 @@ def open_desk(folder: Path) -> Generator[str]:
 
     `folder`: where she types that, with her cluster's folder `cluster` in it.
     """
-    command = [sys.executable, "-P", "-c", QUORATE, "desk", "--no-browser", "--json"]
-    with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE) as process:
-        assert process.stdout is not None
-        try:
-            yield json.loads(process.stdout.readline())["link"]
-        finally:
-            process.send_signal(signal.SIGINT)
-        assert process.wait(30) == 0
+    with programs.desk("--no-browser", "--json", cwd=folder) as (process, line):
+        yield json.loads(line)["link"]
+    assert process.wait() == 0
 
 
 def tour_of_desk(window: Window, secret: str, held: Elections, council: Council) -> Iterator[str]:

@@ -5,7 +5,6 @@ from pathlib import Path
 
 from quorate_record.crypto.trustee_keys import encode_backup_code
 from quorate_record.formats import signed_messages
-from quorate_record.trustees import keystore
 from quorate_record.voters.ballot_file import BallotFile
 from support.sealed.paper import VOTE, at_the_board
 from support.sealed.people import public, seed
@@ -13,7 +12,6 @@ from support.sealed.people import public, seed
 
 def test_a_trustee_is_told_the_numbers_and_warned(terminal, monkeypatch):
     election, record = at_the_board()
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
     Path("d.json").write_bytes(election.definition.written)
     Path("board.qrecord").write_bytes(record)
     Path("paper").write_text(encode_backup_code(election.trustees[0].seed) + "\n")

@@ -9,7 +9,6 @@ import pytest
 
 from quorate_record.formats import archive
 from quorate_record.formats.setup import Announcement
-from quorate_record.trustees import keystore
 from quorate_record.trustees.files import AllAccepted, Draft, PublicKeys
 from support.terminal import Terminal, Typist
 from support.trust import member, record
@@ -17,12 +16,6 @@ from support.trust.stages import AFTER_US, DEFINITION_READ, VECTORS, E, stage
 
 NAMES = tuple(each.name for each in DEFINITION_READ.trustees)
 DAY_US = 86_400_000_000
-
-
-@pytest.fixture(autouse=True)
-def _quick_words(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let a guess at the six words cost little."""
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 1 << 4)
 
 
 @pytest.fixture

@@ -16,8 +16,7 @@ TEXT = "\n".join(LINES)
 
 
 @pytest.fixture
-def file(monkeypatch):
-    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
+def file():
     return keystore.KeyFile.lock(SEED, bytes(16), "board", "Ada", WORDS)
 
 
