@@ -1,1 +1,1 @@
-"""Counts finished elections in a child process."""
+"""Counts finished elections in a thread, or in a child process if they are large."""

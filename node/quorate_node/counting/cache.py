@@ -2,8 +2,8 @@
 
 Rule 1: every node counts independently. The first committed result is authoritative. A node that
 counts a different one stops with status 70 rather than answer.
-Rule 2: a child process counts, one election at a time. 100,000 rankings take seconds.
-Only a meeting's simple vote is counted at once, because the hall would wait for the child's start.
+Rule 2: one election is counted at a time: a small one (see `work`) in a thread, any other in a
+child process. 100,000 rankings take seconds. Both run `result_of`.
 Rule 3: the state holds only the hashes of results. After a restart a node recounts on demand.
 Once the ballots are deleted, the state holds the result itself.
 """
@@ -14,26 +14,28 @@ import logging
 import sys
 import zlib
 from asyncio.subprocess import DEVNULL, PIPE, Process
-from collections.abc import AsyncGenerator, Iterable
+from collections.abc import AsyncGenerator, Callable, Iterable
 from contextlib import asynccontextmanager, suppress
+from functools import partial
 from hashlib import sha256
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from quorate_node.counting.child import LENGTH, result_of
+from quorate_node.counting.work import is_small
 from quorate_node.timers import wait_for_change
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import ClusterError, Elections, Outcome, Replica
 from quorate_replication.errors import FailStop
 from quorate_replication.runtime import fail_stop
-from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
+from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts, profile_layout
 from quorate_replication.state.election import Deletion, holds
 
 log = logging.getLogger(__name__)
 
+_T = TypeVar("_T")
+
 MAX_CACHED_RESULTS = 100
 """A result takes a few kilobytes, or hundreds if it has many rounds."""
-MAX_ANSWERS_AT_ONCE = 1000
-"""Distinct answers that a count by totals adds up in a few milliseconds."""
 COUNT_TIMEOUT_S = 3600.0
 PAUSE_S = 1.0  # after a child process failed
 RETRY_S = 0.25
@@ -116,16 +118,18 @@ def _freeze(state: Elections, name: str) -> _Frozen | None:
 
 
 async def _count(frozen: _Frozen) -> bytes:
-    """Count in a child process, retrying until it succeeds."""
+    """Count where rule 2 says, retrying until it succeeds."""
     if frozen.deletion is not None:
         return zlib.decompress(frozen.deletion.result)
     box = frozen.contest
-    if frozen.facts.presence is not None and _is_quick(box):
+    if _is_small(frozen):
         profiles = [
             {packed.encode("latin-1"): votes for packed, votes in profile.in_order()}
             for profile in box.profiles
         ]
-        return result_of(box.definition, box.terms, profiles, frozen.facts)
+        count = partial(result_of, box.definition, box.terms, profiles, frozen.facts)
+        if (counted := await try_in_thread(count)) is not None:
+            return counted
     while True:
         async with child_process("quorate_node.counting.child", COUNT_TIMEOUT_S) as child:
             result, _ = await asyncio.gather(_read(child), _feed(child, frozen))
@@ -135,10 +139,23 @@ async def _count(frozen: _Frozen) -> bytes:
         await asyncio.sleep(PAUSE_S)
 
 
-def _is_quick(box: ContestBox) -> bool:
-    counters = {question.counting_method.counter for question in box.terms.questions}
-    is_small = sum(map(len, box.profiles)) <= MAX_ANSWERS_AT_ONCE
-    return is_small and counters <= {"plurality", "yes_or_no"}
+def _is_small(frozen: _Frozen) -> bool:
+    box, terms = frozen.contest, frozen.contest.terms
+    layout = zip(profile_layout(terms), box.profiles, strict=True)
+    sizes = ((terms.questions[place], len(profile)) for (place, _), profile in layout)
+    return is_small(sizes, max(box.weight, frozen.facts.voted.voters))
+
+
+async def try_in_thread(work: Callable[[], _T]) -> _T | None:
+    """Run small work in a thread. Return None if it fails: the caller then uses a child process.
+
+    So a failure has the same effect whatever the size of the work.
+    """
+    try:
+        return await asyncio.to_thread(work)
+    except Exception as error:  # noqa: BLE001 - its text may hold a choice
+        log.warning("work in a thread failed with %s: starting a process", type(error).__name__)
+        return None
 
 
 @asynccontextmanager

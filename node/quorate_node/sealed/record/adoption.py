@@ -69,8 +69,8 @@ class RecordAdopter:
         if len(record) != HASH_BYTES or await self._blob_sync.fetch(record) is None:
             raise invalid("no node has the record; upload it again")
         sealed = source.sealed
-        result = await self._documents.run_child(
-            "record", e=to_base64(sealed.e), record=to_base64(record)
+        result = await self._documents.run(  # the file's size does not limit its count's work
+            "record", in_thread=False, e=to_base64(sealed.e), record=to_base64(record)
         )
         if "error" in result:
             raise invalid(f"the file {result['error']}")

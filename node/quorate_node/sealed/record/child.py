@@ -1,7 +1,7 @@
 """The child process for work on all ballots of an election, at low priority.
 
 It reads a task as JSON from standard input, accesses the node's blobs by hash, and writes its
-result as JSON to standard output.
+result as JSON to standard output. For small work the node calls `TASKS` in a thread instead.
 """
 
 import json

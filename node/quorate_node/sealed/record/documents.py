@@ -2,8 +2,8 @@
 
 Rule 1: every node builds the same bytes independently, from the state and the trustees' uploads.
 They are on disk before they are attested.
-Rule 2: work on all ballots runs in a child process. A small vote of a meeting uses a thread: a hall
-is waiting, and starting a process would take longer than the work.
+Rule 2: work on all ballots runs in a child process. Small work uses a thread, since starting a
+process would take longer. A meeting's simple vote may be larger, because a hall is waiting.
 Rule 3: the roll may change once a majority has signed the board. A node that comes later cannot
 rebuild that board, and fetches it from another member.
 """
@@ -15,7 +15,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple, TypeVar
 
 from quorate_counting import Headcount
-from quorate_node.counting.cache import child_process
+from quorate_node.counting.cache import child_process, try_in_thread
+from quorate_node.counting.work import is_small
 from quorate_node.sealed.record.blob_sync import BlobSync
 from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
 from quorate_node.sealed.record.child import TASKS, board_record
@@ -63,7 +64,9 @@ class OpeningReader:
 
 HASH_BYTES, SIZE_BYTES = 32, 8
 CHILD_TIMEOUT_S = 3600.0
-MAX_BALLOTS_IN_THREAD = 2000
+MAX_BYTES_IN_THREAD = 256 << 10
+"""The size of all files that a task reads. It limits the signatures to verify, too."""
+MAX_MEETING_VOTERS_IN_THREAD = 2000
 
 
 class StoredBoard(NamedTuple):
@@ -187,9 +190,13 @@ class DocumentBuilder:
                 return counted
             lists = {str(of.weight): of.list for of in sealed.steps[-1].files}
             await self.get(lists.values())
-            result = await self._run(
+            in_thread = _is_simple_vote(sealed.terms) or (
+                _is_small_count(sealed.terms, board.head.count)
+                and await self.are_small([board.file.sha256, *lists.values()])
+            )
+            result = await self.run(
                 "outcome",
-                sealed.terms,
+                in_thread=in_thread,
                 definition=sealed.definition.decode(),
                 board=to_base64(board.file.sha256),
                 lists={weight: to_base64(digest) for weight, digest in lists.items()},
@@ -207,19 +214,15 @@ class DocumentBuilder:
             if await self._blob_sync.fetch(digest) is None:
                 raise StoreError("no node that answers has what a trustee handed in: ask again")
 
-    async def _run(self, task: str, terms: Definition, **arguments: object) -> Mapping[str, Any]:
-        """Run a task where rule 2 says, and return its result."""
-        is_small = sum(each.holders for each in terms.classes) <= MAX_BALLOTS_IN_THREAD
-        is_linear = all(question.kind == "choosing" for question in terms.questions)
-        if not (terms.meeting and is_small and is_linear):
-            return await self.run_child(task, **arguments)
-        try:
-            return await asyncio.to_thread(TASKS[task], arguments, self._store)
-        except Exception as error:  # a child would fail, and the node go on
-            raise StoreError(f"the work on an election's {task} failed") from error
+    async def are_small(self, digests: Iterable[bytes]) -> bool:
+        """Return whether a task that reads these blobs may run in a thread."""
+        blobs = await asyncio.to_thread(lambda: [self._store.find(each) for each in digests])
+        return sum(blob.size for blob in blobs if blob) <= MAX_BYTES_IN_THREAD
 
-    async def run_child(self, task: str, **arguments: object) -> Mapping[str, Any]:
-        """Run a task in the child process (see `child`), and return its result."""
+    async def run(self, task: str, *, in_thread: bool, **arguments: object) -> Mapping[str, Any]:
+        """Run a task of `child` in a thread or in the child process, and return its result."""
+        if in_thread and (done := await try_in_thread(lambda: TASKS[task](arguments, self._store))):
+            return done
         async with child_process("quorate_node.sealed.record.child", CHILD_TIMEOUT_S) as child:
             request = json.dumps(arguments | {"task": task, "folder": self._store.folder})
             answer, _ = await child.communicate(request.encode())
@@ -245,7 +248,10 @@ class DocumentBuilder:
         e = definition.e
         cast = await self._replica.read(lambda state: freeze_ballots(state, e))
         rows = await asyncio.to_thread(self._write_rows, definition, cast)
-        result = await self._run("board", definition, e=to_base64(e), rows=to_base64(rows.sha256))
+        in_thread = _is_simple_vote(definition) or rows.size <= MAX_BYTES_IN_THREAD
+        result = await self.run(
+            "board", in_thread=in_thread, e=to_base64(e), rows=to_base64(rows.sha256)
+        )
         return StoredBoard(
             Blob(from_base64(result["file"]), result["size"]),
             Head(result["count"], from_base64(result["root"])),
@@ -270,6 +276,18 @@ class DocumentBuilder:
 
     def _head_of(self, file: Blob) -> Head:
         return Head.of(self._store.lines(file.sha256))
+
+
+def _is_simple_vote(terms: Definition) -> bool:
+    """Return whether this is a meeting's vote that rule 2 gives to a thread."""
+    voters = sum(each.holders for each in terms.classes)
+    is_linear = all(question.kind == "choosing" for question in terms.questions)
+    return bool(terms.meeting) and is_linear and voters <= MAX_MEETING_VOTERS_IN_THREAD
+
+
+def _is_small_count(terms: Definition, ballots: int) -> bool:
+    heaviest = max(each.weight for each in terms.classes)
+    return is_small(((question, ballots) for question in terms.questions), ballots * heaviest)
 
 
 def _sealed_of(state: Elections, e: bytes) -> SealedBox | None:

@@ -131,7 +131,8 @@ class OpeningReceiver:
             files[archive.list_name(layer, of.weight)] = of.list.sha256
             files[archive.account_name(layer, of.weight)] = of.account.sha256
         written = {name: to_base64(file) for name, file in files.items()}
-        result = await self._documents.run_child("opening", files=written, layer=layer)
+        small = await self._documents.are_small(files.values())
+        result = await self._documents.run("opening", in_thread=small, files=written, layer=layer)
         if result["flaws"]:
             why = "; ".join(result["flaws"][:MAX_REPORTED])
             raise Refusal(grpc.StatusCode.INVALID_ARGUMENT, why, reason="OPENING_REFUSED")

@@ -1,19 +1,24 @@
-"""Finished elections are counted once, in a child process, and must match the cluster's result."""
+"""Finished elections are counted once, in a thread or a child, and must match the cluster's."""
 
 import json
+import threading
 from collections.abc import Callable
 from hashlib import sha256
 from typing import Any, NoReturn, cast
 
 import pytest
 
+from quorate_counting.questions import Question
+from quorate_counting.registry import METHODS
 from quorate_node.application.queries import ResultQueries, Stage
 from quorate_node.counting import cache as counting
+from quorate_node.counting import work
 from quorate_node.counting.cache import ResultCache
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.errors import FailStop, NotCommitted
-from support.actions import announce, define, draft, vote
+from support.actions import announce, define, draft, result_in, vote
+from support.started import record_started
 from support.state_commands import END, NOON, Machine, register
 
 
@@ -24,12 +29,12 @@ class Ended(Exception):  # noqa: N818 - in place of the process
 class Alone:
     """A replica that is alone: what is proposed is applied."""
 
-    def __init__(self) -> None:
+    def __init__(self, *questions: Question, answers=([1], [[2]])) -> None:
         self.machine = Machine()
         self.machine.read(NOON)
-        definition = define()
+        definition = define(*questions)
         self.machine.given(register("ann"), draft(definition), announce(definition))
-        self.machine.given(vote("ann", [1], [[2]]))
+        self.machine.given(vote("ann", *answers))
 
     async def read(self, look: Callable[[Elections], Any]) -> Any:
         return look(self.machine.state)
@@ -85,3 +90,76 @@ async def test_a_node_that_counts_again_lets_the_client_retry(alone):
     with pytest.raises(NotCommitted, match="still counting"):
         await restarted.find("board", 0.0, unpublished=True)
     assert (await restarted.find("board", 60.0, unpublished=True)).stage is Stage.AVAILABLE
+
+
+def ask(method, choices=3, **more):
+    """Return a question whose answers may name every choice."""
+    traits = METHODS[method]
+    names = tuple(f"c{each}" for each in range(choices))
+    if traits.scale == "grades":
+        more["grades"] = ("No", "Abstain", "Yes")
+    most = 1 if traits.one_choice else choices
+    return Question(**{"id": "q", "text": "Who?", "max": most} | more, choices=names, method=method)
+
+
+async def counted(alone):
+    alone.machine.read(END)
+    return await ResultCache(alone).result("board")
+
+
+async def test_a_small_election_starts_no_process_and_has_the_childs_result(monkeypatch):
+    started = record_started(monkeypatch)
+    questions = [ask(rule, id=f"q{at}") for at, rule in enumerate(METHODS)]
+    answers = {"choosing": [1], "ranking": [[2], [0]], "scoring": [0, 2, 1]}
+    alone = Alone(*questions, answers=[answers[each.kind] for each in questions])
+    in_thread = await counted(alone)
+    assert started == []
+    monkeypatch.setattr(work, "MAX_STEPS_IN_THREAD", 0)
+    assert await counted(alone) == in_thread
+    assert len(started) == 1
+
+
+async def test_a_small_count_leaves_the_event_loop_free(alone, monkeypatch):
+    monkeypatch.setattr(counting, "result_of", lambda *_: threading.current_thread().name.encode())
+    assert (await counted(alone)).startswith(b"asyncio_")
+
+
+async def test_one_ballot_with_expensive_questions_is_counted_in_a_child(monkeypatch):
+    started = record_started(monkeypatch)
+    questions = [ask("schulze/1", 40, id=f"q{at}") for at in range(3)]
+    alone = Alone(*questions, answers=[[[2]]] * 3)
+    assert await counted(alone) == result_in(alone.machine.state)
+    assert len(started) == 1
+
+
+@pytest.mark.parametrize(
+    ("question", "answers", "weight", "is_small"),
+    [
+        (ask("plurality/1", 20), 6000, 10**12, True),
+        (ask("plurality/1", 20), 7000, 7000, False),
+        (ask("scottish-stv/1", 8, seats=3), 3000, 10**12, True),
+        (ask("scottish-stv/1", 8, seats=3), 4000, 4000, False),
+        (ask("schulze/1", 40), 600, 600, True),
+        (ask("schulze/1", 40), 700, 700, False),
+        (ask("star/1", 8, seats=3), 1000, 1000, True),
+        (ask("star/1", 40, seats=39), 10, 10, False),
+        (ask("meek/1", 8, seats=3), 50, 50, True),
+        (ask("meek/1", 8, seats=3), 3, 10**6, False),
+        (ask("meek/1", 40, seats=20), 1, 1, False),
+        (ask("dhondt/1", 200, seats=1000), 1, 1, False),
+    ],
+)
+def test_the_bound_follows_method_choices_seats_and_weight(question, answers, weight, is_small):
+    assert work.is_small([(question, answers)], weight) is is_small
+
+
+async def test_a_count_that_fails_in_the_thread_is_left_to_a_child(alone, monkeypatch, caplog):
+    def fail(*_):
+        raise MemoryError("a choice")
+
+    started = record_started(monkeypatch)
+    monkeypatch.setattr(counting, "result_of", fail)
+    assert await counted(alone) == result_in(alone.machine.state)
+    assert len(started) == 1
+    assert "MemoryError" in caplog.text
+    assert "a choice" not in caplog.text

@@ -1,0 +1,17 @@
+"""Counts the processes that asyncio starts."""
+
+import asyncio
+
+import pytest
+
+
+def record_started(monkeypatch: pytest.MonkeyPatch) -> list[asyncio.subprocess.Process]:
+    """Return a list that gets every process started from now on."""
+    started, start = list[asyncio.subprocess.Process](), asyncio.create_subprocess_exec
+
+    async def recording(*words, **options):
+        started.append(await start(*words, **options))
+        return started[-1]
+
+    monkeypatch.setattr(asyncio, "create_subprocess_exec", recording)
+    return started
