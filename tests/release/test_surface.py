@@ -21,12 +21,16 @@ def check(section, today):
         pytest.fail("\n".join(["users' programs would break:", *breaks]), pytrace=False)
 
 
-@pytest.mark.parametrize("section", TODAY)
+@pytest.mark.parametrize(
+    "section",
+    [pytest.param(each, marks=pytest.mark.long) if each == "commands" else each for each in TODAY],
+)
 def test_nothing_released_is_gone(section):
     check(section, TODAY[section]())
 
 
 @pytest.mark.cluster
+@pytest.mark.long
 def test_no_released_metric_is_gone(tmp_path):
     with LocalCluster(tmp_path / "cluster") as cluster:
         check("metrics", servers.metrics(cluster))
