@@ -6,6 +6,7 @@ import shlex
 import pytest
 
 from compose.engine import ROOT, can_wait, docker, needs_engine, run
+from compose.project import Project
 from release.user import REJECTED, User
 
 pytestmark = needs_engine
@@ -31,10 +32,10 @@ cat post/merge.csv
 
 
 @pytest.fixture
-def project(new_project):
+def project(variables, tmp_path):
     if not can_wait():
         pytest.skip("the README's commands need Compose 2 or newer")
-    project = new_project()
+    project = Project(tmp_path, variables, programs={})
     image = f"{project.name}:local"
     project.environment |= {"COMPOSE_FILE": str(ROOT / "docker-compose.yml")}
     project.environment |= {"QUORATE_IMAGE": image}
