@@ -31,7 +31,6 @@ _HURRIED = {
     "quorate_office.jobs.mail.RETRY_S": 0.02,
     "quorate_office.mail.mailer._LOCK_POLL_S": 0.02,
     "quorate_office.sealed.actions.POLL_INTERVAL_S": 0.02,
-    "quorate_record.trustees.keystore.SCRYPT_COST": 2,
     "quorate_replication.raft.purge.DELAY_S": 0.02,
     "quorate_web.server.batch_window.BUSY_CALLS_PER_S": 1e9,
     "quorate_web.desk.meetings.secret_count.POLL_S": 0.02,

@@ -7,7 +7,6 @@ import socket
 import ssl
 import time
 from contextlib import ExitStack, chdir, redirect_stderr, redirect_stdout
-from functools import cache
 from unittest.mock import patch
 
 import httpx2
@@ -15,7 +14,7 @@ import httpx2
 from lifecycle import servers
 from lifecycle.interruptions import Program
 from lifecycle.site import Site
-from quorate_cli import app, program
+from quorate_cli import program
 from quorate_client import Client
 
 WAIT_S = 30
@@ -38,14 +37,6 @@ def until(is_so, what):
         time.sleep(0.02)
 
 
-@cache
-def _parser():
-    """Build the commands once. That takes longer than most of them run."""
-    group = app.build()
-    group.commands = dict(group.commands)
-    return group
-
-
 def quorate(folder, *words, shown=None):
     """Run a command in a folder, and return its standard output. Raises RefusedError.
 
@@ -58,7 +49,6 @@ def quorate(folder, *words, shown=None):
         redirect_stdout(out),
         redirect_stderr(err),
         patch("sys.stdin", io.StringIO()),
-        patch.object(program, "build", _parser),
         Program("command line").running(),
     ):
         status = program.run(words)

@@ -18,7 +18,7 @@ from hypothesis.internal.conjecture.providers import AVAILABLE_PROVIDERS, Primit
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
 from lifecycle.steps import FREQUENCIES
-from lifecycle.story import ELECTORATES, OFFLINE_VOTES, Step, Story
+from lifecycle.story import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, Story
 
 DRAWS = 42
 """About 30 of these find something to do."""
@@ -27,7 +27,6 @@ NAMES = st.sampled_from(
 )
 NUMBERS = st.integers(0, 99_999)
 """0 is no step, so that the simplest example is the empty story."""
-FIRST_OFFLINE_SEED = 21
 WIND_UP = Step("wind_up", 0)
 
 
@@ -62,11 +61,9 @@ class Search:
         return not failure
 
 
-def _kind_of_story(number):
-    """Return what a seed adds to the number of its first step."""
-    if number % 6 == 3 and number >= FIRST_OFFLINE_SEED:
-        return OFFLINE_VOTES
-    return ELECTORATES * (number % 3 == 0)
+def kind_of_story(number):
+    """Return what a seed adds to the number of its first step. One in four has the old roll."""
+    return (ELECTORATES, OFFLINE_VOTES, OLD_ROLL, OFFLINE_VOTES)[number % 4]
 
 
 class Lifecycle(RuleBasedStateMachine):
@@ -77,7 +74,7 @@ class Lifecycle(RuleBasedStateMachine):
 
     @initialize(number=NUMBERS)
     def found(self, number):
-        self.step("found", number and number + _kind_of_story(SeededProvider.seed))
+        self.step("found", number and number + kind_of_story(SeededProvider.seed))
         self._goes_on = self._goes_on and bool(self._steps)
 
     @rule(name=NAMES, number=NUMBERS)

@@ -28,7 +28,7 @@ def main():
     )
     parser.add_argument("--mutation", choices=MUTATIONS, help="put a known fault back")
     parser.add_argument("--mishap", choices=MISHAPS, default="", help="for every step of a seed")
-    parser.add_argument("--trace", action="store_true", help="print every story")
+    parser.add_argument("--trace", action="store_true", help="print every story and its kinds")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="processes")
     options = parser.parse_args()
     if options.seeds < 1:
@@ -103,7 +103,8 @@ def _keep_to_one_core(cores):
 def _verdict(seed, mutation, mishap):
     with mutated(mutation):
         story = explore(seed, shrink=False, mishap=mishap).story
-    return seed, (len(story.taken), story.lines, story.failure)
+    lines = [*story.lines, f"kinds: {' '.join(sorted(story.kinds))}"]
+    return seed, (len(story.taken), lines, story.failure)
 
 
 def _print(*lines):

@@ -1,5 +1,6 @@
 """A story: steps that are taken one by one, with the invariants checked after each."""
 
+import re
 import traceback
 from contextlib import closing
 from itertools import count
@@ -14,10 +15,28 @@ from lifecycle.steps import STEPS
 from lifecycle.world import World
 
 MISHAPS = ("none", "refused", "repeated", "killed", "raced")
+OLD_ROLL = 0
+"""From this number of `found` on, members have lasting codes, and elections are public."""
 ELECTORATES = 100_000
-"""From this number of `found` on, elections and meetings have their own electorates."""
+"""From this one on, elections and meetings have their own electorates, as the desk preselects."""
 OFFLINE_VOTES = 200_000
 """From this one on, they also have paper ballots, shows of hands, roll calls and guests."""
+EVENTS = {
+    "old-roll": r"^found:\d{1,5}\b",
+    "shared-office": "the office is shared",
+    "plain-count": r"(\w+): plain,(?s:.*) \1 should be .*': [1-9]",
+    "secret-count": r"(\w+): secret,(?s:.*) \1 should be .*': [1-9]",
+    "trustees-count": r"(\w+): trustees,(?s:.*) \1 should be .*': [1-9]",
+    "paper": r"papers in .* x\d",
+    "hands": "hands in ",
+    "roll-call": r"(\w+): .*, a roll call(?s:.*) \1 should be .*': [1-9]",
+    "guest": "by a guest",
+    "latecomer": r"was forgotten in .*\n(?! +refused)",
+    "notice": "a notice on ",
+    "fresh-codes": r"\nfresh_codes:.*\n +for .*\n(?! +refused)",
+}
+"""What a step's name does not show, and the pattern that finds it in a story's lines."""
+KINDS = {*STEPS, *MISHAPS, *EVENTS} - {"none"}
 
 
 class Step(NamedTuple):
@@ -87,7 +106,14 @@ class Story:
 
     def __init__(self):
         self.offered, self.taken, self.lines, self.failure = 0, [], [], None
-        self.world = World()
+        self.world, self._done = World(), set()
+
+    @property
+    def kinds(self):
+        """Those of `KINDS` that have happened. A step that was only refused does not count."""
+        text = "\n".join(self.lines)
+        events = {name for name, pattern in EVENTS.items() if re.search(pattern, text)}
+        return self._done | self.world.mishaps | events
 
     def close(self):
         self.world.close()
@@ -115,7 +141,7 @@ class Story:
         world.officer = Desk(world) if is_at_desk else CommandLine(world)
         mishap = step.mishap or _mishap(choose)
         world.mishap = None if mishap == "none" else mishap
-        world.luck, world.actions = choose.about("luck"), count()
+        world.luck, world.actions, world.allowed = choose.about("luck"), count(), []
         if mishap == "raced":
             world.officer = Pair(world, world.officer)
         place = "desk" if is_at_desk else "command line"
@@ -127,6 +153,8 @@ class Story:
         except NothingToDoError:
             del self.taken[-1], self.lines[-1]
         else:
+            if any(world.allowed) or not world.allowed:
+                self._done.add(step.name)
             if world.is_shared and choose.chance("the machine is lost", 0.15):
                 world.hand_over()
             world.invariants.check()

@@ -1,8 +1,6 @@
-"""The gate's seeds, and the stories in which seeds have found faults."""
+"""The stories in which seeds have found faults, and tests of the harness."""
 
 import ast
-import os
-import subprocess
 import sys
 from pathlib import Path
 
@@ -17,45 +15,37 @@ pytestmark = pytest.mark.long
 
 FOUND = {
     "equal-votes-sorted-by-weight": (
-        4,
         "found:13347 import_list:25086 announce:61098 count:67516",
         "counts {'Yes': 1, 'No': 1",
     ),
-    "withheld-ballots-decide": (5, "found:82745 announce:34810 count:15941", "`undecided` wrong"),
+    "withheld-ballots-decide": ("found:82745 announce:34810 count:15941", "`undecided` wrong"),
     "new-motion-counts-heads": (
-        5,
         "found:82745 call_meeting:93046 put_to_vote:79363 pass_time:67071",
         "counts {'Yes': 0, 'No': 3",
     ),
     "restore-annuls-result": (
-        2,
         "found:72263 announce:58684 count:52518 restore:42411",
         "is ANNULLED, and not PUBLISHED",
     ),
     "number-passes-code-on": (
-        2,
         "found:72263 call_meeting:46350 import_list:69472",
         "is sent somebody else's code",
     ),
     "refusal-overwrites-code": (
-        1,
         "found:70145 call_meeting:92869 put_to_vote:46221 new_code:92521",
         "a refusal changed the code list",
     ),
     "new-code-does-not-log-in": (
-        1,
         "found:70145 new_code:63658 call_meeting:92869",
         "does not log in",
     ),
-    "latecomer-is-invited": (2, "found:72263 announce:58684 import_list:80200", "may not vote"),
-    "proxy-outlives-member": (None, "found:1 call_meeting:2 remove_member:4", "the proxies"),
+    "latecomer-is-invited": ("found:72263 announce:58684 import_list:80200", "may not vote"),
+    "proxy-outlives-member": ("found:1 call_meeting:2 remove_member:4", "the proxies"),
     "minutes-follow-the-roll": (
-        None,
         "found:7 call_meeting:3 end_meeting:5 import_list:4",
         "minutes have changed",
     ),
     "new-group-hides-ballot": (
-        None,
         (
             "found:54772 erase:87393 erase:56352 call_meeting:29664 proxy:36092 "
             "come_and_go:90171 put_to_vote:77599 import_list:14720"
@@ -63,36 +53,25 @@ FOUND = {
         "is offered 0 ballots",
     ),
     "proxy-outlives-killed-removal": (
-        None,
         "found:1 call_meeting:2 remove_member:39:killed",
         "the proxies",
     ),
     "intents-stay-open": (
-        None,
         "found:7 " + " ".join(f"new_code:{each}:killed" for each in range(1, 5)),
         "does not accept the listed code",
     ),
     "writers-do-not-take-turns": (
-        None,
         "found:7 two_officers:7 two_officers:20 two_officers:26 two_officers:80",
         "refused because of the other",
     ),
 }
-"""By mutation: the first seed that finds it, if known, a short story, and its violation."""
+"""By mutation: a short story that finds it, and its violation."""
 
 
-@pytest.mark.timeout(1500)
-def test_the_first_twenty_seeds_keep_every_promise():
-    command = [sys.executable, "-m", "lifecycle.run", "--seeds=20"]
-    env = os.environ | {"PYTHONPATH": str(Path(__file__).parents[1])}
-    done = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert done.stdout.splitlines()[-1].startswith("20 seeds")
-
-
+@pytest.mark.mutation
 @pytest.mark.parametrize("mutation", MUTATIONS)
 def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
-    _, steps, violation = FOUND[mutation]
+    steps, violation = FOUND[mutation]
     with mutated(mutation):
         failure = play(parse_steps(steps)).failure
     assert failure
@@ -101,8 +80,11 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
     assert not failure, failure.report()
 
 
+@pytest.mark.extended
+@pytest.mark.timeout(900)
+@pytest.mark.mutation
 def test_a_failing_seed_shrinks_to_the_steps_that_matter():
-    seed, steps, _ = FOUND["latecomer-is-invited"]
+    seed, steps = 758, "found:81354 announce:4728 add_member:42268"
     with mutated("latecomer-is-invited"):
         search = explore(seed)
     assert list(search.failure.steps) == parse_steps(steps)
@@ -115,6 +97,14 @@ def test_kills_and_turns_follow_from_the_numbers():
     assert not first.failure, first.failure.report()
     assert any("is killed" in line for line in first.lines)
     assert first.lines == second.lines
+
+
+def test_only_what_has_happened_counts_as_a_kind():
+    """The vote is skipped, the erasure refused, and a backup has no point to be killed at."""
+    steps = "found:200010:none vote:1:none announce:36:none erase:1:none back_up:1:killed"
+    story = play(parse_steps(steps))
+    assert not story.failure, story.failure.report()
+    assert story.kinds - {"shared-office"} == {"found", "announce", "back_up"}, story.lines
 
 
 def test_the_model_imports_only_the_standard_library():

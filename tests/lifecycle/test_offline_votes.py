@@ -38,9 +38,13 @@ STORIES = {
     ),
 }
 """The steps, and patterns for the events that they are kept for, in order."""
+REPETITIONS = {"a guest votes in a roll call, and hands replace a vote"}
+"""The gate has these events in its seeds and in the scenarios of both interfaces."""
 
 
-@pytest.mark.parametrize("name", STORIES)
+@pytest.mark.parametrize(
+    "name", [pytest.param(it, marks=[pytest.mark.extended] * (it in REPETITIONS)) for it in STORIES]
+)
 def test_a_story_keeps_every_promise(name):
     steps, events = STORIES[name]
     story = play(parse_steps(steps))
@@ -49,7 +53,10 @@ def test_a_story_keeps_every_promise(name):
     assert re.search("(?s:.*)".join(events), lines), lines
 
 
-@pytest.mark.parametrize("announcement", ["announce:36:none", "announce:7:none"])
+@pytest.mark.parametrize(
+    "announcement",
+    [pytest.param("announce:36:none", marks=pytest.mark.extended), "announce:7:none"],
+)
 def test_every_paper_counts_once_wherever_its_sender_is_killed(announcement):
     with closing(Story()) as story:
         assert not story.play(parse_steps(f"found:200010:none {announcement}"))

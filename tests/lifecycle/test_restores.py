@@ -32,5 +32,6 @@ def test_a_story_keeps_every_promise(name):
     steps, events = STORIES[name]
     story = play(parse_steps(steps))
     assert not story.failure, story.failure.report()
+    assert story.taken == parse_steps(steps)
     lines = "\n".join(story.lines)
     assert re.search("(?s:.*)".join(events), lines), lines

@@ -18,5 +18,6 @@ EVENTS = ("link, shared", "with a new code", "on-paper", "papers in", "erase:")
 def test_sign_ins_keep_every_promise():
     story = play(parse_steps(STEPS))
     assert not story.failure, story.failure.report()
+    assert story.taken == parse_steps(STEPS)
     lines = "\n".join(story.lines)
     assert re.search("(?s:.*)".join(EVENTS), lines), lines

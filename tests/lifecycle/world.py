@@ -17,6 +17,7 @@ from lifecycle.model import Club
 from lifecycle.post import Post
 from quorate_client import ElectionState
 from quorate_proto.signing.encoding import to_base64
+from support import cheap_hashing
 from support.mail_server import MailServer
 
 LEASE_S, CLAIMED_MAILS = 16, 20
@@ -35,6 +36,8 @@ class World(ExitStack):
         drawer: a folder outside the installation, for lists, backups, keys and saved records.
         officer: the interface of the current step.
         mishap: "refused", "repeated", "killed" or "raced", if that happens to the step's actions.
+        mishaps: those that have really happened in the story.
+        allowed: for each `attempt` of the step, whether the rules allowed it.
         luck, actions: the step's choices for kills and races, and the count of those.
         shown: the commands' messages and the desk's pages that officers have seen.
         backup: the latest backup's file, with the model and the entries of that time.
@@ -45,6 +48,7 @@ class World(ExitStack):
 
     def start(self, say):
         self.say = say
+        cheap_hashing.set_cost()  # `make lifecycle` runs outside pytest
         self.drawer = Path(
             self.enter_context(tempfile.TemporaryDirectory(prefix="lifecycle-", dir="/dev/shm"))
         )
@@ -56,6 +60,7 @@ class World(ExitStack):
         self.club, self.officer, self.mishap, self.backup = Club(), None, None, None
         self.entries, self.lost_keys, self._definitions, self.shown = {}, set(), {}, []
         self.serial, self._is_forbidden, self.provider = count(1), False, None
+        self.mishaps, self.allowed = set(), []
         self.enter_context(points())
         self.invariants = Invariants(self)
         self.installation = self.new_installation()
@@ -206,6 +211,7 @@ class World(ExitStack):
         does after a kill, if that is not the same action.
         """
         if self.mishap == "refused" and spoiled:
+            self.mishaps.add("refused")
             with (
                 self._unchanged("an action that was not permitted or confirmed"),
                 suppress(RefusedError),
@@ -216,6 +222,7 @@ class World(ExitStack):
         answer = action()
         until(is_done, "the action ends")
         if self.mishap == "repeated" and repeatable:
+            self.mishaps.add("repeated")
             with self._unchanged("a repeated action"), suppress(RefusedError):
                 answer = action()
         return answer
@@ -227,6 +234,7 @@ class World(ExitStack):
             until(lambda: kill.victim or is_done(), "the action ends")
         if not kill.victim:
             return answer
+        self.mishaps.add("killed")
         self.say(f"the {kill.victim.place} is killed {kill.point}")
         self.post.allow_copies(CLAIMED_MAILS if self.is_shared else 1)
         if self.is_shared and choose.chance("with its machine"):
@@ -260,10 +268,13 @@ class World(ExitStack):
             f"two officers take {race.turns} turns, and {sum(map(bool, refusals))} are refused"
         )
         self.mishap = mishap
+        if mishap == "raced":
+            self.mishaps.add("raced")
         return refusals
 
     def attempt(self, action, *arguments, allowed, **options):
         """Do an action, which the product must refuse unless it is `allowed`. Return that."""
+        self.allowed.append(allowed)
         with nullcontext() if allowed else self.refusal():
             action(*arguments, **options)
         return allowed

@@ -27,21 +27,21 @@ FREQUENCIES = {
     elections.annul: 1,
     elections.delete: 2,
     elections.pass_time: 3,
+    paper.mark: 1,
     meetings.call_meeting: 2,
     meetings.come_and_go: 2,
     meetings.proxy: 3,
     meetings.put_to_vote: 5,
     meetings.end_meeting: 2,
+    paper.lose_desk: 1,
     recovery.back_up: 1,
     recovery.restore: 1,
 }
-_NEVER_DRAWN = (
-    *(members.found, paper.mark, paper.lose_desk, sign_in.offer_sign_in),
-    *(
-        recovery.back_up_off_site,
-        recovery.restore_with_more_time,
-        recovery.make_up,
-        recovery.wind_up,
-    ),
+SCRIPTED = (
+    sign_in.offer_sign_in,
+    recovery.back_up_off_site,
+    recovery.restore_with_more_time,
+    recovery.make_up,
 )
-STEPS = {each.__name__: each for each in (*FREQUENCIES, *_NEVER_DRAWN)}
+"""No seed draws these: the model knows their outcome only after certain other steps."""
+STEPS = {each.__name__: each for each in (members.found, *FREQUENCIES, *SCRIPTED, recovery.wind_up)}

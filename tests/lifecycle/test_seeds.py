@@ -1,0 +1,67 @@
+"""Each seed is a test. The gate's seeds together take every kind of step and mishap."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from lifecycle import test_restores, test_sign_in
+from lifecycle.machine import explore, kind_of_story
+from lifecycle.steps import SCRIPTED
+from lifecycle.story import ELECTORATES, KINDS, OFFLINE_VOTES, OLD_ROLL, parse_steps
+
+GATE = {
+    179: "announce vote mark paper annul close_mailbox resend latecomer trustees-count",
+    293: "found add_member edit_member remove_member erase delete plain-count wind_up",
+    339: "call_meeting proxy put_to_vote hands roll-call extend notice killed refused",
+    391: "guest come_and_go two_officers secret-count pass_time repeated",
+    456: "shared-office lose_desk back_up restore import_list new_code remind close count raced",
+    506: "old-roll new_code fresh_codes fresh-codes confirm end_meeting killed raced",
+}
+"""The gate's seeds, and the kinds that each must really take."""
+FURTHER = range(1, 15)
+
+
+@pytest.mark.long
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize(
+    "seed", [*GATE, *(pytest.param(each, marks=pytest.mark.extended) for each in FURTHER)]
+)
+def test_a_seed_keeps_every_promise(seed):
+    story = explore(seed, shrink=False).story
+    replay = f"to replay and shrink: make lifecycle SEED={seed}"
+    if story.failure:
+        pytest.fail(f"{story.failure.report()}\n{replay}", pytrace=False)
+    missing = set(GATE.get(seed, "").split()) - story.kinds
+    assert not missing, "\n".join([*story.lines, f"seed {seed} no longer takes {missing}"])
+
+
+def test_the_gate_takes_every_kind_of_step_and_mishap():
+    scripted = {each.__name__ for each in SCRIPTED}
+    assert set(" ".join(GATE.values()).split()) == KINDS - scripted
+    stories = [test_sign_in.STEPS, *(steps for steps, _ in test_restores.STORIES.values())]
+    assert scripted <= {step.name for each in stories for step in parse_steps(each)}
+
+
+@pytest.mark.parametrize(
+    "seeds", [GATE, FURTHER, range(2**30, 2**30 + 20)], ids=["gate", "further", "soak"]
+)
+def test_most_seeds_use_the_desks_defaults(seeds):
+    kinds = [kind_of_story(each) for each in seeds]
+    assert 0 < kinds.count(OLD_ROLL) < len(kinds) / 3
+    assert {ELECTORATES, OFFLINE_VOTES} <= set(kinds)
+
+
+@pytest.mark.long
+@pytest.mark.extended
+@pytest.mark.timeout(900)
+def test_the_command_plays_a_seed_and_lists_its_kinds():
+    command = [sys.executable, "-m", "lifecycle.run", "--seeds=1", "--first=20", "--trace"]
+    env = os.environ | {"PYTHONPATH": str(Path(__file__).parents[1])}
+    done = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    *_, kinds, _, summary = done.stdout.splitlines()
+    assert {"kinds:", "found", "announce"} <= set(kinds.split())
+    assert summary.startswith("1 seeds")
