@@ -6,12 +6,15 @@ program by hand.
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
+
+from chaos import disks
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -75,6 +78,7 @@ def test_every_promise_is_kept_while_the_cluster_itself_is_changed(tmp_path: Pat
     assert {fault["kind"] for fault in report["faults"]["done"]} >= {"upgrade", "backup-restore"}
 
 
+@pytest.mark.mutation
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize(
     ("broken", "kinds", "rules"),
@@ -93,3 +97,32 @@ def test_a_broken_promise_makes_the_checker_red(
     assert status == PROMISE_BROKEN, said
     assert (tmp_path / "report.json").exists(), said  # a traceback has the same status
     assert rules <= {violation["rule"] for violation in report_of(tmp_path)["violations"]["first"]}
+
+
+@pytest.mark.extended
+@pytest.mark.mutation
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize(
+    ("broken", "kinds", "symptom"),
+    [
+        ("stale-reads", "partition-leader,pause-follower", "stale-check|stale-store"),
+        ("no-sync", "power-cut-all", "lost-ballot"),
+        ("everybody-entitled", "none", "is counted twice"),
+        ("no-fencing", "none", "two-holders"),
+    ],
+)
+def test_a_further_broken_promise_is_found(
+    tmp_path: Path, broken: str, kinds: str, symptom: str
+) -> None:
+    """A seed does not fix the timing, so a run that misses the symptom is followed by another."""
+    if "power-cut" in kinds and (reason := disks.why_not()):
+        pytest.skip(reason)
+    for seed in ("1", "2", "3"):
+        flags = ("--seconds", "6", "--seed", seed, "--kinds", kinds, "--break", broken, "--light")
+        status, said = chaos(tmp_path / seed, *flags)
+        assert status in (ALL_IS_WELL, PROMISE_BROKEN), said
+        assert (tmp_path / seed / "report.json").exists(), said
+        if re.search(symptom, json.dumps(report_of(tmp_path / seed)["violations"]["first"])):
+            assert status == PROMISE_BROKEN, said
+            return
+    pytest.fail(f"no run found {symptom}. The last said:\n{said}")

@@ -171,9 +171,14 @@ def replaced_counts_at_once() -> Generator[None]:
 
 @mutation("an empty disk does not count before all others say that it is new")
 def empty_disk_counts() -> Generator[None]:
+    accept: Any = vars(NodeIdentity)["_accept"]
+
+    def any_disk(self: Any, peer: str, incarnation: bytes, _standing: Standing) -> Any:
+        return accept(self, peer, incarnation, Standing.REPLACING)
+
     with (
         patch.object(NodeIdentity, "counts", property(always(value=True))),
-        patch.object(NodeIdentity, "_accept", always(value=True)),
+        patch.object(NodeIdentity, "_accept", any_disk),
     ):
         yield
 

@@ -22,6 +22,7 @@ from quorate_replication.transport.messages import AppendReply, Message
 from simulation.disk import SimDisk
 from simulation.disk_files import SimAppendFile
 from simulation.mutation import always, mutation
+from support.crashing_disk import CrashingDisk
 
 
 @mutation("an acknowledgement waits for the sync")
@@ -67,7 +68,10 @@ def vote_not_persisted() -> Generator[None]:
 
 @mutation("what was read at start is synced before anything is built on it")
 def no_sync_at_start() -> Generator[None]:
-    with patch.object(SimDisk, "rewrite", always(None)):
+    with (
+        patch.object(SimDisk, "rewrite", always(None)),
+        patch.object(CrashingDisk, "rewrite", always(None)),  # the unit tests' disk
+    ):
         yield
 
 

@@ -47,12 +47,12 @@ class Nemesis:
             node.rate = rng.uniform(0.97, 1.03)
             node.skew_us = int(rng.gauss(0, 200_000))
 
-    async def run(self) -> None:
-        """Make trouble for a while, then none, and put everything right."""
+    async def run(self, is_enough: Callable[[], bool]) -> None:
+        """Make trouble for a while, or until it is enough, and then put everything right."""
         for node in self._cluster.nodes:
             self._injector.later((0.0, 0.5), node.boot)
         await asyncio.sleep(self._rng.uniform(1.5, 3.0))
-        while self._loop.now < CHAOS_S:
+        while self._loop.now < CHAOS_S and not is_enough():
             self._rng.choice(self._menu)()
             await asyncio.sleep(self._rng.expovariate(1 / self._pause_s))
         self._put_right()

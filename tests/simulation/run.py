@@ -40,11 +40,13 @@ J = TypeVar("J")
 T = TypeVar("T")
 
 
-def judge(job: tuple[int, int], mutation: str | None = None, *, keep: bool = False) -> Verdict:
-    """Run one seed in a worker."""
+def judge(
+    job: tuple[int, int], mutation: str | None = None, *, keep: bool = False, until: str = ""
+) -> Verdict:
+    """Run one seed in this process. `run_seed` explains `until`."""
     seed, nodes = job
     with MUTATIONS[mutation].off() if mutation else nullcontext():
-        return run_seed(seed, nodes, keep_trace=keep)
+        return run_seed(seed, nodes, keep_trace=keep, until=until)
 
 
 def verdicts(

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import gc
 import logging
+import re
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Generator
@@ -57,19 +58,23 @@ class Verdict:
         return not self.violations
 
 
-def run_seed(seed: int, size: int, *, keep_trace: bool = False) -> Verdict:
-    """Run one seed through."""
+def run_seed(seed: int, size: int, *, keep_trace: bool = False, until: str = "") -> Verdict:
+    """Run one seed through.
+
+    `until` is a regular expression. If a violation matches it during the faults, the run ends early
+    and reports only the violations so far.
+    """
     began = time.perf_counter()
     with _simulated():
         gc.collect()
         gc.disable()
         try:
-            return _run(seed, size, began, keep_trace=keep_trace)
+            return _run(seed, size, began, keep_trace=keep_trace, until=until)
         finally:
             gc.enable()
 
 
-def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
+def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) -> Verdict:
     rng = seeded_rng(f"{seed}/{size}")
     cluster = Cluster(size, rng, keep_all=keep_trace)
     history = History()
@@ -85,9 +90,16 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
         with_electorates=seed % ELECTORATES_EVERY == 2,
     )
     nemesis = Nemesis(cluster, split(rng))
-    violations = list[str]()
+    violations, early = list[str](), list[str]()
+
+    def is_found() -> bool:
+        so_far = [*cluster.incidents, *cluster.applied.violations, *history.expectations]
+        if until and any(re.search(until, violation) for violation in so_far):
+            early[:] = so_far
+        return bool(early)
+
     try:
-        cluster.loop.run_until_complete(_live(cluster, workload, nemesis))
+        cluster.loop.run_until_complete(_live(cluster, workload, nemesis, is_found))
     except StuckError as flaw:
         violations.append(str(flaw))
     violations += cluster.incidents
@@ -104,7 +116,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
     return Verdict(
         seed=seed,
         nodes=size,
-        violations=list(dict.fromkeys(violations)),  # each once: some go on for ever
+        violations=list(dict.fromkeys(early or violations)),  # each once: some go on for ever
         trace_digest=cluster.trace.digest,
         virtual_s=cluster.loop.now,
         real_s=time.perf_counter() - began,
@@ -136,11 +148,17 @@ def _burnt_terms(leaders: Collection[int]) -> list[str]:
     return [f"{last} terms were begun for {len(leaders)} leaders: members stood without a chance"]
 
 
-async def _live(cluster: Cluster, workload: Workload, nemesis: Nemesis) -> None:
+async def _live(
+    cluster: Cluster, workload: Workload, nemesis: Nemesis, is_found: Callable[[], bool]
+) -> None:
     """Work through the trouble; then let everything become calm, and look everywhere."""
     loop = cluster.loop
     clients = loop.create_task(workload.run(CHAOS_S + 2))
-    await nemesis.run()
+    await nemesis.run(is_found)
+    if is_found():
+        workload.stop()
+        await clients
+        return
     await clients
     deadline = loop.now + CALM_S
     await _until(lambda: cluster.healthy and not nemesis.busy, loop, deadline)

@@ -32,6 +32,7 @@ def test_the_store_keeps_its_rules_whatever_fails() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.mutation
 @pytest.mark.parametrize(
     ("mutation", "symptom"),
     [("commits-forgotten", "told of a conflict"), ("holder-ignored", "two holders")],

@@ -21,6 +21,7 @@ def test_a_result_must_equal_the_acknowledged_ballots() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.mutation
 def test_a_meeting_without_its_entitled_set_counts_somebody_twice() -> None:
     jobs = [(seed, 3) for seed in (3, 6, 9, 12)]
     found = verdicts(jobs, 1, "entitled-set-ignored", keep=False)
@@ -28,12 +29,14 @@ def test_a_meeting_without_its_entitled_set_counts_somebody_twice() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.mutation
 def test_an_entry_with_a_ballot_gets_new_keys_without_its_guard() -> None:
     found = verdicts([(seed, 3) for seed in (50, 34, 10)], 1, "ballot-of-entry-ignored", keep=False)
     assert any("new keys ACCEPTED" in each for verdict in found for each in verdict.violations)
 
 
 @pytest.mark.long
+@pytest.mark.mutation
 def test_a_mark_and_a_ballot_both_count_without_their_guard() -> None:
     found = verdicts([(50, 3)], 1, "ballot-of-marked-ignored", keep=False)
     assert any("mark ACCEPTED" in each for verdict in found for each in verdict.violations)

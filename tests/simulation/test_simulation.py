@@ -17,25 +17,29 @@ from simulation.mutation import always
 from simulation.network_faults import NetworkFaults
 from simulation.old_copies import OldCopies
 from simulation.restarts import Restarts
-from simulation.run import JOBS_PER_PROCESS, in_processes, verdicts
+from simulation.run import JOBS_PER_PROCESS, in_processes, judge, verdicts
 from simulation.scenario import Verdict, run_seed
 
 SEEDS = int(os.environ.get("QUORATE_SIM_SEEDS", "5"))
-"""Of `make test-system`. `make simulate` runs more."""
+"""With the extended tests. `make simulate` runs more."""
 A_FEW = 2
 WITH_OLD_PROGRAMS = (1, 14, 16)
 """Seeds whose three nodes begin with the older program."""
 WORKERS = min(4, os.cpu_count() or 1)
+MAX_SEEDS_IN_PROCESS = 3
+EXTENDED = (pytest.mark.long, pytest.mark.extended)
 
 
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize(
     ("nodes", "seeds"),
     [
-        (3, range(1, A_FEW + 1)),
-        (5, range(1, A_FEW // 2 + 1)),
-        pytest.param(3, range(A_FEW + 1, SEEDS + 1), marks=pytest.mark.long),
-        pytest.param(5, range(A_FEW // 2 + 1, SEEDS // 2 + 1), marks=pytest.mark.long),
+        (3, range(1, 2)),
+        pytest.param(3, range(2, 4), marks=pytest.mark.long),  # electorates, and a meeting
+        pytest.param(5, range(1, A_FEW // 2 + 1), marks=pytest.mark.long),
+        pytest.param(3, range(1, A_FEW + 1), marks=EXTENDED),
+        pytest.param(3, range(A_FEW + 1, SEEDS + 1), marks=EXTENDED),
+        pytest.param(5, range(A_FEW // 2 + 1, SEEDS // 2 + 1), marks=EXTENDED),
     ],
     ids=str,
 )
@@ -43,7 +47,9 @@ def test_nothing_acknowledged_is_lost_doubled_or_reordered_whatever_fails(
     nodes: int, seeds: range
 ) -> None:
     jobs = [(seed, nodes) for seed in seeds]
-    found = [v for v in verdicts(jobs, WORKERS, None, keep=False) if not v.ok]
+    is_short = len(jobs) <= MAX_SEEDS_IN_PROCESS
+    runs = map(_a_run, jobs) if is_short else verdicts(jobs, WORKERS, None, keep=False)
+    found = [verdict for verdict in runs if not verdict.ok]
     assert not found, "\n".join(
         f"make simulate SEED={verdict.seed} NODES={nodes}: {verdict.violations[:3]}"
         for verdict in found
@@ -63,7 +69,7 @@ def test_members_find_each_other_though_the_first_leader_knew_none_of_their_addr
 
 @pytest.mark.long
 def test_a_run_does_what_it_is_there_for() -> None:
-    counts = _a_run().counts
+    counts = _a_run((3, 3)).counts
     assert counts["acknowledged"] > 100
     assert counts["reads"] > 30
     assert counts["snapshots written"] > 5
@@ -82,12 +88,12 @@ def test_a_seed_is_the_same_run_under_another_hash_seed() -> None:
         text=True,
         check=True,
     )
-    assert other.stdout.strip() == str(_a_run().trace_digest)
+    assert other.stdout.strip() == str(_a_run((3, 3)).trace_digest)
 
 
 @cache
-def _a_run() -> Verdict:
-    return run_seed(3, 3)
+def _a_run(job: tuple[int, int]) -> Verdict:
+    return judge(job)
 
 
 @pytest.fixture
@@ -115,20 +121,23 @@ def updates(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(nemesis, "member_changes", always([]))
 
 
-def _violations(seeds: Iterable[int], mutation: str | None = None) -> Iterator[str]:
+def _violations(
+    seeds: Iterable[int], mutation: str | None = None, until: str = ""
+) -> Iterator[str]:
     """Run three nodes in this process, where the fixtures have chosen the trouble."""
-    for verdict in verdicts([(seed, 3) for seed in seeds], 1, mutation, keep=False):
-        yield from verdict.violations
+    for seed in seeds:
+        yield from judge((seed, 3), mutation, until=until).violations
 
 
 @pytest.mark.long
 @pytest.mark.usefixtures("old_copies")
-@pytest.mark.parametrize("seed", [4, 5])
+@pytest.mark.parametrize("seed", [pytest.param(4, marks=EXTENDED), 5])
 def test_an_older_copy_of_a_disk_does_no_harm(seed: int) -> None:
     assert list(_violations([seed])) == []
 
 
 @pytest.mark.long
+@pytest.mark.mutation
 @pytest.mark.usefixtures("old_copies")
 def test_an_older_copy_of_a_disk_does_harm_without_its_guard() -> None:
     assert any(_violations(range(5, 0, -1), "older-copy-accepted"))  # the likeliest first
@@ -136,7 +145,10 @@ def test_an_older_copy_of_a_disk_does_harm_without_its_guard() -> None:
 
 @pytest.mark.long
 @pytest.mark.usefixtures("updates")
-@pytest.mark.parametrize("seed", WITH_OLD_PROGRAMS)
+@pytest.mark.parametrize(
+    "seed",
+    [WITH_OLD_PROGRAMS[0], *(pytest.param(seed, marks=EXTENDED) for seed in WITH_OLD_PROGRAMS[1:])],
+)
 def test_an_update_node_by_node_ends_in_the_new_format_whichever_node_dials_first(
     seed: int,
 ) -> None:
@@ -144,6 +156,7 @@ def test_an_update_node_by_node_ends_in_the_new_format_whichever_node_dials_firs
 
 
 @pytest.mark.long
+@pytest.mark.mutation
 @pytest.mark.usefixtures("updates")
 def test_an_update_stalls_without_its_guard() -> None:
     found = _violations(WITH_OLD_PROGRAMS, "stale-handshake")
@@ -160,6 +173,7 @@ def _all_crash(injector: Injector, _: Restarts) -> list[Callable[[], None]]:
 
 
 @pytest.mark.long
+@pytest.mark.mutation
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
     ("mutation", "kinds", "first", "symptom"),
@@ -171,7 +185,8 @@ def _all_crash(injector: Injector, _: Restarts) -> list[Callable[[], None]]:
     ],
 )
 def test_a_missing_guard_is_found(monkeypatch, mutation, kinds, first, symptom) -> None:
-    """Four, each under faults that expose it soon; `python -m simulation.mutations` tries all."""
+    """Four, each under faults that expose it soon; `test_mutations.py` has the others."""
     monkeypatch.setattr(nemesis, "kinds", kinds)
     monkeypatch.setattr(nemesis, "member_changes", always([]))
-    assert any(symptom in violation for violation in _violations(range(first, 21), mutation))
+    found = _violations(range(first, 21), mutation, until=symptom)
+    assert any(symptom in violation for violation in found)

@@ -78,6 +78,10 @@ class Workload:
         for task in tasks:
             await task
 
+    def stop(self) -> None:
+        """Begin no further request."""
+        self._requests.until = self._loop.now
+
     async def last_words(self, deadline: float) -> None:
         """In the calm, change something through every node, and read everything from one."""
         requests = self._requests

@@ -122,6 +122,18 @@ def test_a_snapshot_that_was_overtaken_while_it_was_checked_is_not_installed(
     assert member.log[-1].index == 8
 
 
+def test_an_overtaken_snapshot_leaves_the_state_as_it_is(
+    lone: MakeLone, make_snapshot: MakeSnapshot
+) -> None:
+    member = lone(0, 1, term=1)
+    for chunk in chunks(make_snapshot(5, 1)[0], 5, 1, term=1):
+        member.receive("n2", chunk)
+    member.receive("n2", AppendEntries(1, 8, 2, 1, tuple(entry(index, 1) for index in range(3, 9))))
+    before = digest(member.machine.state)
+    member.later.finish()
+    assert digest(member.machine.state) == before
+
+
 def test_entries_behind_a_snapshot_that_came_while_it_was_checked_are_kept(
     lone: MakeLone, make_snapshot: MakeSnapshot
 ) -> None:
