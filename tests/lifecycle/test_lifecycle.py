@@ -81,11 +81,10 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
 
 
 @pytest.mark.extended
-@pytest.mark.timeout(900)
 @pytest.mark.mutation
 def test_a_failing_seed_shrinks_to_the_steps_that_matter():
-    seed, steps = 758, "found:81354 announce:4728 add_member:42268"
-    with mutated("latecomer-is-invited"):
+    seed, steps = 574, "found:9603 announce:56518 new_code:65345"
+    with mutated("new-code-does-not-log-in"):
         search = explore(seed)
     assert list(search.failure.steps) == parse_steps(steps)
     assert len(search.story.taken) > len(search.failure.steps)
