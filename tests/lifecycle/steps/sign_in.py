@@ -5,7 +5,8 @@ from contextlib import contextmanager
 
 from starlette.testclient import TestClient
 
-from quorate_client import Client, Profile
+from quorate_client import Profile
+from quorate_client.pool import POOL
 from quorate_office.sign_in import save_provider
 from quorate_web.desk.portal.app import close_portal, make_portal
 from quorate_web.desk.state import DeskSite
@@ -60,7 +61,7 @@ def _portal(here):
         client=ClusterClient(profile),
         renderer=Renderer(settings),
         folder=here.folder,
-        connect=lambda: Client(profile),
+        connect=lambda: POOL.client(profile),
     )
     with TestClient(make_portal(desk, PORTAL), PORTAL, follow_redirects=False) as browser:
         try:
