@@ -50,6 +50,8 @@ class Options:
         size = LIGHT if self.light else Size()
         if not self.broken:
             return size
+        if self.broken == "no-sync":  # an officer's task raises when its earlier steps are lost
+            size = replace(size, officers=False)
         return replace(size, sealed=self.broken == "forgetful-board", sealed_timeout_s=HOPELESS_S)
 
     @property

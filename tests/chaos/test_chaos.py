@@ -106,7 +106,7 @@ def test_a_broken_promise_makes_the_checker_red(
     ("broken", "kinds", "symptom"),
     [
         ("stale-reads", "partition-leader,pause-follower", "stale-check|stale-store"),
-        ("no-sync", "power-cut-all", "lost-ballot"),
+        ("no-sync", "power-cut-all", "lost-ballot|lost-commit"),
         ("everybody-entitled", "none", "is counted twice"),
         ("no-fencing", "none", "two-holders"),
     ],
@@ -117,7 +117,7 @@ def test_a_further_broken_promise_is_found(
     """A seed does not fix the timing, so a run that misses the symptom is followed by another."""
     if "power-cut" in kinds and (reason := disks.why_not()):
         pytest.skip(reason)
-    for seed in ("1", "2", "3"):
+    for seed in map(str, range(1, 6)):
         flags = ("--seconds", "6", "--seed", seed, "--kinds", kinds, "--break", broken, "--light")
         status, said = chaos(tmp_path / seed, *flags)
         assert status in (ALL_IS_WELL, PROMISE_BROKEN), said

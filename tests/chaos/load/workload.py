@@ -46,6 +46,7 @@ CLOSE_S = 30.0  # for the last elections to be closed everywhere
 class Size:
     """How much load: voters at first and per second, casters and their mean pause in seconds.
 
+    `officers`: whether the officers' tasks run. Each step of one relies on the steps before.
     `sealed`: whether sealed elections are held.
     `sealed_timeout_s`: how long after the end of a sealed election its outcome is waited for.
     """
@@ -55,6 +56,7 @@ class Size:
     casters: int = 12
     pause_s: float = 0.05
     readers_pause_s: float = 0.15
+    officers: bool = True
     sealed: bool = True
     sealed_timeout_s: float = 150.0  # nodes wait a minute for one that has gone
 
@@ -152,13 +154,14 @@ class Workload:
             begin(self._people.keep_registering(officer, size.more_voters_per_s, stopping))
             begin(self._elections.keep_creating(officer, stopping))
             begin(self._voting.keep_asking_again(resolver, stopping))
-            begin(self.meeting.keep_voting(officer, stopping))
-            begin(self._importer.keep_importing(officer, stopping))
-            begin(self._holding.keep_holding(officer, stopping))
-            begin(self._slips.keep_withdrawing(officer, stopping))
-            begin(self.leavers.keep_leaving(officer, stopping))
-            begin(self.rekeying.keep_racing(officer, stopping))
-            begin(self._paper.keep_racing(officer, stopping))
+            if size.officers:
+                begin(self.meeting.keep_voting(officer, stopping))
+                begin(self._importer.keep_importing(officer, stopping))
+                begin(self._holding.keep_holding(officer, stopping))
+                begin(self._slips.keep_withdrawing(officer, stopping))
+                begin(self.leavers.keep_leaving(officer, stopping))
+                begin(self.rekeying.keep_racing(officer, stopping))
+                begin(self._paper.keep_racing(officer, stopping))
             if size.sealed:
                 begin(self._sealed.keep_holding(stopping))
             for number in range(size.casters):
