@@ -47,3 +47,9 @@ def check_reports(user, *only):
             wait = ["--wait"] if " result " in command else []  # a node that starts counts again
             lost = list(losses(was, user.ask(*command.split(), *wait), command))
             assert not lost, lost
+
+
+def check_roll(user):
+    user.run("roll", "export", "roll-today.csv")
+    exports = [(user.folder / name).read_text() for name in ("roll-export.csv", "roll-today.csv")]
+    assert exports[0] == exports[1]

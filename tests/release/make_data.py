@@ -25,7 +25,7 @@ from support.former_program import FormerProgram
 KEPT = Path(__file__).with_name("kept")
 TRUSTEES = ("tess", "theo")
 FAR_END = datetime(2100, 1, 1, tzinfo=UTC)
-VOTING_TIME = timedelta(seconds=100)  # a sealed election cannot be closed by hand
+VOTING_TIME = timedelta(seconds=150)  # a sealed election cannot be closed by hand
 
 # The only change to the released program: its certificates outlast FAR_END.
 LONG_CERTIFICATES = """\

@@ -14,14 +14,15 @@ from quorate_client import ActionOutcome, AsyncClient, Client, NotDone, Profile
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import add_member
-from release.user import NOT_PERMITTED, REJECTED, RELEASES, User
+from release.archives import counts
+from release.user import NOT_PERMITTED, REJECTED, RELEASES, User, newest_in_gate
 from support.actions import CHAIR, FEE, define
 from support.cluster import LocalCluster, eventually
 from support.electorates import announce, import_members
 from support.former_program import FormerProgram, why_not
 from support.pages.web_server import WebServer, vote_on_page
 
-FIRST, FORMAT_4 = "5283364", "bf226af"
+FIRST, FORMAT_4, FORMAT_5 = "5283364", "bf226af", "dc8bcef"
 FORMER = (FIRST, *RELEASES)
 MISSING = next(filter(None, map(why_not, FORMER)), "")
 pytestmark = [
@@ -78,13 +79,23 @@ def today(tmp_path_factory):
         yield user
 
 
-@pytest.mark.parametrize("commit", FORMER)
+@pytest.mark.extended
+@pytest.mark.parametrize("commit", [FIRST, FORMAT_4, FORMAT_5])
 def test_a_user_of_a_release_runs_its_code(tmp_path, programs, commit):
     assert "--decimal-mark" in User(tmp_path).run("count", "--help").stdout
     User(tmp_path, programs[commit]).run("count", "--decimal-mark=,", "--help", status=2)
 
 
-@pytest.mark.parametrize("commit", FORMER)
+@pytest.mark.extended
+def test_a_user_of_the_newest_release_runs_its_code(tmp_path):
+    """Today's program may have the same options and version, so this copy gets a mark."""
+    former = FormerProgram(tmp_path / "program", RELEASES[-1])
+    with (tmp_path / "program/cli/quorate_cli/main.py").open("a") as source:
+        source.write("main = lambda: 42\n")
+    User(tmp_path, former).run("--version", status=42)
+
+
+@pytest.mark.parametrize("commit", newest_in_gate(FORMER))
 def test_a_released_client_registers_a_voter_who_votes_once(today, programs, commit):
     former, voter = User(today.folder, programs[commit]), f"voter-{commit}"
     register(former, voter)
@@ -97,7 +108,7 @@ def test_a_released_client_registers_a_voter_who_votes_once(today, programs, com
         assert user.ask("vote", "--check", *ballot)["outcome"] == "COUNTED"
 
 
-@pytest.mark.parametrize("commit", FORMER)
+@pytest.mark.parametrize("commit", newest_in_gate(FORMER))
 def test_a_released_client_lists_elections_and_votes_beside_a_motion(today, programs, commit):
     motion = define(FEE, ends_us=2**52, description="Please vote.")
     with Client(today.folder / "cluster") as client:
@@ -109,6 +120,7 @@ def test_a_released_client_lists_elections_and_votes_beside_a_motion(today, prog
     assert former.ask("vote", "New chair", "Barbara", *login(voter))["outcome"] == "COUNTED"
 
 
+@pytest.mark.extended
 def test_a_released_client_votes_with_a_new_code_and_a_renamed_voter_only_once(today, programs):
     (today.folder / "list.csv").write_text("Member number,Name\n1,Ann Lee\n2,Ann Lee\n")
     today.run("roll", "import", "list.csv", "--group", "staff", "--codes", "codes.csv")
@@ -120,6 +132,7 @@ def test_a_released_client_votes_with_a_new_code_and_a_renamed_voter_only_once(t
     assert today.ask(*vote, "--code-from", "-", typed=second)["outcome"] == "COUNTED"
 
 
+@pytest.mark.extended
 def test_a_released_client_lists_an_election_with_paper_and_casts_nothing_for_a_mark(
     today, programs
 ):
@@ -130,7 +143,7 @@ def test_a_released_client_lists_an_election_with_paper_and_casts_nothing_for_a_
         announce(client, today.folder / "post", "postal", settings=settings, group="post")
         (entry,) = client.list_entries(client.get_election("postal").electorate)
         assert client.mark_paper("postal", entry.number).outcome == ActionOutcome.DONE
-        former = User(today.folder, programs[RELEASES[-1]])
+        former = User(today.folder, programs[FORMAT_5])
         assert "postal" in {each["name"] for each in former.ask("election", "list")}
         vote = ("vote", "postal", "Ann", "--as", "Pia", "--code-from", "-")
         assert "a newer quorate" in former.run(*vote, typed=codes["Pia"].code, status=6).stderr
@@ -148,6 +161,7 @@ async def names_at_once(cluster, node, election):
     return {each.name for each in found}
 
 
+@pytest.mark.extended
 def test_new_rules_wait_for_the_last_released_node_and_say_so(tmp_path, programs):
     cluster = LocalCluster(tmp_path / "cluster", make=programs[FORMAT_4].make_cluster)
     motion, plain = (define(each, ends_us=2**52) for each in (FEE, CHAIR))
@@ -179,6 +193,30 @@ def test_new_rules_wait_for_the_last_released_node_and_say_so(tmp_path, programs
             cluster.kill(name)
 
 
+@pytest.mark.extended
+def test_the_newest_release_is_upgraded_node_by_node_during_an_election(tmp_path, programs):
+    former, voters = programs[RELEASES[-1]], {"n1": "Ada", "n2": "Bea", "n3": "Cyn"}
+    cluster = LocalCluster(tmp_path / "cluster", make=former.make_cluster)
+    user = User(tmp_path, former)
+    with ExitStack() as stack:
+        stack.push(cluster)
+        for node in voters:
+            cluster.start(node, prefix=former.prefix)
+        cluster.wait_ready()
+        client = stack.enter_context(Client(cluster.folder))
+        import_members(client, tmp_path, voters.values())
+        codes = announce(client, tmp_path, "chair")
+        for node, voter in voters.items():
+            assert cluster.stop(node) == 0
+            cluster.start(node)
+            cluster.wait_ready()
+            user.run("vote", "chair", "Ann", "--code-from", "-", typed=codes[voter])
+            assert cluster.same_digest()
+        client.close_election("chair")
+        assert counts(user, "chair") == [[3, 0]]
+
+
+@pytest.mark.extended
 def test_the_first_python_example_runs_with_either_library(today, programs):
     register(today, "lin")
     answers = [
@@ -188,6 +226,7 @@ def test_the_first_python_example_runs_with_either_library(today, programs):
     assert answers == ["1", "6"]  # COUNTED, ALREADY_CAST
 
 
+@pytest.mark.extended
 def test_the_first_client_with_a_wrong_key_is_refused(today, programs):
     former = User(today.folder, programs[FIRST])
     shutil.copy(today.folder / "ada.pem", today.folder / "eve.pem")
@@ -195,6 +234,7 @@ def test_the_first_client_with_a_wrong_key_is_refused(today, programs):
     assert "upgrade" not in refused.stderr
 
 
+@pytest.mark.extended
 def test_without_course_login_the_first_client_says_to_upgrade(today, programs, monkeypatch):
     monkeypatch.setenv("QUORATE_NODE_COURSE_LOGIN", "false")
     with LocalCluster(today.folder / "strict", nodes=1):
@@ -221,14 +261,14 @@ def fields(value, path=""):
         ("voter list --cluster nowhere", 6),
     ],
 )
-@pytest.mark.parametrize("commit", RELEASES)
+@pytest.mark.parametrize("commit", newest_in_gate(RELEASES))
 def test_json_keeps_its_fields_and_exit_statuses(today, programs, commit, command, status):
     former, words = User(today.folder, programs[commit]), shlex.split(command)
     was, now = (fields(user.ask(*words, status=status)) for user in (former, today))
     assert was - now == set()
 
 
-@pytest.mark.parametrize("commit", RELEASES)
+@pytest.mark.parametrize("commit", newest_in_gate(RELEASES))
 def test_todays_web_server_serves_voters_of_released_nodes(programs, commit, tmp_path):
     former = programs[commit]
     cluster = LocalCluster(tmp_path / "cluster", nodes=1, make=former.make_cluster)

@@ -10,18 +10,12 @@ from pathlib import Path
 import pytest
 
 from quorate_replication.state.snapshot import load
-from release.archives import check_reports, counts, expected, unpack
+from release.archives import check_reports, check_roll, counts, expected, unpack
 from release.make_data import KEPT, TRUSTEES
 from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports
 from support.cluster import eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
-
-
-def check_roll(user):
-    user.run("roll", "export", "roll-today.csv")
-    exports = [(user.folder / name).read_text() for name in ("roll-export.csv", "roll-today.csv")]
-    assert exports[0] == exports[1]
 
 
 def check_voting_goes_on(user):
@@ -66,6 +60,7 @@ def test_data_folders_start_and_their_elections_go_on(user, release):
         user.vote("statutes", "Emil", {"motion": "yes"}, *statutes)
 
 
+@pytest.mark.extended
 def test_kept_trustees_finish_a_sealed_election(user):
     with kept_ports(), user.cluster():
         user.open_sealed("merger", TRUSTEES)
@@ -74,6 +69,7 @@ def test_kept_trustees_finish_a_sealed_election(user):
 
 
 @pytest.mark.parametrize("release", RELEASES[1:])
+@pytest.mark.extended
 def test_a_restore_annuls_only_the_sealed_election_without_a_board(user):
     (user.folder / "cluster").rename(user.folder / "lost")
     with kept_ports():
@@ -87,7 +83,8 @@ def test_a_restore_annuls_only_the_sealed_election_without_a_board(user):
     check_record(user, "budget")
 
 
-@pytest.mark.parametrize("release", RELEASES[1:])
+@pytest.mark.parametrize("release", ["dc8bcef"])  # the nodes of later ones know of restores
+@pytest.mark.extended
 def test_a_recovery_writes_nothing_that_the_releases_nodes_cannot_read(user):
     for lost in ("n2", "n3"):
         shutil.rmtree(user.folder / "cluster/nodes" / lost / "data")
@@ -98,6 +95,7 @@ def test_a_recovery_writes_nothing_that_the_releases_nodes_cannot_read(user):
 
 
 @pytest.mark.parametrize("release", RELEASES[:1])
+@pytest.mark.extended
 def test_a_backup_is_restored_and_its_elections_go_on(user):
     (user.folder / "cluster").rename(user.folder / "lost")
     with kept_ports():

@@ -11,16 +11,23 @@ from quorate_office.mail.queue import MailQueue, State
 from quorate_office.roll.credentials import CodeList
 from release.archives import check_reports, counts, expected, unpack
 from release.make_desk_data import KEPT_DESKS, MEMBERS, OWN_WORDS, type_in
-from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports
+from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports, repetition
 from support.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
+WITHOUT_STORE = ("dc8bcef", "c8ffd9a")
+"""Their officers have loose files. The second is the last such commit, and no release."""
 
-@pytest.fixture(params=[*RELEASES[1:], "c8ffd9a"])
-def user(request, tmp_path):
-    """c8ffd9a is the last commit whose officers have loose files instead of a store."""
-    return unpack(KEPT_DESKS / f"{request.param}.tar.gz", tmp_path)
+
+@pytest.fixture(params=[*RELEASES[1:], repetition("c8ffd9a")])
+def commit(request):
+    return request.param
+
+
+@pytest.fixture
+def user(commit, tmp_path):
+    return unpack(KEPT_DESKS / f"{commit}.tar.gz", tmp_path)
 
 
 def check_mail_and_voting_go_on(user):
@@ -40,17 +47,19 @@ def check_store_is_fine(user):
     assert check_folder(user.folder, lambda: Client(user.folder / "cluster")) == Checkup()
 
 
-def check_erasure_covers_the_old_files(user):
+def check_erasure_covers_the_old_files(user, commit):
     def files_with_address():
         paths = (*user.folder.glob("*.*"), *user.folder.glob("mail/*"))
         return {p.name for p in paths if p.is_file() and b"cleo@example.org" in p.read_bytes()}
 
-    assert files_with_address() > {"office.sqlite", "queue.sqlite", "letters.csv", "codes.csv"}
+    old_queue = {"queue.sqlite"} if commit in WITHOUT_STORE else set()
+    assert files_with_address() > {"office.sqlite", "letters.csv", "codes.csv", *old_queue}
     user.run("roll", "erase", "Cleo", "--yes")
     assert files_with_address() == {"members.csv", "expected.json"}
     check_store_is_fine(user)
 
 
+@pytest.mark.parametrize("commit", WITHOUT_STORE)
 def test_an_emptied_store_falls_back_on_the_old_files(user):
     (user.folder / "office.sqlite").touch()
     found = check_folder(user.folder, lambda: Client(user.folder / "no cluster"), repair=True)
@@ -62,7 +71,7 @@ def test_an_emptied_store_falls_back_on_the_old_files(user):
     assert [each.name for each in CodeList(user.folder / "letters.csv")] == list(MEMBERS[:-1])
 
 
-def test_the_mailing_the_secret_ballot_and_the_meeting_go_on(user):
+def test_the_mailing_the_secret_ballot_and_the_meeting_go_on(user, commit):
     assert [each.name for each in AccountStore(user.folder).current().invitations] == ["Ines"]
     fingerprint = expected(user)["fingerprint"]
     with kept_ports(), user.cluster():
@@ -85,9 +94,10 @@ def test_the_mailing_the_secret_ballot_and_the_meeting_go_on(user):
             user.vote("spring-2", voter, {"q1": choice}, "--fingerprint", secret)
         type_in(user, "meeting close spring", "meeting end spring --yes", "meeting audit spring")
         assert counts(user, "spring-2") == [[2, 1]]
-        check_erasure_covers_the_old_files(user)
+        check_erasure_covers_the_old_files(user, commit)
 
 
+@pytest.mark.extended
 def test_the_encrypted_backup_restores_the_cluster_and_the_folder(user):
     type_in(
         user,

@@ -9,14 +9,14 @@ import pytest
 
 from quorate_client import Client
 from release.archives import losses
-from release.user import RELEASES, User
+from release.user import RELEASES, User, newest_in_gate
 from support.cluster import LocalCluster
 from support.former_program import FormerProgram, why_not
 
 MISSING = next(filter(None, map(why_not, RELEASES)), "")
 pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(MISSING), reason=MISSING)]
 
-ONLY_0_2, SINCE_0_3 = RELEASES[:1], RELEASES[1:]
+NOT_0_3, SINCE_0_3 = (RELEASES[0], *RELEASES[2:]), RELEASES[1:]
 
 # A member list, and the one that is imported after it.
 LISTS = {
@@ -26,17 +26,17 @@ LISTS = {
         "name;weight\r\nÅse Vik;3\r\nOmar Said;1\r\nLi Na;1\r\n",
     ),
     "a spouse with the same address": (
-        ONLY_0_2,
+        NOT_0_3,
         "name,email\nOmar Said,said@example.org\nLi Na,li@example.org\n",
         "name,email\nLeyla Said,said@example.org\n",
     ),
     "a relative with a similar name": (
-        ONLY_0_2,
+        NOT_0_3,
         "name\nDaniel Rossi\nLi Na\n",
         "name\nDaniela Rossi\n",
     ),
     "a number that passes on": (
-        ONLY_0_2,
+        NOT_0_3,
         "member number,name\n7,Omar Said\n8,Li Na\n",
         "member number,name\n7,Greta Holt\n8,Li Na\n",
     ),
@@ -50,13 +50,13 @@ SHEETS = {
     "names.csv": (SINCE_0_3, "plurality", "Vote\nUma\nVic\nUma\n"),
     "marks.csv": (RELEASES, "approval", "Uma;Vic;Wyn\r\nx;x;\r\n;x;\r\n;x;x\r\n"),
     "ranks.csv": (RELEASES, "irv", "Uma,Vic,Wyn\n1,2,3\n1,3,2\n2,1,\n,1,2\n3,2,1\n"),
-    "surnames.csv": (ONLY_0_2, "plurality", "Ward,Uma,Vic\nx,,\nx,,\n,x,\n,,x\n"),
+    "surnames.csv": (NOT_0_3, "plurality", "Ward,Uma,Vic\nx,,\nx,,\n,x,\n,,x\n"),
     "ranks.blt": (RELEASES, "schulze", '2 1\n3 1 2 0\n2 2 0\n0\n"Uma"\n"Vic"\n"Captain"\n'),
 }
 
 
 def cases(table):
-    return [(name, commit) for name, (commits, *_) in table.items() for commit in commits]
+    return [case for name, (commits, *_) in table.items() for case in newest_in_gate(commits, name)]
 
 
 @pytest.fixture(scope="module")
@@ -93,7 +93,7 @@ def test_two_imports_give_the_same_people_a_vote(released, tmp_path, name, commi
 
 
 @pytest.mark.cluster
-@pytest.mark.parametrize("commit", RELEASES)
+@pytest.mark.parametrize("commit", newest_in_gate(RELEASES))
 def test_the_same_list_adds_nobody_after_an_upgrade(released, tmp_path, commit):
     members = "Member,First name,Last name\n0041,Åse,Vik\n0042,Omar,Said\n"
     roll = roll_after((User(tmp_path, released[commit]), members), (User(tmp_path), members))

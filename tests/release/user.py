@@ -13,11 +13,13 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from support import programs
 from support.cluster import eventually
 from support.former_program import FormerProgram
 
-RELEASES = ("bf226af", "dc8bcef")
+RELEASES = ("bf226af", "dc8bcef", "18a21604")
 TIMEOUT_S = 120
 REJECTED, NOT_PERMITTED = 3, 7
 
@@ -26,6 +28,17 @@ KEPT_PORT = 19401
 
 They are below the range of `support.cluster.free_ports`.
 """
+
+
+def repetition(*values: object) -> Any:
+    """Return a test's parameters, marked to run only in the named suites."""
+    return pytest.param(*values, marks=pytest.mark.extended)
+
+
+def newest_in_gate(commits: Sequence[str], *values: object) -> list[Any]:
+    """Return parameters for each commit, after `values`. All but the last are repetitions."""
+    *earlier, newest = commits
+    return [*(repetition(*values, each) for each in earlier), pytest.param(*values, newest)]
 
 
 class User:
@@ -75,10 +88,14 @@ class User:
             up.terminate()
             up.wait(TIMEOUT_S)
 
+    def table(self, name: str) -> list[dict[str, str]]:
+        """Return the rows of a CSV file."""
+        with (self.folder / name).open(encoding="utf-8-sig") as table:
+            return list(csv.DictReader(table))
+
     def letter(self, voter: str) -> dict[str, str]:
         """Return a voter's row in `codes.csv`."""
-        with (self.folder / "codes.csv").open(encoding="utf-8-sig") as table:
-            return next(row for row in csv.DictReader(table) if row["name"] == voter)
+        return next(row for row in self.table("codes.csv") if row["name"] == voter)
 
     def vote(
         self, election: str, voter: str, answers: object, *options: str, status: int = 0
