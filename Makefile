@@ -1,4 +1,4 @@
-.PHONY: start bench deb demo docs reference screenshots pictures test test-all test-long test-system test-deployment test-playbooks test-pythons test-compose simulate chaos lifecycle soak venv dev clean help
+.PHONY: start bench deb demo docs reference screenshots pictures test test-all test-long simulate chaos lifecycle soak venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -15,29 +15,69 @@ demo: .venv/ready  ## an election on three nodes that loses its leader, in under
 deb: .venv/ready  ## build the servers' package in dist/; for another system: PYTHON_VERSION=3.12 ARCH=arm64
 	@scripts/make-deb
 
-test: .venv/ready  ## lint, types, import contracts, generated code and tests
+test: .venv/ready  ## static checks, unit tests, the course contract, and an election that loses its leader
 	@rm -f .tox/skipped
 	@.venv/bin/tox run-parallel --parallel-live; status=$$?; cat .tox/skipped 2>/dev/null; exit $$status
-
-test-all: test test-long  ## that, and the four targets below
-
-test-long: test-system test-deployment test-playbooks test-pythons
 
 # Chaos runs, containers and playbooks each have the machine to themselves, also under `make -j`.
 .NOTPARALLEL:
 LONG = .venv/bin/tox run -e long --
+POOL = $(LONG) --numprocesses=4
 CHAOS_RUNS = tests/chaos/test_chaos.py
 PLAYBOOKS = tests/cluster/test_operating.py tests/cluster/test_moving.py
+APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) tests/compose)
+GATE = -m "long and not extended"
+SUITE = -m "long and not mutation"
 
-test-system: .venv/ready  ## the long tests: real nodes, browsers, the simulator, the lifecycle; then chaos
-	@$(LONG) --numprocesses=4 -m long --ignore=$(CHAOS_RUNS) $(PLAYBOOKS:%=--ignore=%); \
-		status=$$?; $(LONG) $(CHAOS_RUNS) && exit $$status
+test-system: .venv/ready  ## of the gate: real nodes, a browser, the simulator, the lifecycle, released data
+	@$(POOL) $(GATE) $(APART)
 
-test-deployment: .venv/ready  ## the cluster of docker-compose.yml, on a real Docker engine
-	@$(LONG) --numprocesses=2 tests/compose
+test-faults: .venv/ready  ## of the gate: chaos runs
+	@$(LONG) $(GATE) $(CHAOS_RUNS)
+
+test-deployment: .venv/ready  ## of the gate: the README's Compose job, on a real Docker engine
+	@$(LONG) $(GATE) tests/compose
+
+# Together with `make test`, these run every test once.
+SUITES = unit simulation lifecycle release cluster web browser chaos mutations compose playbooks pythons
+.PHONY: test-system test-faults test-deployment $(SUITES:%=test-%)
+
+test-all: test test-long  ## every test
+
+test-long: $(SUITES:%=test-%)
+
+test-unit: .venv/ready  ## the long unit and property tests
+	@$(POOL) $(SUITE) tests/unit tests/property
+
+test-simulation: .venv/ready  ## the simulator's seeds
+	@$(POOL) $(SUITE) tests/simulation
+
+test-lifecycle: .venv/ready  ## the lifecycle's seeds and stories
+	@$(POOL) $(SUITE) tests/lifecycle
+
+test-release: .venv/ready  ## released programs and their data
+	@$(POOL) $(SUITE) tests/release
+
+test-browser: .venv/ready  ## the pages in Chromium and Firefox
+	@$(POOL) $(SUITE) tests/browser
+
+test-cluster: .venv/ready  ## real nodes, commands and desks
+	@$(POOL) $(SUITE) $(APART) tests/cluster tests/conformance
+
+test-web: .venv/ready  ## the voting site without a browser, and abusive clients
+	@$(POOL) $(SUITE) tests/web tests/hostile
+
+test-chaos: .venv/ready  ## chaos runs, and their faults one by one
+	@$(LONG) $(SUITE) tests/chaos
+
+test-mutations: .venv/ready  ## every planted fault must be found
+	@$(POOL) -m mutation $(APART); status=$$?; $(LONG) -m mutation $(CHAOS_RUNS) && exit $$status
+
+test-compose: .venv/ready  ## the image and docker-compose.yml, on a real Docker engine
+	@$(LONG) --numprocesses=2 $(SUITE) tests/compose
 
 test-playbooks: .venv/ready  ## the operators' guides and playbooks, on machines made of namespaces
-	@$(LONG) $(PLAYBOOKS)
+	@$(LONG) $(SUITE) $(PLAYBOOKS)
 
 test-pythons: .venv/ready  ## what must hold on every Python, on 3.12 to 3.14 where they are installed
 	@scripts/with-every-python .venv/bin/tox run-parallel --parallel 2 --parallel-live -e py3.14,py3.13,py3.12 \
@@ -67,10 +107,6 @@ lifecycle: .venv/ready  ## years in the life of an organisation, judged: SEEDS=2
 soak: .venv/ready  ## the simulator, chaos, the lifecycle and the property tests on fresh seeds: MINUTES=10
 	@.venv/bin/python -m pip install -q --group test --group oracles
 	@PYTHONPATH=tests .venv/bin/python -m soak --minutes $(or $(MINUTES),10)
-
-test-compose: .venv/ready  ## all of tests/compose, in .venv and in one process
-	@.venv/bin/python -m pip install -q --group test
-	@.venv/bin/python -m pytest tests/compose
 
 pictures: .venv/ready  ## every page in every state, as pictures/.../PAGE.png: look at them
 	@.venv/bin/python -m pip install -q --group test

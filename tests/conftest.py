@@ -16,7 +16,7 @@ from xdist.workermanage import WorkerController
 
 from quorate_office.mail.providers import PROVIDERS
 from quorate_office.mail_account import parse_server
-from support import cheap_hashing, seeds, skips
+from support import cheap_hashing, costs, seeds, skips
 from support.cluster import LocalCluster
 from support.signals import ignore_alone, ignored
 from support.single_raft_node import lone
@@ -71,6 +71,7 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Producer) -> Togethe
 
 
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
+    pluginmanager.register(costs)
     pluginmanager.register(seeds)
     pluginmanager.register(skips)
 
@@ -130,6 +131,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         folder = item.path.relative_to(TESTS).parts[0]
         if folder in SECOND_TRY_FOLDERS:
             item.add_marker(pytest.mark.second_try)
+        if item.get_closest_marker("extended"):
+            item.add_marker(pytest.mark.long)
         if folder in REAL_HASHING_FOLDERS:
             item.add_marker(pytest.mark.real_hashing)
 

@@ -67,7 +67,7 @@ def firefox_tab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Firefox]:
 
 
 @pytest.fixture(
-    scope="module", params=["chromium", pytest.param("firefox", marks=pytest.mark.long)]
+    scope="module", params=["chromium", pytest.param("firefox", marks=pytest.mark.extended)]
 )
 def booth(request: pytest.FixtureRequest) -> Iterator[Booth]:
     """A page that has the booth's modules, and is served as strictly as the real one."""

@@ -14,6 +14,7 @@ from playwright.sync_api import Browser
 
 from quorate_operations.recovery.recover import restore
 from support.cluster import LocalCluster
+from support.levels import first_in_gate
 from support.pages import Council
 from support.pages.accessibility import barriers, too_wide
 from support.pages.officer import SEALED, open_desk, tour_of_desk
@@ -33,7 +34,7 @@ def held(council: Council) -> Elections:
     return hold_elections(council)
 
 
-@pytest.mark.parametrize("locale", LOCALES)
+@pytest.mark.parametrize("locale", first_in_gate(LOCALES))
 def test_no_page_keeps_anybody_out(
     council: Council, chromium: Browser, held: Elections, locale: str
 ) -> None:
@@ -60,6 +61,7 @@ def desk(council: Council) -> Iterator[str]:
         yield link
 
 
+@pytest.mark.extended
 @pytest.mark.timeout(600)  # the longest tour
 @pytest.mark.parametrize("locale", LOCALES)
 def test_no_page_of_the_desk_keeps_an_officer_out(
@@ -75,6 +77,7 @@ def test_no_page_of_the_desk_keeps_an_officer_out(
     window.context.close()
 
 
+@pytest.mark.extended
 @pytest.mark.usefixtures("desk")
 def test_no_page_after_a_restore_keeps_an_officer_out(
     council: Council, chromium: Browser, held: Elections, tmp_path: Path

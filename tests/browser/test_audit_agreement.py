@@ -24,6 +24,8 @@ from support.sealed.insiders import (
 )
 from support.trust.versions import FOLDER, MAKERS
 
+pytestmark = pytest.mark.long
+
 HONEST, WRONG = electorates.HONEST | paper.HONEST, electorates.WRONG | paper.WRONG
 AUDIT = """
 const { findings, results } = await t.verifyElection(given.record);
@@ -133,7 +135,6 @@ def is_valid(definition: str) -> bool:
         return False
 
 
-@pytest.mark.long
 def test_both_accept_the_same_definitions(booth: Booth) -> None:
     usual = json.loads(Insiders(description="Version 3", trustees=1).definition.written)
     variants = [{"method": each.short_name} for each in METHODS.values() if each.scale != "grades"]

@@ -21,6 +21,8 @@ from support import tampering
 from support.booth import Booth, BoothError
 from support.trust import member, vectors
 
+pytestmark = pytest.mark.long
+
 TRUST = vectors()
 CLUSTER = bytes.fromhex(TRUST["cluster"])
 DEFINITION = Definition.read(member(archive.DEFINITION))

@@ -19,7 +19,7 @@ from support.pages.council import KINDS, Council
 from support.pages.https import THREE_SITES
 from support.sealed.on_nodes import Announced, hold
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 NAME = "Board 2027"
 

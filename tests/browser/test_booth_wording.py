@@ -17,6 +17,8 @@ from quorate_office.i18n import LANGUAGES, translations
 from support.booth import Booth, BoothError
 from support.informed import HOSTILE, ORDINARY, QUESTIONS
 
+pytestmark = pytest.mark.long
+
 BASE = {"id": "q", "text": "?", "choices": ["A", "B", "__proto__"]}
 MOTION = {"id": "q", "text": "?", "method": "motion"}
 SHARES = ({"at_least": "4/6"}, {"more_than": "1/2"}, {"at_least": "1/1"}, {"at_least": "3/7"})

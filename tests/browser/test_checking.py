@@ -22,6 +22,8 @@ from support.sealed import SealedElection
 from support.sealed.people import public, seed
 from support.trust.stages import E, stage
 
+pytestmark = pytest.mark.long
+
 CHECK = """
 const ballot = given.file ? await t.readBallotFile(given.file) : null;
 return t.checkRecord(given.record, ballot, given.number);

@@ -24,6 +24,8 @@ from support.booth import Booth, BoothError
 from support.confusables import TYPED_AND_ENROLLED
 from support.trust import member, vectors
 
+pytestmark = pytest.mark.long
+
 TRUST = vectors()
 CLUSTER = bytes.fromhex(TRUST["cluster"])
 DEFINITION = Definition.read(member(archive.DEFINITION))

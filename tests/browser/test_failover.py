@@ -9,6 +9,7 @@ import pytest
 from playwright.sync_api import Browser, expect
 
 from quorate_counting import Question
+from support.levels import first_in_gate
 from support.pages import Council, Visitor
 from support.pages.faults import DEATHS
 from support.pages.https import DOMAIN, ONE_SITE, THREE_SITES
@@ -27,7 +28,7 @@ POSTED_BY_SCRIPT = ("log in", "cast")
 """Only at these steps does one site without shared cookies differ from three sites."""
 
 
-@pytest.fixture(scope="module", params=DEPLOYMENTS)
+@pytest.fixture(scope="module", params=first_in_gate(DEPLOYMENTS))
 def site(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Council]:

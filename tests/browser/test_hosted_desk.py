@@ -190,6 +190,7 @@ def test_from_the_first_link_to_a_colleague_who_loses_a_passkey(chromium: Browse
     assert ada.complaints == ben.complaints == []
 
 
+@pytest.mark.extended
 def test_a_half_filled_form_outlives_its_session(cyn: Window):
     page, save = cyn.page, "form[action='/settings'] button"
     cyn.open("/settings").fill("#name", "Hill Rowing Club")
@@ -235,6 +236,7 @@ def test_the_voting_sites_pages_can_neither_act_nor_read(cyn: Window, server: Se
     assert (page.url, page.is_visible(".signed-in")) == (f"{server.url}/roll?q=a", True)
 
 
+@pytest.mark.extended
 def test_only_a_meetings_page_keeps_its_session_alive_untouched(cyn: Window, server: Server):
     page = cyn.page
 
@@ -255,6 +257,7 @@ def test_only_a_meetings_page_keeps_its_session_alive_untouched(cyn: Window, ser
     assert next_check() == "POST"
 
 
+@pytest.mark.extended
 def test_attempts_are_counted_by_the_address_that_the_proxy_names(server: Server):
     with httpx2.Client(headers={"Host": DESK, "Origin": server.url}, trust_env=False) as proxy:
 
@@ -266,6 +269,7 @@ def test_attempts_are_counted_by_the_address_that_the_proxy_names(server: Server
         assert attempt("192.0.2.2") == 403
 
 
+@pytest.mark.extended
 def test_a_renewed_certificate_is_used_without_a_restart(cyn: Window, server: Server):
     page, cluster = cyn.open("/settings"), server.folder / "cluster"
 
@@ -278,6 +282,7 @@ def test_a_renewed_certificate_is_used_without_a_restart(cyn: Window, server: Se
     eventually(works, "the desk uses its new certificate")
 
 
+@pytest.mark.extended
 def test_the_officer_and_the_projector_go_on_when_their_desk_falls_silent(
     cyn: Window, server: Server
 ):
@@ -314,6 +319,7 @@ def test_the_officer_and_the_projector_go_on_when_their_desk_falls_silent(
     eventually(server.is_ready, "the proxy is back at the first desk")
 
 
+@pytest.mark.extended
 def test_without_a_majority_a_form_waits_and_after_a_rollback_the_officer_chooses(
     cyn: Window, server: Server, tmp_path: Path
 ):

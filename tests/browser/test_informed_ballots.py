@@ -71,6 +71,7 @@ def test_the_plain_ballot(council: Council, chromium: Browser) -> None:
     window.context.close()
 
 
+@pytest.mark.extended
 def test_the_booth(council: Council, chromium: Browser, tmp_path: Path) -> None:
     def announce(client: Client) -> bytes:
         upload(client)

@@ -20,7 +20,7 @@ from support.pages.accessibility import barriers
 from support.pages.scriptless_officer import Officer, officer_at_desk
 from support.pages.window import Window
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 WEIGHTS = {"Ada": 4, "Bob": 4, "Cyd": 1, "Dan": 1, "Eve": 2}
 CHAIR, DOOR, CODES = (f"/meeting{path}?name=agm" for path in ("", "/door", "/codes"))

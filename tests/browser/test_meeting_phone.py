@@ -82,6 +82,7 @@ def test_a_holder_votes_through_a_dead_server_and_a_lost_network(
     window.context.close()
 
 
+@pytest.mark.extended
 def test_a_slow_ballot_says_so_and_its_first_try_still_counts(
     chromium: Browser, site: Council
 ) -> None:
@@ -106,6 +107,7 @@ def test_a_slow_ballot_says_so_and_its_first_try_still_counts(
     window.context.close()
 
 
+@pytest.mark.extended
 def test_a_ranking_that_comes_with_the_page_has_its_buttons_once(
     chromium: Browser, site: Council
 ) -> None:
@@ -183,6 +185,7 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     window.context.close()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("lacks", ["Array.prototype.findLast", "SubtleCrypto.prototype.encrypt"])
 def test_a_browser_that_cannot_seal_is_told_so_at_check_in(
     chromium: Browser, site: Council, tmp_path: Path, lacks: str
@@ -200,6 +203,7 @@ def test_a_browser_that_cannot_seal_is_told_so_at_check_in(
     window.context.close()
 
 
+@pytest.mark.extended
 def test_a_weighted_ballot_says_how_a_rare_weight_can_reveal_it(
     chromium: Browser, site: Council, tmp_path: Path
 ) -> None:
@@ -221,6 +225,7 @@ def test_a_weighted_ballot_says_how_a_rare_weight_can_reveal_it(
     window.context.close()
 
 
+@pytest.mark.extended
 def test_phone_chair_projector_and_minutes_have_one_wording(
     chromium: Browser, site: Council
 ) -> None:
@@ -247,6 +252,7 @@ def test_phone_chair_projector_and_minutes_have_one_wording(
     phone.context.close()
 
 
+@pytest.mark.extended
 def test_the_form_for_a_proxy_suggests_members(chromium: Browser, site: Council) -> None:
     meeting, member = Assembly(site), site.someone()
     with open_desk(site.cluster.folder.parent) as link:

@@ -363,6 +363,7 @@ def test_a_web_server_with_an_officers_key_does_not_use_it(club):
         assert login.page.links["Send my link again"] == "https://portal.example.org/?language=en"
 
 
+@pytest.mark.extended
 def test_members_and_invited_auditors_read_the_result_and_strangers_do_not(club, window, chromium):
     page, link = window.page, club.link(SECRET, "dan")
     for address in (club.link(SECRET, "eve"), club.link(SECRET, "fay"), link):

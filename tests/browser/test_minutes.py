@@ -32,7 +32,7 @@ from support.pages.officer import open_desk
 from support.pages.pictures import save_picture
 from support.pages.window import DESKTOP, Window
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 SHARES = {
     "Ada Abel": "125.50",

@@ -176,6 +176,7 @@ def test_a_couple_follows_the_agenda_and_takes_turns(club: Club, window: Window)
     assert not window.complaints
 
 
+@pytest.mark.extended
 def test_a_holder_casts_forty_proxies_at_once_through_a_lost_network(
     club: Club, window: Window
 ) -> None:
@@ -230,6 +231,7 @@ def test_a_holder_casts_forty_proxies_at_once_through_a_lost_network(
     assert club.site.cast(vote) == 41
 
 
+@pytest.mark.extended
 def test_a_guest_has_only_the_ballots_of_their_proxies(club: Club, window: Window) -> None:
     club.meet("guest")
     club.admit("Hal", "Mia", "Tom")
@@ -259,6 +261,7 @@ def test_a_guest_has_only_the_ballots_of_their_proxies(club: Club, window: Windo
     assert club.site.cast(vote) == 2
 
 
+@pytest.mark.extended
 def test_a_couple_takes_turns_in_the_booth_and_neither_sees_the_other_vote(
     club: Club, window: Window
 ) -> None:
@@ -301,6 +304,7 @@ def test_a_couple_takes_turns_in_the_booth_and_neither_sees_the_other_vote(
     assert page.evaluate("Object.keys(localStorage).filter((it) => !it.includes('ballot'))") == []
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", [electorates.PLAIN, electorates.HELD], ids=["plain", "secret"])
 def test_a_mark_for_paper_wins_the_race_and_then_replaces_the_ballot(
     club: Club, window: Window, kind: str
@@ -340,6 +344,7 @@ def test_a_mark_for_paper_wins_the_race_and_then_replaces_the_ballot(
     assert not window.complaints
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", [electorates.PLAIN, electorates.HELD], ids=["plain", "secret"])
 def test_a_link_from_signing_in_ends_the_other_logins(
     club: Club, window: Window, kind: str

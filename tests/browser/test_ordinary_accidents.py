@@ -16,7 +16,7 @@ from support.pages.chromium import FULL_BROWSER, launch_options
 from support.pages.https import ONE_SITE
 from support.pages.window import Window
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
 _TRANSLATE = """() => {

@@ -9,6 +9,8 @@ from quorate_office.page_check import fetch_page
 from support.booth_server import Site, serving
 from support.pages.chromium import FULL_BROWSER
 
+pytestmark = pytest.mark.long
+
 FILES = {
     "index.html": b"""<link rel=stylesheet href=style.css><link rel=icon href=icon.svg>
         <script src=start.js></script>""",

@@ -54,7 +54,10 @@ def prepare(client):
     return marking.slip_code(poll, marking.by_login(poll, DEE).member)
 
 
-@pytest.mark.parametrize(("locale", "check"), [("en-GB", barriers), ("de-DE", too_wide)])
+@pytest.mark.parametrize(
+    ("locale", "check"),
+    [("en-GB", barriers), pytest.param("de-DE", too_wide, marks=pytest.mark.extended)],
+)
 def test_a_postal_election(tmp_path, monkeypatch, chromium, locale, check):  # noqa: PLR0915
     monkeypatch.chdir(tmp_path)
     with LocalCluster(tmp_path / "cluster", nodes=1):

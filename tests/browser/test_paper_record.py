@@ -29,6 +29,8 @@ from support.sealed.paper import LIFT, ROOF, at_the_board, mark_key
 from support.sealed.people import public, seed
 from support.web_app import web_app
 
+pytestmark = pytest.mark.long
+
 GUEST_NUMBER, GUEST_CODE = 5 * 10**12, make_code(bytes(16))
 VERDICT = """async ([record, number]) => {
   const modules = ["audit/record", "ui/i18n", "views/verdict"].map((m) => import(`/booth/${m}.js`));
@@ -91,7 +93,6 @@ def hold_vote(hall: Hall) -> tuple[bytes, bytes]:
 
 
 @pytest.mark.cluster
-@pytest.mark.long
 def test_every_reader_accepts_a_real_vote_with_paper(chromium, tmp_path):
     def in_the_hall():
         with Client(cluster.folder) as client:

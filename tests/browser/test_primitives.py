@@ -16,6 +16,8 @@ from support import edwards
 from support.booth import WITHOUT_CURVES, Booth
 from support.vectors import wycheproof
 
+pytestmark = pytest.mark.long
+
 unhex = bytes.fromhex
 
 FLAWS = """

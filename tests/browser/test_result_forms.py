@@ -27,6 +27,8 @@ from support.pages.pictures import save_picture
 from support.pages.window import DESKTOP, PHONE
 from support.results import EXAMPLES, counted, published
 
+pytestmark = pytest.mark.long
+
 ROOT = Path(__file__).parents[2]
 BOOTH = ROOT / "web/quorate_web/booth"
 LONG = "Maximiliane Freifrau von und zu Hohenlohe-Schillingsfuerst"
@@ -101,7 +103,6 @@ def page(request, chromium, publication):
     context.close()
 
 
-@pytest.mark.long
 def test_every_figure_is_in_sight_and_on_paper(page, publication, pictures, request):
     form = request.node.callspec.id
     for shape, size in (("phone", PHONE), ("desktop", DESKTOP)):
@@ -123,7 +124,6 @@ def test_every_figure_is_in_sight_and_on_paper(page, publication, pictures, requ
     assert not missing(publication, subprocess.check_output(command, text=True))
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("write", [write_page, write_certificate])
 def test_outcomes_in_any_script_have_no_barriers(chromium, write):
     names = ["فاطمة الزهراء", "田中 太郎", LONG]

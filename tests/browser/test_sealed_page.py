@@ -29,7 +29,7 @@ from support.pages.accessibility import barriers
 from support.pages.window import PHONE
 from support.web_app import web_app
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.extended
 
 ADA = trust.vectors()["voters"][0]
 HERS = trust.vectors()["ballots"][0]

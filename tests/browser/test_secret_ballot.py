@@ -102,6 +102,7 @@ def end_voting(desk, title):
     expect(page.locator("#next-step")).to_have_text("Count the votes", timeout=NODES_MS)
 
 
+@pytest.mark.extended
 def test_the_practice_rehearses_a_secret_ballot_and_leaves_nothing(chromium, council, desk, folder):
     page, title = desk.page, "Secret practice ballot"
     desk.press("button:text-is('Practise a secret ballot')")

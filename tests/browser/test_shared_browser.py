@@ -97,6 +97,7 @@ def test_a_kept_ballot_does_not_pass_to_the_next_login(
     assert_nothing_of(mia, page)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("next_user", ["nobody", "another voter"])
 def test_back_and_reload_bring_nothing_back_after_a_log_out(
     https_council: Council, full_window: Window, next_user: str

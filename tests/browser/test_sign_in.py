@@ -200,6 +200,7 @@ def test_a_secret_ballot_by_sign_in_mail_and_paper_to_its_count(campus, officer,
     assert dict(re.findall(r"(Ann|Ben) +(\d+)", result)) == {"Ann": "5", "Ben": "4"}, result
 
 
+@pytest.mark.extended
 @pytest.mark.usefixtures("provider")
 def test_the_officer_links_somebody_whom_the_list_has_under_an_old_address(campus, officer, phone):
     phone.goto(officer.open("/election?name=budget").input_value("#sign-in-link"))
@@ -222,6 +223,7 @@ def test_the_officer_links_somebody_whom_the_list_has_under_an_old_address(campu
     assert campus.sign_in("zed", "budget") == "unlisted"
 
 
+@pytest.mark.extended
 def test_an_address_that_changes_hands_takes_no_ballot_along(campus, provider):
     provider.set_address("gus", "president@uni.example")
     link = campus.sign_in("gus", "budget")
@@ -232,6 +234,7 @@ def test_an_address_that_changes_hands_takes_no_ballot_along(campus, provider):
     assert campus.sign_in("gus", "budget") == link
 
 
+@pytest.mark.extended
 def test_a_callback_works_once_and_only_for_its_own_sign_in(campus, provider):
     (url, cookie), (other_url, other_cookie) = campus.begin("budget"), campus.begin("budget")
     callback = provider.authorize(url, "ada")
@@ -248,6 +251,7 @@ def test_a_callback_works_once_and_only_for_its_own_sign_in(campus, provider):
     assert campus.finish(with_code_of(unused, url), cookie) == "token"  # by its nonce
 
 
+@pytest.mark.extended
 def test_only_published_keys_count_and_new_ones_are_followed(campus, provider):
     link = campus.sign_in("ada", "budget")
     provider.rotate(publishes=False)
@@ -256,6 +260,7 @@ def test_only_published_keys_count_and_new_ones_are_followed(campus, provider):
     assert campus.sign_in("ada", "budget") == link
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(shutil.which("faketime") is None, reason="needs Debian's package faketime")
 def test_an_expired_token_is_refused(campus, provider):
     url, cookie = campus.begin("budget")
@@ -268,6 +273,7 @@ def test_an_expired_token_is_refused(campus, provider):
         provider.start()
 
 
+@pytest.mark.extended
 def test_a_code_votes_while_the_provider_is_down(campus, provider, phone):
     link, start = campus.sign_in("cyn", "budget"), f"{campus.portal}/sign-in/start?to=budget"
     provider.stop()
@@ -285,6 +291,7 @@ def test_a_code_votes_while_the_provider_is_down(campus, provider, phone):
     eventually(lambda: campus.get(start).status_code == 303, "the portal notices")
 
 
+@pytest.mark.extended
 @pytest.mark.usefixtures("provider")
 def test_a_member_signs_in_to_a_meeting_and_votes(campus, officer, phone):
     (campus.folder / "desk1/agenda.toml").write_text(AGENDA)
@@ -303,6 +310,7 @@ def test_a_member_signs_in_to_a_meeting_and_votes(campus, officer, phone):
     expect(phone.locator(".verdict")).to_contain_text("Adopted: 1 yes, 0 no")
 
 
+@pytest.mark.extended
 def test_another_desk_finishes_what_a_lost_one_has_begun(campus, provider, phone):
     link = campus.sign_in("ben", "budget")
     phone.goto(f"{campus.portal}/sign-in/start?to=budget")

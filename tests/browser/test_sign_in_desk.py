@@ -22,7 +22,7 @@ from support.pages.hosted_desk import enrol
 from support.pages.window import DESKTOP, Window
 from support.sign_in_stand_in import CLIENT, SECRET, StandIn
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 SITE = "https://vote.example.org"
 MEMBERS = "Name,Account,Email\nAda Ash,ada,\nBob Birch,,bob@uni.example\nCy Cedar,cy,\n"

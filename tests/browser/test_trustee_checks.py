@@ -39,6 +39,8 @@ from support.sealed.scenarios import differs, eventful, lost
 from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record
 from support.tampering import every_entry, every_field
 
+pytestmark = pytest.mark.long
+
 _ENTRY = b"""
 import { fromBase64, toBase64 } from "./booth/formats/bytes.js";
 import { readDefinition } from "./booth/formats/definition.js";
@@ -423,7 +425,6 @@ def test_the_page_refuses_what_the_command_line_refuses(page: Page, name: str) -
     assert refusal(page, make()) == expected
 
 
-@pytest.mark.long
 def test_they_agree_on_altered_fields_and_entries(page: Page) -> None:
     election = eventful(wait_board_s=0, wait_last_s=0)
     later = ("layer-2", "layer-3", "outcome", "final")

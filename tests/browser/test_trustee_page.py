@@ -43,7 +43,7 @@ from support.sealed import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID
 from support.sealed.scenarios import annulled, lost
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.extended
 
 NO_WAITS = {"wait_board_s": 0, "wait_last_s": 0}
 NEVER = "I have never opened these ballots"

@@ -24,7 +24,7 @@ from support.pages.window import DESKTOP, Window
 RELEASE = "dc8bcef"
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.long,
+    pytest.mark.extended,
     pytest.mark.timeout(600),
     pytest.mark.skipif(bool(why_not(RELEASE)), reason=why_not(RELEASE)),
 ]

@@ -26,6 +26,8 @@ from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record, hones
 from support.trust.stages import E
 from support.withheld import WithheldCase
 
+pytestmark = pytest.mark.long
+
 RELEASED = Path(__file__).parents[1] / "release/kept/bf226af.tar.gz"
 MAJORITIES = [
     {"majority": share | {"of": of}}
@@ -129,7 +131,6 @@ def random_case(rng, variant):
     return case, result.as_json(question)
 
 
-@pytest.mark.long
 def test_the_count_is_that_of_python_on_random_profiles(booth: Booth) -> None:
     rng = random.Random(1)  # noqa: S311 - repeatable cases
     pairs = [random_case(rng, variant) for variant in VARIANTS for _ in range(40)]
@@ -270,7 +271,6 @@ def test_a_stuffed_board_fails_although_the_nodes_signed_it(booth: Booth) -> Non
     assert booth.run(VERIFY, records=records) == [["board", ["ballot-invalid"]]] * len(boards)
 
 
-@pytest.mark.long
 def test_altered_records_fail(booth: Booth) -> None:
     files = archive.read(trust.record())
     _, book = audit(files)

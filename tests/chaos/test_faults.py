@@ -26,7 +26,7 @@ from chaos.stage import Stage
 from chaos.tools import eventually
 from quorate_client import AsyncClient
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long, pytest.mark.asyncio(loop_scope="module")]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended, pytest.mark.asyncio(loop_scope="module")]
 
 LONG_S = 600.0  # of a fault that is mended as soon as it has been seen
 PAUSE_S = 0.05  # between two registrations: about one snapshot a second

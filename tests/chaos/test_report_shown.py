@@ -173,6 +173,7 @@ def test_the_page_is_well_formed_and_needs_nothing_from_elsewhere(
     expat.ParserCreate().Parse(drawing, True)
 
 
+@pytest.mark.long
 def test_an_hour_of_chaos_is_a_small_page() -> None:
     hour = made_up_run(seconds=3600, faults=600, ops=20_000)
     storm = [replace(one, start_s=one.start_s + 0.01 * at, end_s=one.end_s + 0.01 * at)

@@ -22,7 +22,7 @@ from support.cluster import LocalCluster, eventually, free_ports
 from support.membership_changes import GrowingCluster
 from support.monitoring import samples
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 EXIT_REMOVED = 72
 

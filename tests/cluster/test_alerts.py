@@ -32,7 +32,7 @@ from support.cluster import LocalCluster, eventually, free_ports
 from support.failing_disks import small_disk
 from support.mail_server import MailServer, text_of
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 SENDER, HERE = "vote@example.org", "http://127.0.0.1"
 STOPPED, WORKS = "Club: Voting has stopped", "Club: Voting works again"
@@ -121,7 +121,6 @@ def test_only_officers_see_a_nodes_disk(cluster):
     assert not public.HasField("disk")
 
 
-@pytest.mark.long
 def test_a_dead_node_is_mailed_once_across_restarts(cluster, server, outage, beats, tmp_path):
     folder = set_up(tmp_path, server.url)
     watch(desk_at(folder, cluster))
@@ -136,7 +135,6 @@ def test_a_dead_node_is_mailed_once_across_restarts(cluster, server, outage, bea
     assert (subjects(server), len(beats)) == ([STOPPED, WORKS], 3)
 
 
-@pytest.mark.long
 def test_a_full_disk_reaches_the_inbox_and_the_first_page(cluster, server, tmp_path):
     with small_disk(tmp_path, "8m") as folder:
         watch(desk_at(set_up(folder, server.url), cluster), looks=1)
@@ -151,7 +149,6 @@ def test_a_full_disk_reaches_the_inbox_and_the_first_page(cluster, server, tmp_p
     assert subjects(server) == [low, enough]
 
 
-@pytest.mark.long
 def test_failing_mail_stops_the_heartbeat_and_is_told_afterwards(
     cluster, outage, beats, monkeypatch, tmp_path
 ):
@@ -184,7 +181,6 @@ def test_a_refused_recipient_is_not_failing_mail_but_a_refused_sender_is(cluster
     assert problem.endswith("suspended; not sent to ...")
 
 
-@pytest.mark.long
 def test_shared_desks_mail_once_while_the_cluster_can_arbitrate(
     cluster, server, outage, monkeypatch, tmp_path
 ):

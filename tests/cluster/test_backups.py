@@ -76,6 +76,7 @@ def test_a_new_cluster_from_a_backup_has_everything_and_is_another_one(
         assert client.cast_ballot("lunch", "b", by=old.bob).outcome == COUNTED
 
 
+@pytest.mark.extended
 def test_a_new_disk_gets_what_the_cluster_began_with(old: Old, tmp_path: Path) -> None:
     with Client(old.cluster.folder) as client:
         backup = client.backup(tmp_path / "b")
@@ -89,6 +90,7 @@ def test_a_new_disk_gets_what_the_cluster_began_with(old: Old, tmp_path: Path) -
         new.same_digest()
 
 
+@pytest.mark.extended
 def test_a_cluster_is_recovered_from_the_disk_that_is_left(old: Old, tmp_path: Path) -> None:
     """And officers go on as before, each with her own folder."""
     cluster = old.cluster

@@ -39,7 +39,7 @@ from support.monitoring import get
 from support.pages.scriptless_officer import officer_at_desk
 from support.pages.web_server import WebServer, vote_on_page
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 KEY = Ed25519PrivateKey.generate()
 LEAF_LIFE = dt.timedelta(days=825)

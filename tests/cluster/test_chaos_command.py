@@ -18,7 +18,7 @@ from support.firewall import needs_iptables
 
 from .test_up import Up, alive, make, up
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 
 @pytest.fixture(scope="module")

@@ -22,7 +22,7 @@ from quorate_proto.v1.ballot_pb2 import CastBallotOutcome, CheckBallotOutcome
 from quorate_proto.v1.election_pb2 import GetResultsOutcome
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 COUNTED = CastBallotOutcome.CAST_BALLOT_OUTCOME_COUNTED
 CALLERS, CALLS = 5, 8

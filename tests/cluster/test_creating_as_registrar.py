@@ -17,7 +17,7 @@ from quorate_client import (
 )
 from support.cluster import LocalCluster, eventually
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 ADA = VoterKey("ada", Ed25519PrivateKey.generate())
 END = datetime(2100, 1, 1, tzinfo=UTC)

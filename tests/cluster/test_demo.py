@@ -60,7 +60,7 @@ def nodes_of(scratch: Path) -> list[int]:
     return found
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_with_sealed_ballots_everybody_who_cheats_is_named(tmp_path: Path) -> None:
     with demo(tmp_path, "--sealed") as process:
         out, err = process.communicate()
@@ -72,7 +72,7 @@ def test_with_sealed_ballots_everybody_who_cheats_is_named(tmp_path: Path) -> No
     assert not list(tmp_path.iterdir())
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_a_meeting_counts_every_phone_and_proxy_though_two_servers_die(tmp_path: Path) -> None:
     with demo(tmp_path, "--meeting", who="--phones") as process:
         out, err = process.communicate()
@@ -102,7 +102,7 @@ def test_every_acknowledged_ballot_is_counted_though_the_leader_is_killed(tmp_pa
     assert not nodes_of(tmp_path)
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_it_stands_another_node_being_killed_by_hand_and_can_keep_its_folder(
     tmp_path: Path,
 ) -> None:
@@ -125,6 +125,7 @@ def test_it_stands_another_node_being_killed_by_hand_and_can_keep_its_folder(
     assert str(next(tmp_path.glob("*/cluster/logs/n1.log")).parent) in said[0]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", STOPPING)
 def test_nothing_is_left_when_it_is_interrupted(tmp_path: Path, number: signal.Signals) -> None:
     with demo(tmp_path) as process:

@@ -16,7 +16,7 @@ from quorate_web.desk.troubles import watch_of
 from support.cluster import LocalCluster
 from support.paper_club import announce, import_club
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 PAGES = ("/", "/roll", "/election?name=Dues", "/meetings", "/mail", "/log")
 
@@ -35,7 +35,6 @@ def opened(monkeypatch):
     return pools
 
 
-@pytest.mark.long
 def test_warm_pages_and_jobs_open_no_connection(cluster, opened, monkeypatch):
     monkeypatch.chdir(cluster.folder.parent)
     import_club()

@@ -22,7 +22,7 @@ from quorate_record.meetings import MeetingTerms, card_name
 from support.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import Officer, officer_at_desk
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 NAMES = [f"Member {number:02}" for number in range(40)]
 YES, NO = 0, 1

@@ -11,7 +11,7 @@ from support.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.sealed.hall import Hall, enroll
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 PAGE, CHAIR = "/meeting/secret?name=agm", "/meeting?name=agm"
 

@@ -21,7 +21,7 @@ from quorate_operations.pki.revoke import revoke
 from support.cluster import LocalCluster, eventually, free_ports
 from support.membership_changes import GrowingCluster
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 OF_A_BUSY_MACHINE = {"disk-slow", "unfinished", "data-unread", "disk-full", "descriptors"}
 

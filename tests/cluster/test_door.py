@@ -36,7 +36,7 @@ from support.pages.scriptless_officer import Officer
 from support.passkeys import DeskBrowser, signed_in_client
 from support.qr_codes import seen_in
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 OWNERS = [
     "Hans Müller",

@@ -18,6 +18,7 @@ from quorate_cli.main import main
 from support.ballots import CALLERS, Ballots
 from support.cluster import LocalCluster, eventually
 from support.failing_disks import PoweredDisk, needs_mount, small_disk
+from support.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -68,7 +69,7 @@ def cluster(tmp_path: Path) -> Generator[LocalCluster]:
 
 
 @pytest.fixture(
-    params=[OFTEN, 20_000],
+    params=first_in_gate([OFTEN, 20_000]),
     ids=["snapshots all the time", "no snapshots"],
 )
 def snapshot_entries(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> int:
@@ -116,6 +117,7 @@ def test_nothing_acknowledged_is_lost_in_power_cuts_of_all_nodes(
 # ------------------------------------------------------------------ a full disk
 
 
+@pytest.mark.extended
 def test_a_node_whose_disk_is_full_says_so_and_ends_and_is_unharmed_once_there_is_room(
     tmp_path: Path,
 ) -> None:
@@ -156,6 +158,7 @@ def fill(path: Path) -> None:
 # ------------------------------------------------------------------ a lost disk
 
 
+@pytest.mark.extended
 def test_a_wiped_node_is_refused_until_told_to_replace_and_then_votes_again(
     cluster: LocalCluster,
 ) -> None:
@@ -181,6 +184,7 @@ def test_a_wiped_node_is_refused_until_told_to_replace_and_then_votes_again(
         cluster.start(wiped)  # from here on it is a node like any other
 
 
+@pytest.mark.extended
 def test_a_new_cluster_asks_nobody_and_a_data_folder_made_by_hand_starts_too(
     tmp_path: Path,
 ) -> None:
@@ -191,6 +195,7 @@ def test_a_new_cluster_asks_nobody_and_a_data_folder_made_by_hand_starts_too(
         assert cluster.same_digest()
 
 
+@pytest.mark.extended
 def test_an_old_copy_of_a_nodes_own_disk_is_refused_where_it_is_known_with_another(
     cluster: LocalCluster, tmp_path: Path
 ) -> None:
@@ -218,6 +223,7 @@ def snapshot_files(data: Path) -> list[Path]:
     return sorted(data.glob("snapshot*"))
 
 
+@pytest.mark.extended
 def test_a_flipped_bit_is_refused_with_the_file_and_the_offset(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
@@ -251,6 +257,7 @@ def flip_a_bit(path: Path) -> None:
 # ------------------------------------------------------------------ strangers
 
 
+@pytest.mark.extended
 def test_strangers_at_the_peer_ports_of_a_lab_cost_nothing(
     cluster: LocalCluster, tmp_path: Path
 ) -> None:

@@ -53,7 +53,7 @@ from support.full_disk import room_for
 from support.killing import is_killed
 from support.sealed.on_nodes import set_peers
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 HERE = Path()
 CODES = ("--codes", "letters.csv")

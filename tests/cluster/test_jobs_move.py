@@ -27,7 +27,7 @@ from support import programs
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 MEMBERS = 70
 ADDRESSES = [f"m{n:02}@example.org" for n in range(MEMBERS)]

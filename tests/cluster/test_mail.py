@@ -31,7 +31,7 @@ from support.cluster import LocalCluster
 from support.mail_server import HANG_UP, MailServer, text_of
 from support.web_app import web_app
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 NAMES = ("Ada", "Ben", "Cyn", "Dan")
 ADA, BEN, CYN, DAN = ADDRESSES = [f"{name.lower()}@example.org" for name in NAMES]
@@ -260,7 +260,6 @@ def test_a_waiting_run_goes_on_and_looks_again_who_has_voted(
     assert (report.ending, server.recipients) == (Ending.DONE, [ADA, BEN, CYN])
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("step", "twice"), [("RCPT", []), ("DATA", [BEN])])
 def test_a_kill_repeats_only_a_mail_of_unknown_outcome(officer, server, election, step, twice):
     started = Event()

@@ -22,7 +22,7 @@ from support.cli_user import Desk
 from support.cluster import LocalCluster
 from support.mail_server import MailServer, text_of
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 CODES = Path("letters.csv")
 ELECTION = """\
@@ -155,7 +155,6 @@ def test_the_mail_follows_the_electorate_through_every_mishap(officer, client, s
             assert reader.get_election("board").turnout.voted == 2
 
 
-@pytest.mark.long
 def test_a_secret_ballots_reminder_skips_voters_whom_officers_see(officer, client, server):
     write(more='key_holder = "officer"\nofficers_see_voters = true')
     officer.type("election", "announce", "board.toml", "--yes")
@@ -176,7 +175,6 @@ def test_a_secret_ballots_reminder_skips_voters_whom_officers_see(officer, clien
     assert f"{later:%A, %-d %B}" in last_text(server, "Ada")
 
 
-@pytest.mark.long
 def test_a_meetings_invitation_follows_the_member_list(officer, client, server):
     terms = 'name = "agm"\ntitle = "AGM"\ngroups = ["members"]\ncodes = "election"\n'
     Path("agm.toml").write_text(f'{terms}[[questions]]\ntext = "Pay?"\nmethod = "motion"\n')

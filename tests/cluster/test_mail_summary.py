@@ -32,7 +32,7 @@ from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer, text_of
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 MEMBERS, SITE, CODES = 200, "https://vote.example.org", Path("letters.csv")
 INVITE, REMIND = Request("board"), Request("board", Kind.REMINDER)

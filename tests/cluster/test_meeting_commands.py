@@ -17,7 +17,7 @@ from support.cluster import LocalCluster
 from support.mail_server import MailServer, text_of
 from support.web_app import web_app
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 SITE = "https://vote.example.org"
 YES, NO = [[0]], [[1]]
@@ -261,7 +261,6 @@ def test_the_tellers_file_of_an_earlier_release_is_read_and_goes_with_the_meetin
     assert not file.exists()
 
 
-@pytest.mark.long
 def test_another_machine_takes_over_a_secret_vote_with_the_backup(run, monkeypatch):
     run.create("winter", present=20)
     Path("words").write_text(run.json("meeting key winter --backup copy.key")["passphrase"])

@@ -12,7 +12,7 @@ from quorate_proto.signing.codes import format_code
 from quorate_record.meetings import MeetingTerms
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 PEOPLE = {"7": "Ann Lee", "77": "Ann Leeds", "30": "Jö Park", "31": "Jö Park", "9": "Al (Jr)"}
 GUESTS = {"50": "Ann Lee", "51": "Gus"}

@@ -18,7 +18,7 @@ from quorate_proto.signing.roll import Remove
 from quorate_record.meetings import MeetingTerms
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 
 @pytest.fixture(scope="module")

@@ -19,7 +19,7 @@ from support.cluster import eventually, free_ports
 from support.membership_changes import GrowingCluster
 from support.pages.web_server import WebServer, vote_on_page, wait_ready
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 GUIDES = [
     Path(__file__).parents[2] / "docs/operations" / page

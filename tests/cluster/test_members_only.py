@@ -42,7 +42,7 @@ from support.cluster import LocalCluster
 from support.registrar import private
 from support.sealed import hall, on_nodes
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 WORD = "xyzzy"  # in every name and text that is for members only
 PLAIN, SEALED, MEETING, DRAFT, ON_ROLL, ANNULLED = (

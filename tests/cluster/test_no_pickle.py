@@ -17,7 +17,7 @@ import pytest
 from support.ballots import CALLERS, Ballots
 from support.cluster import LocalCluster, eventually
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 EXIT_CAUGHT = 99
 SNAPSHOT_ENTRIES = 20
@@ -61,7 +61,6 @@ def test_the_trap_catches() -> None:
         assert ended.returncode == EXIT_CAUGHT, program
 
 
-@pytest.mark.long
 def test_an_election_with_kills_and_snapshots_and_strangers_unpickles_nothing(
     tmp_path: Path,
 ) -> None:

@@ -17,6 +17,7 @@ from support.cluster import LocalCluster, eventually, outcome_of
 pytestmark = [
     pytest.mark.cluster,
     pytest.mark.skipif(shutil.which("faketime") is None, reason="needs Debian's package faketime"),
+    pytest.mark.long,
 ]
 
 MAD = "n3"

@@ -14,7 +14,7 @@ from grpc_reflection.v1alpha import reflection_pb2, reflection_pb2_grpc
 from conformance.course_client import CourseClient, Student
 from support.cluster import LocalCluster, eventually
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 LIVENESS, READINESS = "", "quorate.v1.BallotService"
 SERVING = health_pb2.HealthCheckResponse.SERVING

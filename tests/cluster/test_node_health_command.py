@@ -10,7 +10,7 @@ import pytest
 from quorate_operations.provision import plan_cluster, plan_containers, provision
 from support.cluster import LocalCluster, eventually, free_ports
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 
 def health(config: Path, **environment: str) -> tuple[int, str]:

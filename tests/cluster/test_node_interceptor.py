@@ -9,7 +9,7 @@ import pytest
 from quorate_proto.v1 import auth_pb2, auth_pb2_grpc
 from support.cluster import LocalCluster, eventually, outcome_of, unary
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 REQUEST = auth_pb2.GetChallengeRequest(voter_name="ann")
 

@@ -27,7 +27,7 @@ from quorate_proto.v1.record_pb2 import PutOpeningRequest, PutOpeningResponse
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 DENIED = grpc.StatusCode.PERMISSION_DENIED
 UNREACHED = grpc.StatusCode.UNAVAILABLE  # what a failed handshake is to gRPC

@@ -22,7 +22,7 @@ from quorate_replication.storage.check import inspect_folder
 from quorate_replication.storage.disk import OsDisk
 from support.cluster import LocalCluster
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 EXIT_UNFIT = 6
 OFTEN = 20  # log entries between snapshots

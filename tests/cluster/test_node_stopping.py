@@ -14,7 +14,7 @@ from quorate_proto.v1 import ballot_pb2, ballot_pb2_grpc
 from support.cluster import LocalCluster, eventually, unary
 from support.signals import STOPPING
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 FAR_S = 4e9  # the year 2096
 _numbers = itertools.count(1)

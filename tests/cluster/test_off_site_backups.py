@@ -23,7 +23,7 @@ from support.monitoring import get
 from support.off_site import s3_server, webdav_server
 from support.scheduler import scheduled
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 
 @pytest.fixture(scope="module")

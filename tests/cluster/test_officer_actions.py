@@ -46,7 +46,7 @@ from quorate_proto.signing.encoding import from_base64, to_base64, to_json
 from quorate_proto.v1 import election_pb2, election_pb2_grpc, office_pb2, office_pb2_grpc
 from support.cluster import LocalCluster, eventually
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 ROOT = Path(__file__).parents[2]
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")

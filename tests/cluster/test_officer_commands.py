@@ -15,7 +15,7 @@ from support.cli_user import Desk
 from support.cluster import LocalCluster, eventually
 from support.terminal import Typist, command_in
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 GUIDE = (Path(__file__).parents[2] / "docs/guides/terminal/election.md").read_text()
 SOUP = ("--group", "members", "--choice", "soup", "--choice", "pie")

@@ -22,7 +22,7 @@ from support.cluster import eventually
 from support.membership_changes import GrowingCluster
 from support.sealed.on_nodes import announce
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 
 def test_a_recovery_in_an_old_copy_takes_later_members_and_no_removed_ones(tmp_path: Path) -> None:

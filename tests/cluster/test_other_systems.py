@@ -17,7 +17,7 @@ from support.cluster import LocalCluster
 from support.mail_server import MailServer
 from support.other_systems import MACOS, WINDOWS, ZONE, computer, environment
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 NAMES = ["Łucja Żak", "Søren Ø", "李娜"]
 ELECTION = """\

@@ -29,7 +29,7 @@ from support.paper_club import ADA, BEN, CYN, DEE, ELI, FAY, GUS, HERE
 from support.qr_codes import seen_in
 from support.workbooks import xlsx
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 TELLERS = ("--teller", "Tia", "--teller", "Tom")
 YES, NO = b"[[0]]", b"[[1]]"

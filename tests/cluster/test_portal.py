@@ -26,7 +26,7 @@ from support import programs
 from support.cluster import LocalCluster, eventually, free_ports
 from support.mail_server import MailServer, text_of
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 SITE, HOME = "https://vote.example.org", "home@example.org"
 MEMBERS = [
@@ -74,7 +74,6 @@ def limit_account(**limits):
     change_settings(Path(), lambda old: replace(old, mail=replace(old.mail, **limits)))
 
 
-@pytest.mark.long
 def test_the_form_answers_alike_and_mails_only_the_address_on_file(client, server, tmp_path):
     client.cast_vote("board", [[0]], by=client.voter_by_code("M01", code_of("M01")))
     port = free_ports(2)
@@ -143,7 +142,6 @@ def test_requested_mail_leaves_the_officers_their_limits(client, server):
     assert (server.recipients[20:], usage(Path()).waiting) == (["m3@example.org"], 0)
 
 
-@pytest.mark.long
 @pytest.mark.usefixtures("client")
 def test_a_failed_mail_is_tried_again_twice(server, monkeypatch):
     monkeypatch.setattr(link_requests, "RETRY_PAUSES_S", (0, 0))

@@ -14,7 +14,7 @@ from quorate_office.roll.plan import compare
 from support.cli_user import Desk
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 
 @pytest.fixture

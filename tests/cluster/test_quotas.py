@@ -19,7 +19,7 @@ from quorate_proto.v1 import (
 from quorate_proto.v1 import roll_pb2 as roll
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 ANN, BOB = Student("ann"), Student("bob")
 SOON = Timestamp(seconds=int(time()) + 3600)

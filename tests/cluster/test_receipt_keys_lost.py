@@ -13,7 +13,7 @@ from support.cluster import eventually
 from support.membership_changes import GrowingCluster
 from support.sealed.on_nodes import announce
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 
 def test_replaced_members_count_only_with_their_old_keys(tmp_path, capsys):

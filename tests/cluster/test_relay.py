@@ -24,7 +24,7 @@ from support.mail_server import MailServer, text_of
 from support.pages.officer import open_desk
 from support.web_app import web_app
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 NAMES = ("Ada", "Bea", "Cyn")
 EMAILS = [word for name in NAMES for word in ("--email", f"{name}={name.lower()}@example.org")]

@@ -13,7 +13,7 @@ import pytest
 from support.ballots import CALLERS, Ballots
 from support.cluster import LocalCluster, eventually
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 SEEDS = [int(seed) for seed in os.environ.get("QUORATE_SEEDS", "1").split(",")]
 KILLS = 12

@@ -48,7 +48,7 @@ from support.sealed.hall import Hall, enroll
 from support.sealed.on_nodes import CHAIR, announce, hold, opened, publish, set_peers
 from support.web_app import web_app
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 VOTER = "Wilhelmina Starling"
 CLOSED = ("closed", "later annulled", "later final", "members", "published")

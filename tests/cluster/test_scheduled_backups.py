@@ -38,7 +38,7 @@ from support.monitoring import get
 from support.scheduler import scheduled
 from support.sealed.on_nodes import announce, enroll, hold, opened, publish, same_record, set_peers
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 HOUR_S = 3600
 

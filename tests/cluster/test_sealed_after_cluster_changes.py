@@ -31,7 +31,7 @@ from support.sealed.on_nodes import (
     same_record,
 )
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 HOUR_S = 3600
 

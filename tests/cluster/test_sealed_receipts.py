@@ -19,7 +19,7 @@ from quorate_record.voters.ballot_file import BallotFile
 from support.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import Announced, announce
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 VOTERS = [f"voter {number}" for number in range(24)]
 AT_ONCE = 4
@@ -135,7 +135,6 @@ def test_who_has_voted_is_told_so_and_nobody_else(held: Held, tmp_path: Path) ->
     assert told == [sealed_pb2.CastSealedBallotResponse(outcome=invalid)] * 2
 
 
-@pytest.mark.long
 def test_nodes_sign_for_a_new_ballot_without_being_asked(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -156,7 +155,6 @@ def test_nodes_sign_for_a_new_ballot_without_being_asked(
             assert signers(VOTERS[0]) == 1  # sent again, it is asked for: in vain
 
 
-@pytest.mark.long
 def test_a_node_with_a_new_disk_says_that_it_has_forgotten(held: Held) -> None:
     cluster = held.cluster
     cluster.wait_ready()

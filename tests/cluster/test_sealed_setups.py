@@ -21,7 +21,7 @@ from support.cluster import LocalCluster
 from support.killing import is_killed
 from support.sealed.on_nodes import enroll
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 HELD, TRUSTEES = 'key_holder = "officer"', 'trustees = ["Ada"]\nmin_class = 3'
 FILE = """\

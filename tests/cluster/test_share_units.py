@@ -10,7 +10,7 @@ from quorate_office.roll.csv_import import ListOptions
 from release.user import User
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 INVALID = 6
 OWNERS = "Name;Anteile\nAnn;125,50\nBen;300\nCyn;500,25\nAnn;74,25\n"

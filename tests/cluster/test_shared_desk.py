@@ -27,7 +27,7 @@ from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
 from support.cluster import LocalCluster, eventually
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 SITE = "https://vote.example.org"
 ELECTION = {

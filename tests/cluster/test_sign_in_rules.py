@@ -32,7 +32,7 @@ from support.cluster import LocalCluster, eventually
 from support.electorates import HELD, PLAIN, USUAL, announce_file, import_members, write_election
 from support.sign_in_stand_in import StandIn
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 SITE, PORTAL = "https://vote.example.org/", "https://members.example.org"
 NAMES = "Ada Ben Cyn Dee Eli Fay Gus Hal Ida Jo Kim Lea Max Ned Oda Pia Quin Ray Sue".split()  # noqa: SIM905

@@ -138,6 +138,7 @@ def stop(process):
     assert process.wait(TIMEOUT_S) == 0
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(not shutil.which("faketime"), reason="needs Debian's package faketime")
 def test_an_expired_folder_starts_and_comes_back_from_its_off_site_copy(folder, start, tmp_path):
     make = (

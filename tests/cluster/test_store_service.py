@@ -20,7 +20,7 @@ from quorate_proto.v1.store_pb2_grpc import StoreServiceStub
 from support import programs
 from support.cluster import LocalCluster, eventually, free_ports
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 DONE = pb.COMMIT_OUTCOME_DONE
 ADA, BEA = b"a" * 16, b"b" * 16

@@ -9,7 +9,7 @@ import pytest
 from support.cluster import free_ports
 from support.terminal import Typist
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 QUICKSTART = Path(__file__).parents[2] / "docs/quickstart-terminal.md"
 PROMPTS = [f"[{status}]> " for status in range(256)]

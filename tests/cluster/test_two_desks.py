@@ -30,7 +30,7 @@ from support.cli_user import Desk
 from support.cluster import LocalCluster, eventually
 from support.passkeys import OFFICERS, DeskBrowser, invite, signed_in_client
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 URL = "https://desk.example.org"
 SETTINGS = {"name": "Hill Rowing Club", "language": "en", "time_zone": "UTC"}

@@ -18,7 +18,7 @@ from support import programs
 from support.cluster import TIMEOUT_S, eventually, free_ports
 from support.signals import STOPPING
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 QUORATE = [
     sys.executable,
     "-P",

@@ -19,7 +19,7 @@ from support.former_program import FormerProgram, why_not
 
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.long,
+    pytest.mark.extended,
     pytest.mark.skipif(bool(why_not()), reason=why_not()),
 ]
 

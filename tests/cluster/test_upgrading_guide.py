@@ -11,7 +11,7 @@ import pytest
 from support.cluster import LocalCluster, eventually, free_ports
 from support.pages.web_server import vote_on_page, wait_ready
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 GUIDE = Path(__file__).parents[2] / "docs/operations/upgrading.md"
 PROGRAMS = {"quorate": "quorate_cli.main", "quorate-node": "quorate_node.__main__"}

@@ -14,7 +14,7 @@ from support.former_program import FormerProgram, why_not
 RELEASE = "dc8bcef"
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.long,
+    pytest.mark.extended,
     pytest.mark.skipif(bool(why_not(RELEASE)), reason=why_not(RELEASE)),
 ]
 

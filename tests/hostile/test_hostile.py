@@ -11,6 +11,7 @@ from hostile.nodes import MEMORY_BYTES, SmallNodes, attacked
 from hostile.voter import TIMEOUT_S, HonestVoter
 from quorate_proto.v1 import roll_pb2, roll_pb2_grpc
 from support.cluster import eventually
+from support.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -51,7 +52,7 @@ def test_the_kernel_holds_each_node_to_512_mb(cluster: SmallNodes) -> None:
 
 
 @pytest.mark.timeout((BALLOTS + 2) * TIMEOUT_S)
-@pytest.mark.parametrize("attack", ATTACKS)
+@pytest.mark.parametrize("attack", first_in_gate(ATTACKS))
 def test_an_honest_voter_gets_through(cluster: SmallNodes, voter: HonestVoter, attack: str) -> None:
     pids = {name: process.pid for name, process in cluster.processes.items()}
     written = {name: cluster.log(name).stat().st_size for name in cluster.names}

@@ -6,6 +6,7 @@ node restarts from a snapshot at any time, and must hold the same bytes.
 
 from itertools import count
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -59,6 +60,7 @@ class TwoNodes(Machine):
             self.sign(Add(number, group, weight, *keys(f"{name} {number}"), bytes(32)), name)
 
 
+@pytest.mark.long
 @given(first=st.lists(entries, max_size=4), later=st.lists(steps, min_size=10, max_size=30))
 def test_the_electorate_is_everybody_entitled_while_open_at_their_greatest_weight(first, later):
     nodes, now_us, closed = TwoNodes(), NOON, False

@@ -59,6 +59,7 @@ def test_every_address_answers_a_voter_who_is_logged_in(
         assert answer.status_code < 500, path
 
 
+@pytest.mark.long
 @given(route=st.sampled_from(ROUTES), fields=FIELDS)
 def test_every_form_and_address_has_an_answer(
     voter: TestClient, route: tuple[str, str], fields: dict[str, str | list[str]]

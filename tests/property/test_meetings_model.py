@@ -4,6 +4,7 @@ The chair's opening is delayed behind other commands, old commands are repeated,
 restarts from a snapshot at any time.
 """
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -66,6 +67,7 @@ class Model(Hall):
         return {n: n for n in here} | {n: self.holder[n] for n in away if self.holder[n] in here}
 
 
+@pytest.mark.long
 @given(st.lists(votes, min_size=1, max_size=2))
 @settings(max_examples=settings().max_examples // 2, deadline=None)
 def test_each_member_has_at_most_one_ballot_and_the_right_person_casts_it(agenda):

@@ -6,6 +6,7 @@ And a node that goes on from snapshots, at any time, has the same state after ev
 from collections.abc import Callable, Mapping
 from random import Random
 
+import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
@@ -177,6 +178,7 @@ def head_of(life: Life) -> dict[str, object]:
     return {"count": len(log.rows), "root": to_base64(log.root)}
 
 
+@pytest.mark.long
 @given(rng=st.integers(0, 2**32))
 @example(rng=13746147)  # nothing to open, and a key is lost and found after the board
 @settings(max_examples=max(settings().max_examples // 5, 5), deadline=None)

@@ -1,5 +1,6 @@
 """No bytes and no batch make the state machine raise, or make a state that cannot be saved."""
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from hypothesis.strategies import DrawFn
@@ -247,12 +248,14 @@ def test_no_bytes_make_it_raise(entry: bytes) -> None:
     check_totality(entry)
 
 
+@pytest.mark.long
 @OFTEN
 @given(entry=mutated(valid_entries()))
 def test_no_mutated_batch_makes_it_raise(entry: bytes) -> None:
     check_totality(entry)
 
 
+@pytest.mark.long
 @OFTEN
 @given(batch=extreme_batches)
 def test_no_extreme_batch_makes_it_raise(batch: pb.Batch) -> None:

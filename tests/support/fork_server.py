@@ -90,7 +90,8 @@ def _become(request: dict[str, Any], pipe: int, streams: list[int]) -> dict[str,
     os.umask(request["umask"])
     os.environ.clear()
     os.environ.update(request["env"])
-    import_module("quorate_record.trustees.keystore").SCRYPT_COST = request["scrypt_cost"]
+    if keystore := sys.modules.get("quorate_record.trustees.keystore"):
+        keystore.SCRYPT_COST = request["scrypt_cost"]
     return request
 
 
@@ -121,8 +122,8 @@ def _preload(program: str) -> Any:
             import_module(module.name)
         dict(import_module("quorate_cli.app").build().commands)  # a lookup builds a parser
         for desk in _DESKS:
-            import_module(f"{desk}.__main__")
-    import_module("quorate_record.trustees.keystore")
+            with suppress(ImportError):  # of an earlier version
+                import_module(f"{desk}.__main__")
     return script.load()
 
 

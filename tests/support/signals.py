@@ -13,10 +13,10 @@ import pytest
 
 STOPPING = [
     signal.SIGTERM,
-    pytest.param(signal.SIGINT, marks=pytest.mark.long),
-    pytest.param(signal.SIGHUP, marks=pytest.mark.long),
+    pytest.param(signal.SIGINT, marks=pytest.mark.extended),
+    pytest.param(signal.SIGHUP, marks=pytest.mark.extended),
 ]
-"""For tests that hold for each of them: the first stands for all in `make test`."""
+"""For tests that hold for each of them: the first stands for all in the gate."""
 NUMBERS = (signal.SIGINT, signal.SIGHUP, signal.SIGTERM, signal.SIGQUIT)
 Handler = Callable[[int, FrameType | None], None]
 

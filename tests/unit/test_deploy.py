@@ -20,6 +20,7 @@ GUIDE = Path(__file__).parents[2] / "docs/operations/monitoring.md"
 ALERTS = Path(__file__).parents[2] / "docs/reference/monitoring.md"
 
 
+@pytest.mark.long
 @pytest.mark.skipif(not PROGRAMS, reason=NEEDED)
 @pytest.mark.parametrize(
     "check",

@@ -81,27 +81,64 @@ def test_examples_depend_on_the_seed_alone(tmp_path):
     assert all(one != other for one, other in zip(fixed, fresh, strict=True))
 
 
-@pytest.mark.parametrize("failing", ["", "tools", "quick", "system", "deployment"])
-def test_every_stage_reports_and_any_failure_makes_ci_red(tmp_path, failing):
-    shutil.copytree(ROOT / ".ci", tmp_path / ".ci")
-    (tmp_path / "scripts").mkdir()
-    installer = shutil.which("false" if failing == "tools" else "true")
-    (tmp_path / "scripts/install-test-tools").symlink_to(installer)
-    targets = {"quick": "test", "system": "test-system", "deployment": "test-deployment"}
-    rule = '{}:\n\ttest -n "$$QUORATE_NO_SKIPS" && exit {:d}\n'
-    rules = (rule.format(target, stage == failing) for stage, target in targets.items())
-    (tmp_path / "Makefile").write_text("".join(rules))
+GATE = {"quick": "test"} | {each: f"test-{each}" for each in ("system", "faults", "deployment")}
+
+
+def run_ci(folder, recipes, *stages, installer="true"):
+    """Run `.ci/run` with these targets in its Makefile. Return it, and each stage's verdict."""
+    shutil.copytree(ROOT / ".ci", folder / ".ci")
+    (folder / "scripts").mkdir()
+    (folder / "scripts/install-test-tools").symlink_to(shutil.which(installer))
+    rules = (f"{target}:\n\t{recipe}\n" for target, recipe in recipes.items())
+    (folder / "Makefile").write_text("SUITES = one two\n" + "".join(rules))
+    (python := folder / "python").write_text("#!/bin/sh\necho 1.50")  # of the calibration loop
+    python.chmod(0o755)
     ran = subprocess.run(
-        [tmp_path / ".ci/run"],
-        env={"PATH": os.environ["PATH"], "QUORATE_COMPOSE": "unused"},
+        [folder / ".ci/run", *stages],
+        env={"PATH": os.environ["PATH"], "QUORATE_COMPOSE": "unused", "PYTHON": python},
         capture_output=True,
         text=True,
         check=False,
     )
-    verdicts = re.findall(r"(?m)^(\w+) +(\w+) in +\d+ s$", ran.stdout.partition("Summary")[2])
-    stages = ("tools", *targets)
+    return ran, re.findall(r"(?m)^(\w+) +(\w+) in +\d+ s$", ran.stdout.partition("Summary")[2])
+
+
+@pytest.mark.parametrize("failing", ["", "tools", *GATE])
+def test_every_stage_reports_and_any_failure_makes_ci_red(tmp_path, failing):
+    recipe = 'test -n "$$QUORATE_NO_SKIPS" && exit {:d}'
+    recipes = {target: recipe.format(stage == failing) for stage, target in GATE.items()}
+    ran, verdicts = run_ci(tmp_path, recipes, installer="false" if failing == "tools" else "true")
+    stages = ("tools", *GATE)
     assert verdicts == [(each, "FAILED" if each == failing else "passed") for each in stages]
     assert ran.returncode == bool(failing)
+
+
+def test_a_full_run_has_every_suite_and_ends_with_the_costliest_files(tmp_path):
+    costs = 'for n in $$(seq 25); do echo "$$n.0 file$$n"; done >>"$$QUORATE_COSTS"'
+    ran, verdicts = run_ci(tmp_path, {"test": costs, "test-one": costs, "test-two": "true"}, "full")
+    assert [stage for stage, _ in verdicts] == ["tools", "quick", "one", "two"]
+    files = re.findall(r"(?m)^ +(\d+) (file\d+)$", ran.stdout)
+    assert files == [(str(2 * n), f"file{n}") for n in range(25, 5, -1)]
+    assert ran.stdout.endswith("the calibration loop took 1.50 s\n")
+
+
+def test_an_unknown_suite_is_refused_with_the_known_ones(tmp_path):
+    ran, _ = run_ci(tmp_path, {}, "one", "tow")
+    assert (ran.returncode, ran.stdout) == (2, "")
+    assert ran.stderr.endswith("one two\n")
+
+
+@pytest.mark.long
+def test_a_run_records_each_files_cost_once(tmp_path):
+    costs, source = tmp_path / "costs", "def test_one(): pass\ndef test_two(): pass"
+    run_pytest(tmp_path, source, "-p", "support.costs", "-n", "1", QUORATE_COSTS=str(costs))
+    assert sorted(costs.read_text().split()[1::2]) == ["test_inner.py", "test_passing.py"]
+
+
+def test_every_folder_of_tests_is_in_a_suite():
+    dry_run = subprocess.check_output(["make", "-n", "-o", ".venv/ready", "test-long"], cwd=ROOT)
+    named = set(re.findall(r" tests/(\w+)(?=\s)", dry_run.decode()))
+    assert named == {file.relative_to(ROOT).parts[1] for file in ROOT.glob("tests/*/test_*.py")}
 
 
 def test_a_soak_goes_on_after_a_failure_and_ends_with_how_to_replay_it(capsys):

@@ -100,6 +100,7 @@ def run(tmp_path_factory):
     return ran, ET.parse(folder / "report.xml").findall(".//testcase")  # noqa: S314
 
 
+@pytest.mark.long
 def test_only_timeouts_and_setup_errors_of_marked_tests_are_tried_again(run):
     ran, cases = run
     failed = {case.get("name") for case in cases if case.findall("failure") + case.findall("error")}

@@ -10,6 +10,7 @@ import pytest
 from quorate_client import CheckBallotOutcome, Client, Profile
 from quorate_counting import Question
 from support.cluster import eventually
+from support.levels import first_in_gate
 from support.pages import CAST, Council, Shown, Visitor
 from support.pages.faults import DEATHS
 
@@ -21,7 +22,7 @@ CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
 COUNTED = "Your ballot is counted"
 
 
-@pytest.mark.parametrize("fault", DEATHS)
+@pytest.mark.parametrize("fault", first_in_gate(DEATHS, 2))
 def test_every_ballot_counts_once_and_every_node_knows_it(council: Council, fault: str) -> None:
     election = council.announce(CHAIR)
     voters = [council.someone() for _ in range(VOTERS)]

@@ -19,7 +19,7 @@ from support.pages.council import KINDS
 from support.pages.meeting import ROOF, Assembly, Stream
 from support.web_app import web_app
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 ID = "5a" * 16
 
@@ -225,7 +225,6 @@ def test_a_further_stream_of_one_member_ends_the_oldest(council: Council) -> Non
             stream.next("view", present=True)
 
 
-@pytest.mark.long
 def test_phones_are_told_when_no_node_answers_and_when_the_server_stops(council: Council) -> None:
     meeting, member = Assembly(council), council.someone(at=2)
     meeting.enter(member)

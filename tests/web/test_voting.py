@@ -12,7 +12,7 @@ from quorate_web.server.election_cache import MAX_AGE_S
 from support.cluster import eventually
 from support.pages import CAST, CHECK, Council, Shown, Visitor
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 COUNTED, VOTED = "Your ballot is counted", "You have voted"
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")

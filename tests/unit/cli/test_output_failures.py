@@ -45,6 +45,7 @@ def test_a_counted_ballot_is_a_success_and_its_id_is_reported_whatever_the_outpu
 CREATE = ("election", "create", GREEK, "--group", GREEK, "--choice", "a", "--choice", "b")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("words", "output"),
     [

@@ -244,6 +244,7 @@ def test_settings_that_do_not_go_together_are_blamed_on_the_file_and_what_overri
     assert output.startswith(f"{path} with --listen-officer: lab = true")
 
 
+@pytest.mark.long
 def test_invalid_settings_are_reported_in_json_if_the_log_is_json(tmp_path: Path) -> None:
     file = tmp_path / "node.toml"
     file.write_text("log_format = 'json'\n")

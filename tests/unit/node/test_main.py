@@ -68,6 +68,7 @@ def test_a_startup_error_is_one_line_and_an_exit_status(
     assert capsys.readouterr().err == f"error: {error}\n"
 
 
+@pytest.mark.long
 def test_the_exit_status_is_the_same_where_the_disk_of_the_log_is_full(config: str) -> None:
     Path(config).unlink()
     command = [sys.executable, "-m", "quorate_node", "--config", config]
@@ -106,6 +107,7 @@ print(os.environ["GRPC_VERBOSITY"])
     assert ran.stdout == f"{then}\n"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("outputs", [">/dev/full", ">/dev/full 2>&1", "| true", ">&- 2>&- <&-"])
 def test_a_failure_to_print_does_not_change_the_exit_status(config: str, outputs: str) -> None:
     """A whole data folder is no damaged one because the report found no room."""

@@ -6,6 +6,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from quorate_record.voters.ballot_file import BallotFile
 from support import trust
 from support.sealed import SealedElection
@@ -54,6 +56,7 @@ def test_the_guides_command_says_what_the_guide_shows() -> None:
     assert max(map(len, done.stdout.splitlines())) <= 80
 
 
+@pytest.mark.long
 def test_the_exit_status_is_0_only_for_the_election_that_was_named(tmp_path: Path) -> None:
     assert run("audit", RECORD, "--election", E).returncode == 0
     assert run("audit", RECORD, "--fingerprint", E).returncode == 0
@@ -65,6 +68,7 @@ def test_the_exit_status_is_0_only_for_the_election_that_was_named(tmp_path: Pat
     assert (done.returncode, json.loads(done.stdout)["parties"]) == (1, [])
 
 
+@pytest.mark.long
 def test_a_command_that_cannot_be_understood_ends_with_2_and_a_line() -> None:
     for arguments in (["audit"], ["audit", "no-such-file"], ["audit", RECORD, "--election", "E"]):
         done = run(*arguments)
@@ -73,6 +77,7 @@ def test_a_command_that_cannot_be_understood_ends_with_2_and_a_line() -> None:
     assert run("audit", "no-such-file").stderr == "error: no-such-file: No such file or directory\n"
 
 
+@pytest.mark.long
 def test_a_voter_verifies_without_installing_anything(tmp_path: Path) -> None:
     election = SealedElection()
     election.run({"ada": [[2]]})

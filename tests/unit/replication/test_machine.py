@@ -62,6 +62,7 @@ def test_a_state_machine_that_raises_ends_the_node(monkeypatch: pytest.MonkeyPat
         ElectionMachine().apply(pb.Batch(version=LATEST_FORMAT).SerializeToString())
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("kind", [FailStop, DiskFailure, RejectedByCluster])
 def test_a_node_that_must_end_does_so_with_its_status_and_says_why(kind: type[FailStop]) -> None:
     program = (

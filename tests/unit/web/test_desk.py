@@ -264,6 +264,7 @@ threshold = { at_least = "5/100" }
 """.replace("LONG", "x" * 1500)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("more", ["", "quorum = false", "quorum = { at_least = 20 }"])
 def test_nothing_that_a_file_states_is_lost_at_the_desk(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path, more: str
@@ -451,6 +452,7 @@ def test_a_draft_is_seen_as_voters_will_and_announced_as_it_was_seen(
     assert cluster.elections["lunch"] == LUNCH
 
 
+@pytest.mark.long
 def test_reloading_a_response_or_changing_its_language_submits_nothing(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
 ) -> None:
@@ -519,6 +521,7 @@ def test_a_draft_can_be_saved_again_from_its_first_form(
     assert shown(refused.text)["q0.choices"] == ["soup\npie"]
 
 
+@pytest.mark.long
 def test_no_field_can_break_a_page(desk: TestClient, cluster: OfficeStandIn) -> None:
     cluster.drafts["lunch"] = cluster.elections["lunch"] = LUNCH
     for seen in ("", "a", "???", "é", "abcd"):

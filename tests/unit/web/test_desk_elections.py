@@ -131,6 +131,7 @@ def test_a_damaged_settings_file_is_reported_and_not_overwritten(desk, tmp_path)
     assert file.read_text() == "name = "
 
 
+@pytest.mark.long
 def test_a_template_needs_only_words_and_offers_the_rolls_groups(desk, cluster):
     enrol(cluster, "full", "full", "youth", practice.GROUP)
     counted = {}
@@ -191,6 +192,7 @@ def test_each_state_has_one_next_step(desk, cluster):
     assert '<dd><bdi translate="no">Hill &lt;Club&gt;' in desk.get("/certificate?name=lunch").text
 
 
+@pytest.mark.long
 def test_every_election_is_on_the_first_page_however_many_there_are(desk, cluster):
     cluster.elections = {f"e{number}": LUNCH for number in range(home.MAX_DETAILED + 2)}
     assert set(re.findall(r'"/election\?name=(\w+)"', desk.get("/").text)) == set(cluster.elections)

@@ -95,6 +95,7 @@ def walk(browser: DeskBrowser) -> tuple[set[str], set[str]]:
     return reached, refused
 
 
+@pytest.mark.long
 def test_each_role_reaches_exactly_its_routes(ada):
     ben = join(ada, "Ben", role="door")
     reached, refused = walk(ben)

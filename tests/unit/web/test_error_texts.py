@@ -47,6 +47,7 @@ def _codes_in(file: Path) -> Iterator[tuple[str, set[str]]]:
                 yield code.value, set(keywords)
 
 
+@pytest.mark.long
 def test_every_code_has_a_text_and_every_text_a_code() -> None:
     assert {code for code, _ in raised()} == ERROR_TEXTS.keys()
 

@@ -84,6 +84,7 @@ def token_in(page: Response) -> str:
     return token
 
 
+@pytest.mark.long
 def test_every_route_but_the_listed_ones_needs_a_session(app, ada, stranger):
     for path in ("/future", "/looks/future", "/invitation/future"):
         app.routes.insert(0, Route(path, lambda _: PlainTextResponse("")))

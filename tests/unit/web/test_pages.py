@@ -114,6 +114,7 @@ def pages(cluster: StandIn) -> Iterator[str]:
             yield from map(get, ("/elections", "/receipt"))
 
 
+@pytest.mark.long
 def test_every_text_on_every_page_is_translatable(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(locales, "translations", marking)
     monkeypatch.setattr(locales.Localizer, "format_timestamp", then)

@@ -62,6 +62,7 @@ def test_json_is_one_canonical_line_for_each_file(terminal: Terminal) -> None:
     assert [flaw["line"] for flaw in refused["flaws"]] == [3]
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("terminal")
 def test_progress_is_shown_on_the_terminal_and_results_go_where_they_are_sent() -> None:
     with Typist(f"quorate count {WARD} {WARD} {' '.join(STV)} > results") as typist:

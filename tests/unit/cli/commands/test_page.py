@@ -23,6 +23,7 @@ def test_the_hash_of_a_folder_is_that_of_its_list(terminal: Terminal) -> None:
     assert "have no index.html" in terminal.run("page", "hash", "booth", exit_code=6)[1]
 
 
+@pytest.mark.long
 def test_a_page_is_compared_with_a_hash_that_somebody_has_written_down(terminal: Terminal) -> None:
     with serving(Site()) as site:
         out, _ = terminal.run("page", "check", site.address, "--hash", HASH)

@@ -53,6 +53,7 @@ class Trustee:
         return self._terminal.run("trustee", *words, *hers, exit_code=exit_code)
 
 
+@pytest.mark.long
 def test_a_key_is_made_once_its_words_are_on_paper(papers: Path) -> None:
     with Typist("quorate trustee new board.draft.json") as typist:
         typist.until("Which of them are you? ")

@@ -111,6 +111,7 @@ def test_a_second_sealed_ballot_is_refused_with_advice(booth: Terminal) -> None:
     assert json.loads(out)["error"]["outcome"] == "ELECTION_CLOSED"
 
 
+@pytest.mark.long
 def test_in_a_terminal_the_voter_compares_the_fingerprint_first(booth: Terminal) -> None:
     with Typist(typed(booth, "vote", NAME, *AS_ADA)) as typist:
         typist.until("on your letter? [yes/no] ")
@@ -238,6 +239,7 @@ def test_a_ballot_that_can_never_count_leaves_no_file(booth: Terminal) -> None:
     assert not Path("Board-2027.ballot").exists()
 
 
+@pytest.mark.long
 def test_an_interruption_prints_the_command_to_resume(booth: Terminal) -> None:
     booth.cluster.state.sealed.signing = {"n1"}
     with Typist(typed(booth, *VOTE, "--ballot", "b")) as typist:

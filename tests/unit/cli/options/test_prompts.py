@@ -123,6 +123,7 @@ def test_nobody_is_asked_about_an_election_that_is_closed(
     assert err == "error: rejected (the election is closed)\n"
 
 
+@pytest.mark.long
 def test_in_a_terminal_all_that_is_missing_is_asked_for(lunch: Terminal) -> None:
     with Typist(typed(lunch, "vote", "lunch")) as typist:
         typist.until("your private key file (press Enter to use the code on your letter): ")
@@ -145,6 +146,7 @@ def test_ctrl_c_before_the_choice_says_that_no_ballot_was_sent(lunch: Terminal) 
     assert choices_cast(lunch) == []
 
 
+@pytest.mark.long
 def test_the_choice_is_read_from_a_file_or_from_standard_input(lunch: Terminal) -> None:
     Path("choice").write_bytes("soup, é\r\n".encode())
     lunch.ask(*VOTE, "--choice-from", "choice")
@@ -219,6 +221,7 @@ def test_a_file_that_does_not_hold_one_choice_is_refused(lunch: Terminal, conten
     assert choices_cast(lunch) == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("kept", [("--ballot", "b.json"), ()])
 def test_a_choice_that_was_kept_off_the_command_line_is_not_printed(
     lunch: Terminal, kept: tuple[str, ...]
@@ -255,6 +258,7 @@ def test_an_id_that_nobody_knows_yet_comes_with_the_command_that_casts_it(
     assert out.startswith(f"counted: ballot {'ab' * 16}")
 
 
+@pytest.mark.long
 def test_a_key_that_sends_no_utf_8_is_no_choice_and_no_end(lunch: Terminal) -> None:
     with Typist(f"PYTHONIOENCODING=utf-8:strict {typed(lunch, *VOTE)}") as typist:
         typist.until("your choice")

@@ -368,6 +368,7 @@ class Script:
         return until
 
 
+@pytest.mark.long
 @given(st.data(), st.floats(0.01, 60), st.floats(0.01, 60), st.integers(1, 3), st.floats(0, 1e6))
 def test_no_script_leads_past_the_deadline_or_to_a_false_definite(
     data: st.DataObject, attempt_s: float, overall_s: float, nodes: int, start: float

@@ -181,6 +181,7 @@ async def test_oversized_course_messages_are_truncated(channel: grpc.aio.Channel
     assert len(answer.value) == limits.MAX_NAME_BYTES + 1
 
 
+@pytest.mark.long
 async def test_a_client_with_many_calls_at_once_has_all_of_them_served(
     channel: grpc.aio.Channel,
 ) -> None:

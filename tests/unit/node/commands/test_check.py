@@ -209,6 +209,7 @@ def test_the_data_folder_is_found_where_the_settings_say_however_wrong_they_are(
     capsys.readouterr()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "arguments", [["node", "check"], ["--json", "node", "check"], ["node", "check", "--json"]]
 )
@@ -230,6 +231,7 @@ def test_quorate_node_check_forwards_output_and_exit_status(
         assert "missing" in capfd.readouterr().err
 
 
+@pytest.mark.long
 def test_a_folder_whose_name_looks_like_an_option_is_checked_all_the_same(
     node: Path, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

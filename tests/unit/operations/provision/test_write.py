@@ -312,6 +312,7 @@ def program(top: Path, lines: str) -> list[str]:
     return [sys.executable, "-c", BEGINNING + lines, str(top)]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "action",
     [

@@ -66,6 +66,7 @@ def test_nodes_that_are_paused_or_ignore_sigterm_are_stopped(folder: Path) -> No
         assert running_nodes(folder) == {}
 
 
+@pytest.mark.long
 def test_an_up_that_runs_is_ended_first_so_that_it_starts_nothing_again(folder: Path) -> None:
     command = [sys.executable, "-c", UP, str(folder)]
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}

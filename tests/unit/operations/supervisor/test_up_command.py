@@ -68,6 +68,7 @@ async def test_a_signal_stops_it_gracefully(folder: Path, number: signal.Signals
     assert not (folder / "run.json").exists()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("deaf", ["ignored", "blocked"])
 def test_sigterm_stops_it_whatever_signal_state_it_inherits(folder: Path, deaf: str) -> None:
     code = f"""

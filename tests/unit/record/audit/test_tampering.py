@@ -67,6 +67,7 @@ def test_tampering_without_a_key_blames_nobody(kind: str) -> None:
     assert_names_nobody(RECORDS[kind](), rng=1, times=75)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", RECORDS)
 @pytest.mark.randomized
 def test_tampering_without_a_key_blames_nobody_in_new_ways(kind: str) -> None:

@@ -140,6 +140,7 @@ def test_with_one_or_two_trustees_nobody_opens_for_another(trustees: int) -> Non
         offer_takeover(company.desks[-1], company.case(), 1)
 
 
+@pytest.mark.long
 def test_four_of_seven_do_without_the_other_three() -> None:
     company = Company(7)
     company.vote()
@@ -175,6 +176,7 @@ def test_a_substitute_may_lose_their_own_key() -> None:
     company.open_for(2, by=4, helpers=(3, 5))
 
 
+@pytest.mark.long
 def test_a_substitute_may_lose_their_key_after_their_own_turn() -> None:
     company = Company(5)
     company.vote()

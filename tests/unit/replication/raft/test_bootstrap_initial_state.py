@@ -86,6 +86,7 @@ def test_the_old_clusters_clocks_and_members_are_forgotten_but_not_its_time(old:
     assert state.roll.get("ann") is not None
 
 
+@pytest.mark.long
 def test_a_crash_at_any_moment_of_the_first_start_loses_nothing(old: Elections) -> None:
     stream = b"".join(dump(old))
     expected = digest(opened(new_folder(stream)).machine.state)

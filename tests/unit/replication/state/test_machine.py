@@ -645,6 +645,7 @@ def test_a_late_ballot_stays_late_after_other_late_requests(
     assert machine.do(cast("cyd")) is Outcome.ACCEPTED
 
 
+@pytest.mark.long
 def test_a_late_extension_stays_late_after_other_late_requests(
     machine: Machine,
 ) -> None:

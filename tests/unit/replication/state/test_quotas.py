@@ -103,6 +103,7 @@ def test_a_withdrawal_before_the_first_ballot_releases_the_quota(
     assert machine.do(create("ann", "c")) is Outcome.ACCEPTED
 
 
+@pytest.mark.long
 def test_the_dearest_elections_that_one_voter_may_have_cost_a_node_little(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -229,6 +229,7 @@ def test_a_snapshot_does_not_reveal_who_chose_what() -> None:
 # ------------------------------------------------------------------ damage
 
 
+@pytest.mark.long
 def test_every_stream_that_was_cut_off_is_refused(stream: bytes) -> None:
     for length in range(len(stream)):
         with pytest.raises(SnapshotError):
@@ -241,6 +242,7 @@ def test_every_stream_that_lost_its_beginning_is_refused(stream: bytes) -> None:
             load([stream[start:]])
 
 
+@pytest.mark.long
 def test_a_flipped_bit_in_any_byte_is_refused(stream: bytes) -> None:
     for position in range(len(stream)):
         damaged = bytearray(stream)
@@ -249,6 +251,7 @@ def test_a_flipped_bit_in_any_byte_is_refused(stream: bytes) -> None:
             load([bytes(damaged)])
 
 
+@pytest.mark.long
 def test_every_byte_that_was_zeroed_doubled_or_left_out_is_refused(stream: bytes) -> None:
     for position in range(len(stream)):
         before, byte, after = stream[:position], stream[position], stream[position + 1 :]

@@ -188,6 +188,7 @@ def written(folder: Path) -> dict[str, Any]:
     return content
 
 
+@pytest.mark.long
 def test_every_flipped_bit_of_the_member_file_is_noticed(folder: Path) -> None:
     bootstrap_marker(folder)
     own = member(folder)

@@ -69,6 +69,7 @@ def test_zeros_and_rubbish_behind_the_last_record_are_cut(tail: bytes) -> None:
     assert content(padded) == data
 
 
+@pytest.mark.long
 def test_each_bit_of_a_closed_wal_is_guarded() -> None:
     """All but those of the last mark, which protects the others and says nothing itself."""
     disk = closed(entries=4)

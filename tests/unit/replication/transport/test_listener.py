@@ -202,6 +202,7 @@ async def test_a_frame_cut_by_the_end_is_not_delivered(pair: Pair, tmp_path: Pat
     await close(again)
 
 
+@pytest.mark.long
 @pytest.mark.randomized
 async def test_fuzzed_frames_of_a_member_cost_only_connections(pair: Pair, tmp_path: Path) -> None:
     rng = random.Random(random.getrandbits(64))  # noqa: S311 - fuzz

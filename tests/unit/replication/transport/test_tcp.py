@@ -409,6 +409,7 @@ async def test_a_network_that_never_started_can_be_stopped(tmp_path: Path) -> No
     await Member("n1", tmp_path, Directory()).network.stop()
 
 
+@pytest.mark.long
 async def test_stopping_in_the_middle_of_dialling_leaves_nothing_behind(
     start: Start, tmp_path: Path
 ) -> None:

@@ -15,6 +15,7 @@ from support.replay import Replay
 from support.started import record_started
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("limit", "processes"),
     [(None, 0), ((work, "MAX_STEPS_IN_THREAD"), 1), ((documents, "MAX_BYTES_IN_THREAD"), 2)],
@@ -56,6 +57,7 @@ def test_only_a_large_opening_is_verified_in_a_process(tmp_path, monkeypatch):
     assert len(started) == 1
 
 
+@pytest.mark.long
 async def test_a_task_fails_alike_wherever_it_begins(tmp_path):
     builder = keeper(tmp_path, Replay()).documents
     for in_thread in (True, False):
