@@ -30,6 +30,7 @@ def test_a_lawful_run_is_never_blamed(seed: int, size: Size) -> None:
     assert verdict.undecided == 0
 
 
+@pytest.mark.long
 @given(st.integers(0, 2**32))
 def test_the_order_in_which_calls_were_written_down_does_not_matter(seed: int) -> None:
     run = legal_run(rng(seed), Size())

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from hypothesis.strategies import DataObject, DrawFn
@@ -95,6 +96,7 @@ def test_any_table_is_counted_or_refused(rows: list[list[str]], terms: CountOpti
     check("\n".join(map(",".join, rows)).encode(), terms)
 
 
+@pytest.mark.long
 @given(files() | st.sampled_from([PREFLIB, WARD, CATEGORIES, ABIF]), st.data())
 def test_a_damaged_file_is_counted_or_refused(lines: Sequence[str], data: DataObject) -> None:
     whole = "\n".join(lines).encode()

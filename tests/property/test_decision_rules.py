@@ -3,6 +3,7 @@
 from collections import Counter
 from dataclasses import replace
 
+import pytest
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
@@ -101,6 +102,7 @@ def test_each_quota_that_re_opens_nominations_leaves_a_seat_vacant(rule, seats, 
     assert seats - len(result.elected) >= (against - 1) // quota
 
 
+@pytest.mark.long
 @OFTEN
 @given(st.sampled_from(list(METHODS.values())), st.integers(1, 5), st.data())
 def test_every_result_reads_back_and_can_be_published(method, seats, data):

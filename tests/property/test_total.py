@@ -262,6 +262,7 @@ def test_no_extreme_batch_makes_it_raise(batch: pb.Batch) -> None:
     check_totality(batch.SerializeToString())
 
 
+@pytest.mark.long
 @given(
     acts=st.lists(mutated(st.sampled_from(ACTS)).map(Written), min_size=1, max_size=3),
     names=st.lists(texts, max_size=3),
@@ -276,6 +277,7 @@ def test_nothing_that_a_registrar_signs_makes_it_raise(
     check_totality(pb.Batch(version=LATEST_FORMAT, commands=[batch]).SerializeToString())
 
 
+@pytest.mark.long
 @given(entries=st.lists(extreme_batches.map(pb.Batch.SerializeToString), max_size=4).map(b"".join))
 def test_no_concatenated_batches_make_it_raise(entries: bytes) -> None:
     check_totality(entries)

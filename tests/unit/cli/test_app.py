@@ -77,6 +77,7 @@ def test_letters_need_the_address_of_the_site(terminal):
     assert "--site is missing" in err
 
 
+@pytest.mark.long
 def test_a_command_imports_no_other_command():
     program = (
         "import sys; from quorate_cli.app import build; build().commands['key'];"
@@ -97,6 +98,7 @@ def imported_by(*words):
     return set(ran.stderr.decode().split())
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("words", [(), ("--help",)])
 def test_the_help_imports_no_command_and_no_client(words):
     slow = {"grpc", "cryptography", "pydantic", "quorate_client", "quorate_office"}

@@ -100,6 +100,7 @@ def test_a_damaged_bundle_log_is_refused(tmp_path, content):
             pass
 
 
+@pytest.mark.long
 def test_checking_a_roll_stops_after_many_mistakes():
     rows = [Row(1, ["name", "weight"]), *(Row(n, ["Ada", "x"]) for n in range(2, 20_000))]
     findings = find_entries(rows, Path("roll.csv")).findings

@@ -331,6 +331,7 @@ client.close()
 """
 
 
+@pytest.mark.long
 def test_the_library_needs_neither_processes_nor_the_command_line() -> None:
     subprocess.run([sys.executable, "-c", FORBIDDING], check=True, timeout=60)
 

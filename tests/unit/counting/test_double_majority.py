@@ -129,6 +129,7 @@ def test_withheld_ballots_are_not_shown_as_void_heads():
     assert (shown.decision, shown.heads.void, shown.heads.withheld) == ("undecided", 1, 1)
 
 
+@pytest.mark.long
 def test_withheld_and_disputed_ballots_agree_with_trying_every_answer():
     rng, seen = random.Random(1), Counter()  # noqa: S311 - repeatable cases
     for _ in range(300):

@@ -60,6 +60,7 @@ def test_a_machine_without_a_local_network_is_refused(found, words):
         rank_interfaces(found)
 
 
+@pytest.mark.long
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 @pytest.mark.skipif(not shutil.which("ip"), reason="needs Debian's package iproute2")
 def test_only_connected_interfaces_are_found_and_they_need_no_route():

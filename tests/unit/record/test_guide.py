@@ -94,6 +94,7 @@ def test_a_voter_verifies_without_installing_anything(tmp_path: Path) -> None:
     assert done.returncode == 1
 
 
+@pytest.mark.long
 def test_a_report_with_many_findings_is_truncated(tmp_path: Path) -> None:
     election = SealedElection(dict.fromkeys(map(str, range(50)), 1))
     election.run()

@@ -300,6 +300,7 @@ def test_a_motion_needs_only_its_text(desk: TestClient, cluster: OfficeStandIn) 
     assert "In a tie, the motion is rejected." in page
 
 
+@pytest.mark.long
 def test_a_photo_survives_errors_and_follows_its_candidate(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
@@ -375,6 +376,7 @@ WRONG = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("field", WRONG)
 def test_an_error_is_shown_at_its_field_accessibly(desk: TestClient, field: str) -> None:
     value, told = WRONG[field]
@@ -390,6 +392,7 @@ def test_an_error_is_shown_at_its_field_accessibly(desk: TestClient, field: str)
     assert not any(tag in part for part in hidden)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("field", WRONG)
 def test_a_german_page_shows_errors_in_german(desk: TestClient, field: str) -> None:
     value, told = WRONG[field]
@@ -432,6 +435,7 @@ def test_a_late_trustee_or_a_lost_key_does_not_block_the_opening(
     assert let_go == {"election": to_base64(E), "evidence": listed, "layer": 2, "step": step}
 
 
+@pytest.mark.long
 def test_a_draft_is_seen_as_voters_will_and_announced_as_it_was_seen(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
@@ -498,6 +502,7 @@ def test_a_form_makes_one_new_code_however_often_it_is_sent(
     assert desk.post("/voter/reissue", data=filled).status_code == 409
 
 
+@pytest.mark.long
 def test_a_draft_can_be_saved_again_from_its_first_form(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
@@ -617,6 +622,7 @@ def test_an_ended_election_says_counting_and_then_its_result(
     assert ".certificate" in desk.get("/looks/result.css").text
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("sealed", "field", "value"),
     [
@@ -638,6 +644,7 @@ def test_a_rule_that_the_election_cannot_have_is_refused_and_not_dropped(
     assert not list(tmp_path.glob("*.toml"))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("weighting", ["weighted", "q0.weighted"])
 def test_a_weighted_secret_ballot_needs_the_choice_about_rare_weights(desk, tmp_path, weighting):
     def save(fields):
@@ -675,6 +682,7 @@ def test_the_form_asks_how_ballots_count_once_members_have_weights(desk, tmp_pat
     assert election_form.read_form(changed)[0].definition.uses_weights
 
 
+@pytest.mark.long
 def test_a_sealed_election_is_saved_as_a_file_and_overwrites_no_other(
     desk: TestClient, tmp_path: Path
 ) -> None:
@@ -763,6 +771,7 @@ def test_no_casting_vote_decides_a_tie_that_withheld_ballots_could_break(
     assert "Withheld ballots could break the tie" in refused.text
 
 
+@pytest.mark.long
 def test_a_sealed_runoff_starts_a_setup_with_the_same_trustees(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
 ) -> None:
@@ -795,6 +804,7 @@ def test_after_an_unknown_outcome_the_button_repeats_the_same_action(
     assert list(cluster.acts.values()) == [("annul", ("lunch", "a slip"))]
 
 
+@pytest.mark.long
 def test_an_import_writes_codes_only_to_the_officers_folder(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
 ) -> None:

@@ -165,6 +165,7 @@ def test_the_preview_shows_an_unfinished_ballot_and_stores_nothing(desk, cluster
     assert not cluster.drafts
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("command", "field"),
     [("add", "q1.text"), ("add-motion", "q1.text"), ("details-0", "q0.c0_statement")],
@@ -174,6 +175,7 @@ def test_a_button_of_the_form_continues_where_it_was_pressed(desk, command, fiel
     assert re.findall(r'<\w+ id="([^"]*)"[^>]* autofocus', page) == [field]
 
 
+@pytest.mark.long
 def test_each_state_has_one_next_step(desk, cluster):
     def step():
         return re.findall(r'<h2 id="next-step">(.*?)<', desk.get("/election?name=lunch").text)
@@ -297,6 +299,7 @@ def test_a_large_election_shows_its_progress_and_is_announced_once(desk, cluster
     assert len(calls) == 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("secrecy", ["no", "officer", "yes"])
 def test_a_new_draft_starts_with_its_own_codes_and_an_edited_one_keeps_its_settings(
     desk, cluster, secrecy

@@ -90,6 +90,7 @@ def test_the_link_that_refreshes_an_import_keeps_its_plan(desk, monkeypatch):
     eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the import has ended")
 
 
+@pytest.mark.long
 def test_a_workbook_is_mapped_and_filtered_by_choosing(desk, cluster, tmp_path):
     book = xlsx({"Notes": [["Ask Ida"]], "Members": ROWS})
     columns = desk.post("/roll/upload", files={"file": ("members.xlsx", book)})
@@ -145,6 +146,7 @@ def preview(desk, lines):
     return desk.post("/roll/look", files={"file": ("members.csv", f"ID,Name,Email\n{lines}")})
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("answer", "logins"), [("new", {"Di", "Zoe"}), ("is:Di", {"Di"})])
 def test_the_desk_asks_who_has_a_reused_number(desk, cluster, answer, logins):
     apply(desk, preview(desk, "14,Di,"))
@@ -165,6 +167,7 @@ def test_an_import_offers_new_codes_for_those_that_are_lost(desk, tmp_path):
     assert CodeList(tmp_path / "letters.csv")["Di"].email == "di@example.org"
 
 
+@pytest.mark.long
 def test_a_corrected_address_replaces_the_code_unless_that_is_unticked(desk, tmp_path):
     def code():
         return CodeList(tmp_path / "letters.csv")["Di"].code
@@ -183,6 +186,7 @@ def upload(desk, content):
     return desk.post("/roll/upload", files={"file": ("members.csv", content)})
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("answer", "logins"), [("keep", {"Al", "Bo"}), ("remove", {"Al"})])
 def test_next_years_import_has_the_same_choices_and_asks_who_drops_out(
     desk, cluster, answer, logins
@@ -360,6 +364,7 @@ def test_erasing_a_member_removes_their_account(desk, tmp_path):
     assert list(stored_accounts(CodeList(tmp_path / "letters.csv"))) == ["Bob Birch"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("typed", "issuer", "name"),
     [

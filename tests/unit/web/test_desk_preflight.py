@@ -168,6 +168,7 @@ def test_all_three_pass_and_no_mail_is_sent(desk, cluster, keys, mail_server, tm
     assert "These tests run on this computer" in page.text
 
 
+@pytest.mark.long
 def test_each_failure_links_its_cure_and_the_election_opens_regardless(cluster, tmp_path):
     with desk_of(replace(cluster.office(tmp_path), served_site=f"{HERE}:7900")) as desk:
         page = result(desk)

@@ -224,6 +224,7 @@ def test_the_inviter_chooses_the_name(ada, stranger):
     assert (taken.status_code, "tells the two apart" in taken.text) == (422, True)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("action", ["invite", "reset", "remove", "passkey/new", "passkey/remove"])
 def test_a_session_alone_changes_no_account(app, ada, ben, tmp_path, action):
     fields = {"invitee": "Eve", "officer": id_of(app, "Ben"), "passkey": ada.passkey.id}
@@ -235,6 +236,7 @@ def test_a_session_alone_changes_no_account(app, ada, ben, tmp_path, action):
     assert AccountStore(tmp_path).current() == before
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("action", ["reset", "remove"])
 def test_revoking_ends_an_officers_sessions_passkeys_and_invitations(app, ada, ben, action):
     accomplice = token_in(ben.confirm("invite", invitee="Eve"))

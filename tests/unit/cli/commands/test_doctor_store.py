@@ -54,6 +54,7 @@ def test_a_sound_folder_is_fine_and_stays_as_it_is(terminal, client):
     assert before == {path: path.read_bytes() for path in before}
 
 
+@pytest.mark.long
 def test_an_unfinished_change_is_finished(terminal, client, monkeypatch):
     change = Client.change_roll
 
@@ -78,6 +79,7 @@ def test_a_wrong_copy_of_the_roll_is_rebuilt(terminal, client):
     assert Directory(client, open_codes(FILE)).get("Ann").display_name == "Ann"
 
 
+@pytest.mark.long
 def test_new_codes_need_consent(terminal, client):
     added_elsewhere(client, "Cy")
     assert doctor(terminal, "--yes") == doctor(terminal, "--repair") == {"without-code"}

@@ -333,6 +333,7 @@ def test_a_damaged_code_list_is_refused_by_line_and_column(terminal):
     assert "line 3: was changed: the column 'weight' does not" in imported(terminal, exit_code=6)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("corrected", ["Kathrine Meier", "Catherine Mayer"])
 def test_a_script_cannot_import_a_corrected_spelling_during_an_election(terminal, corrected):
     put(f"{MEMBERS}Katherine Meier,board,1\n")
@@ -347,6 +348,7 @@ def test_a_script_cannot_import_a_corrected_spelling_during_an_election(terminal
     assert corrected in voters(terminal)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("others", "relative"),
     [(MEMBERS, "Paula Meier"), (MEMBERS, "Karl Meier"), ("name,group,weight\n", "Raul Meier")],

@@ -116,6 +116,7 @@ def test_erasure_leaves_nothing_of_corrections_and_filters(terminal):
     assert (b"ann@example" in content, b"Ann Lee" in content) == (False, False)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("options", [(), ("--replace-readdressed-codes",)])
 def test_an_import_that_stops_before_the_new_codes_offers_them_again(
     terminal, monkeypatch, options

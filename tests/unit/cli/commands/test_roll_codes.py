@@ -122,6 +122,7 @@ def test_a_corrected_address_warns_of_the_old_link_or_ends_it(terminal):
     assert (who_logs_in(terminal), who_logs_in(terminal, before)) == (["Ann", "Ben"], ["Ben"])
 
 
+@pytest.mark.long
 def test_every_batch_is_in_the_order_of_the_random_numbers(terminal, client):
     imported(terminal, [f"Voter {n},,1" for n in range(30)])
     imported(terminal, [f"Voter {n},,2" for n in range(30)])

@@ -92,6 +92,7 @@ def test_the_next_reader_finishes_a_change_whose_answer_was_lost(
         assert (CodeList(FILE)["Ann"].weight, client.get_voter("Ann").display_name) == (3, "Anne")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_change_that_can_no_longer_arrive_is_dropped(client, monkeypatch, change):
     before = FILE.read_bytes()
@@ -102,6 +103,7 @@ def test_a_change_that_can_no_longer_arrive_is_dropped(client, monkeypatch, chan
     assert (FILE.read_bytes(), intents.count_open(CodeList(FILE))) == (before, 0)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_refusal_leaves_nothing(client, monkeypatch, change):
     before = FILE.read_bytes()
@@ -126,6 +128,7 @@ def test_a_lost_edit_does_not_undo_the_import_that_repeats_it(client, monkeypatc
     assert directory(client).get("Ann").email == "new@example.org"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("kind", [Intent.DETAILS, Intent.EDIT])
 def test_a_later_intent_of_the_same_member_loses_no_code(terminal, client, monkeypatch, kind):
     arrive = interrupted(monkeypatch, lambda: CHANGES["code"](client), arrives=False)
@@ -243,6 +246,7 @@ def test_a_file_that_cannot_be_replaced_delays_nothing_but_itself(terminal, clie
     assert FILE.read_bytes() == CodeList(FILE).content()
 
 
+@pytest.mark.long
 def test_an_older_or_deleted_file_replaces_no_code_that_the_roll_accepts(terminal, client):
     older = FILE.read_bytes()
     members.edit_member(client, open_codes(FILE), "Ann", email="new@example.org")
@@ -276,6 +280,7 @@ def test_an_older_file_brings_back_nobody_who_was_erased(client):
     assert b"Ben" not in FILE.read_bytes()
 
 
+@pytest.mark.long
 def test_the_copy_follows_changes_without_listing_the_roll(terminal, client):
     directory(client)
     before = whole_listings(terminal)

@@ -139,6 +139,7 @@ def test_an_error_is_one_line(papers: Path, terminal: Terminal) -> None:
     assert not list(papers.glob("*.secret"))
 
 
+@pytest.mark.long
 def test_the_guide_names_commands_and_options_that_there_are(terminal: Terminal) -> None:
     guide = (Path(__file__).parents[4] / "docs/guides/terminal/trustees.md").read_text()
     shown = re.findall(r"quorate trustee ([a-z-]+)([^`\n]*)", guide)

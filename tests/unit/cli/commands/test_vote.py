@@ -148,6 +148,7 @@ def test_a_ballot_begun_with_one_choice_is_not_repeated_with_another(terminal: T
     assert "soup" not in err
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("words", [("dinner", "soup", *AS_ALICE), ("lunch", "soup", "--as", "bob")])
 def test_the_file_of_another_ballot_is_refused(terminal: Terminal, words: tuple[str, ...]) -> None:
     terminal.ask(*VOTE)

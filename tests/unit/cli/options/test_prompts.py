@@ -138,6 +138,7 @@ def test_in_a_terminal_all_that_is_missing_is_asked_for(lunch: Terminal) -> None
     assert choices_cast(lunch) == ["pizza"]
 
 
+@pytest.mark.long
 def test_ctrl_c_before_the_choice_says_that_no_ballot_was_sent(lunch: Terminal) -> None:
     with Typist(typed(lunch, *VOTE)) as typist:
         typist.until("your choice (#1 to #3): ")

@@ -107,6 +107,7 @@ async def counted(alone):
     return await ResultCache(alone).result("board")
 
 
+@pytest.mark.long
 async def test_a_small_election_starts_no_process_and_has_the_childs_result(monkeypatch):
     started = record_started(monkeypatch)
     questions = [ask(rule, id=f"q{at}") for at, rule in enumerate(METHODS)]
@@ -124,6 +125,7 @@ async def test_a_small_count_leaves_the_event_loop_free(alone, monkeypatch):
     assert (await counted(alone)).startswith(b"asyncio_")
 
 
+@pytest.mark.long
 async def test_one_ballot_with_expensive_questions_is_counted_in_a_child(monkeypatch):
     started = record_started(monkeypatch)
     questions = [ask("schulze/1", 40, id=f"q{at}") for at in range(3)]

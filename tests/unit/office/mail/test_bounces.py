@@ -170,6 +170,7 @@ def test_saving_tests_imap_and_the_last_failure_is_shown_until_it_works(tls, tmp
     assert Mailer(tmp_path).mailbox_failure() is None
 
 
+@pytest.mark.long
 def test_the_command_that_saves_the_account_tests_imap_too(tls, tmp_path, capsys):
     (password := tmp_path / "typed").write_text("secret")
     words = ["organisation", "set", "--folder", str(tmp_path)]

@@ -160,6 +160,7 @@ def test_an_unused_code_expires(microsoft, folder, monkeypatch):
     assert failure(pending.finish, Impatient()) == "microsoft-code-expired"
 
 
+@pytest.mark.long
 def test_tokens_are_renewed_when_due_or_refused(microsoft, folder, monkeypatch):
     sign_in(folder)
     later(monkeypatch, 3600)
@@ -180,6 +181,7 @@ def test_a_session_that_outlives_its_token_logs_in_again(microsoft, folder):
             assert transport.send(ADA, b"\r\n", lambda: None).outcome == Outcome.SENT
 
 
+@pytest.mark.long
 def test_a_sign_in_is_kept_alive_and_says_when_it_has_lapsed(microsoft, folder, monkeypatch):
     sign_in(folder)
     change(folder, rate=5)

@@ -142,6 +142,7 @@ def test_an_open_store_goes_on_with_the_new_file(path):
     assert sent(path.parent) == MAILS - 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("renames", range(4))
 def test_an_interrupted_repair_loses_nothing(path, monkeypatch, renames):
     overwrite(path, 0, b"x" * 100)

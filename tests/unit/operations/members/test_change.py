@@ -156,6 +156,7 @@ def test_a_node_that_moves_keeps_its_settings(apart: Apart) -> None:
     assert after == {key: before[key] for key in before.keys() - {"listen", "members"}}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("purpose", ["move", "replace"])
 def test_a_certificate_keeps_every_host_that_a_node_was_given(
     apart: Apart, purpose: Purpose

@@ -78,6 +78,7 @@ def test_a_playbooks_failure_is_cut_to_its_cause():
     assert cause_of(["building", "the index does not answer"]).endswith("does not answer")
 
 
+@pytest.mark.long
 @pytest.mark.skipif(
     not shutil.which("ansible-inventory"), reason="needs Debian's package ansible-core"
 )

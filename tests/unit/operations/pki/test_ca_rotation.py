@@ -125,6 +125,7 @@ def test_renewals_and_revocations_between_steps_persist(folder: Path) -> None:
             assert len(found.revoked) >= 2
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("renames", [0, 1, 2, 3, 5, 8, 13, 18, 19, 20])
 def test_an_interrupted_step_is_repeated(
     folder: Path, monkeypatch: pytest.MonkeyPatch, renames: int

@@ -155,6 +155,7 @@ def test_the_next_run_completes_an_interrupted_one(
     check_usable(folder)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("steps", [1, 2])
 def test_a_change_of_ca_that_was_left_half_done_goes_on(tmp_path: Path, steps: int) -> None:
     folder = cluster(tmp_path / "c", 3600)

@@ -290,6 +290,7 @@ def test_a_forged_election_blames_none_of_the_parties_that_it_names(
     assert "if it is your election" in verdict(run_audit(AuditRequest(records={"b": made_up})))
 
 
+@pytest.mark.long
 def test_nothing_can_be_moved_from_another_election(over: SealedElection) -> None:
     """With the same people, keys and votes: only the definition has another salt."""
     other = SealedElection(salt=bytes([1]) * 16)

@@ -159,6 +159,7 @@ def test_four_of_seven_do_without_the_other_three() -> None:
     assert company.result() == []
 
 
+@pytest.mark.long
 def test_a_substitute_may_lose_their_own_key() -> None:
     company = Company(5)
     company.vote()

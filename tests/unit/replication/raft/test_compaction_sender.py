@@ -89,6 +89,7 @@ def test_what_arrived_and_was_never_answered_is_asked_after(lone: MakeLone) -> N
     assert leader.sent(SnapshotChunk, "n3")[-1].offset == 0
 
 
+@pytest.mark.long
 def test_a_follower_without_progress_does_not_hold_the_log_for_ever(lone: MakeLone) -> None:
     leader = leader_with_snapshot(lone)
     leader.receive("n3", AppendReply(2, 2, success=False, reset=True))

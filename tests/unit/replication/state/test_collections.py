@@ -113,6 +113,7 @@ def test_dismantling_a_view_leaves_the_map_and_the_other_views_alone() -> None:
     assert other == expected
 
 
+@pytest.mark.long
 def test_a_hundred_thousand_entries_are_few_objects_to_the_garbage_collector() -> None:
     gc.collect()
     before = len(gc.get_objects())

@@ -110,6 +110,7 @@ def test_a_clear_leaves_earlier_readers_behind_the_horizon_and_keeps_the_keys(cl
     assert (summary.public_record, summary.recovery_key) == (b"logo", b"key")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(3))
 def test_readers_who_page_during_commits_reach_the_same_records(cluster, monkeypatch, seed):
     monkeypatch.setattr(collections, "CHUNK_KEYS", 4)
@@ -142,6 +143,7 @@ def test_readers_who_page_during_commits_reach_the_same_records(cluster, monkeyp
     assert cluster.store.summary.horizon > 0
 
 
+@pytest.mark.long
 def test_parts_may_be_cut_anywhere_and_outlast_a_conflict(cluster):
     values = {ADA: b"x" * 200, BEA: b"", CYN: b"y"}
     content = changes(values, clear=True, public_record=b"logo")

@@ -116,6 +116,7 @@ def test_the_digest_is_that_of_the_records(machine: Machine, stream: bytes) -> N
     assert digest(machine.state) in footer
 
 
+@pytest.mark.long
 def test_a_large_state_is_loaded_in_many_steps() -> None:
     state = Elections()
     for number in range(5000):

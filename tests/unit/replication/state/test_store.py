@@ -53,6 +53,7 @@ def test_later_commands_change_only_the_live_state(change: Callable[[Machine], N
     assert digest(machine.state) != before
 
 
+@pytest.mark.long
 def test_each_of_many_frozen_states_stays_what_it_was() -> None:
     machine = filled()
     frozen = [(machine.state.freeze(), digest(machine.state))]
@@ -71,6 +72,7 @@ def test_a_snapshot_is_of_the_moment_when_it_was_asked_for() -> None:
     assert digest(load(stream)) == before
 
 
+@pytest.mark.long
 def test_other_threads_write_and_digest_while_this_one_applies() -> None:
     machine = filled()
     with ThreadPoolExecutor() as pool:
@@ -83,6 +85,7 @@ def test_other_threads_write_and_digest_while_this_one_applies() -> None:
     assert machine.election().box.tally == [VOTERS, 0]
 
 
+@pytest.mark.long
 def test_after_a_freeze_the_live_state_goes_on_as_if_there_had_been_none() -> None:
     frozen, plain = filled(), Machine()
     plain.state = load(dump(frozen.state))

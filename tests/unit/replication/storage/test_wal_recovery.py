@@ -85,6 +85,7 @@ def test_each_bit_of_a_closed_wal_is_guarded() -> None:
             assert recovered(with_content(disk, bytes(flipped))).last_index == 4
 
 
+@pytest.mark.long
 def test_damage_in_any_of_several_segments_is_refused() -> None:
     disk = closed(entries=60, segment_bytes=600)
     rng = Random(11)  # noqa: S311 - to be repeated

@@ -250,6 +250,7 @@ async def test_recorded_bytes_are_worth_nothing_on_another_connection(
     assert pair[0].events.of("n2") == [Vote(1)]
 
 
+@pytest.mark.long
 async def test_idle_unknown_clients_do_not_keep_a_member_out(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:

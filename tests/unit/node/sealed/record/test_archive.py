@@ -5,6 +5,8 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import cast
 
+import pytest
+
 from quorate_client.profile import Node, Profile
 from quorate_client.sealed import verify_election
 from quorate_node.sealed.record.sync_task import RecordStore
@@ -65,6 +67,7 @@ def test_the_result_reports_unopened_and_duplicate_ballots(tmp_path: Path) -> No
     assert "Copies of other ballots, which don't count: 1." in output
 
 
+@pytest.mark.long
 def test_at_every_stage_an_auditor_finds_nothing_wrong(tmp_path: Path) -> None:
     replay = Replay()
     node = keeper(tmp_path, replay)

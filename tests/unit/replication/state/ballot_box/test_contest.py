@@ -277,6 +277,7 @@ def test_the_order_of_ballots_leaves_no_trace() -> None:
     assert len(digests) == 1
 
 
+@pytest.mark.long
 def test_the_longest_ballots_fit_into_a_snapshot(machine: Machine) -> None:
     names = tuple(chr(0x21 + n) for n in range(94) if chr(0x21 + n) not in '"\\')
     asked = [Question(f"{n}", "?", names, "approval", max=len(names)) for n in range(MAX_QUESTIONS)]
