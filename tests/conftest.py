@@ -15,7 +15,7 @@ from xdist.scheduler import LoadFileScheduling
 from xdist.workermanage import WorkerController
 
 from quorate_office.mail.providers import PROVIDERS
-from quorate_office.mail_account import parse_server
+from quorate_office.organisation.mail_account import parse_server
 from support import cheap_hashing, costs, seeds, skips
 from support.cluster import LocalCluster
 from support.signals import ignore_alone, ignored

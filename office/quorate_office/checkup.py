@@ -17,18 +17,19 @@ from quorate_client.errors import local_error
 from quorate_common.messages import Message, message_of
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office import sharing
-from quorate_office.electorate import follow_roll, open_electorates
 from quorate_office.mail.mailer import QUEUE_FOLDER
 from quorate_office.mail.queue import sender_lock
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.announced import open_electorates
 from quorate_office.roll.electorates.secret import require_secret, stored_ids
 from quorate_office.roll.electorates.upkeep import (
     delete_spent_secrets,
     drop_unannounced,
     find_misdirected,
+    follow_roll,
     replace_misdirected,
     spent_electorates,
 )

@@ -24,7 +24,7 @@ from quorate_common import age
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.logs import once_a_minute
 from quorate_office.cluster_choice import using_cluster
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter
 from quorate_office.roll.stored_codes import StoredCodes
 from quorate_office.store.database import READ_TIMEOUT_S, STORE_FILE, Store

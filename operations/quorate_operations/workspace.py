@@ -22,8 +22,8 @@ from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_office.lan import LAN_URL_FILE
 from quorate_office.letters.mailing import parse_root_url
-from quorate_office.organisation import FILE_NAME as ORGANISATION
-from quorate_office.organisation import Organisation, change_settings
+from quorate_office.organisation.settings import FILE_NAME as ORGANISATION
+from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_operations.backups.desk import DESK, REGISTRAR, SITE_SETTINGS
 from quorate_operations.backups.folder import DEFAULT_NAME
 from quorate_operations.cluster_folder import (

@@ -14,8 +14,8 @@ from urllib.request import urlopen
 from playwright.sync_api import Browser, Page, ViewportSize
 
 from quorate_client import Client
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from support import programs
 from support.cluster import LocalCluster, eventually, free_ports
 from support.mail_server import MailServer

@@ -11,8 +11,8 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from quorate_client import Client
-from quorate_office.electorate import Electorate
 from quorate_office.roll.credentials import open_codes
+from quorate_office.roll.electorates.announced import Electorate
 from support import programs
 from support.cluster import eventually
 from support.pages import Council

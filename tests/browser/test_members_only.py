@@ -13,8 +13,8 @@ from playwright.sync_api import expect
 from starlette.routing import Mount
 
 from quorate_client import Profile, SealedStage
-from quorate_office.electorate import Electorate
 from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.links import personal_link
 from quorate_office.roll.members import add_member
 from quorate_proto.signing.encoding import to_base64

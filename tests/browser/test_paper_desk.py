@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import expect
 
 from quorate_client import Client
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
 from support import paper_club as club
 from support.cluster import LocalCluster

@@ -6,8 +6,8 @@ import shutil
 import pytest
 from playwright.sync_api import expect
 
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from support.booth_voter import Visitor
 from support.cluster import eventually
 from support.mail_server import MailServer, text_of

@@ -15,8 +15,8 @@ from quorate_client import Client, LocalError, Profile
 from quorate_client.pool import POOL
 from quorate_office import sharing
 from quorate_office.jobs import troubles
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.troubles import probes, rule
 from quorate_office.troubles.debounce import LOOKS
 from quorate_office.troubles.settings import alerts_change

@@ -11,10 +11,10 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import Client, Hands, Papers, PaperStack, VoteState
 from quorate_counting.rules import Majority
-from quorate_office.electorate import Electorate
 from quorate_office.meetings import hands, votes
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import open_codes
+from quorate_office.roll.electorates.announced import Electorate
 from support.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import Officer, officer_at_desk
 

@@ -14,11 +14,11 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import Client, Unauthenticated
 from quorate_counting.definition import Definition
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.mail import Mailer, State
-from quorate_office.mail_account import MailAccount
-from quorate_office.microsoft_account import save_cloud
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.microsoft_account import save_cloud
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_record.meetings import MeetingTerms
 from support.cluster import LocalCluster, eventually

@@ -8,11 +8,11 @@ import pytest
 import segno
 
 from quorate_client import Client, LocalError, VoterKey
-from quorate_office.electorate import Electorate
 from quorate_office.meetings.members import door_code
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.links import personal_link
 from quorate_office.roll.members import edit_member, reissue_code
 from quorate_office.roll.plan import Plan

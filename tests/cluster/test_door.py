@@ -10,17 +10,17 @@ from quorate_client import Client, LocalError, Profile, Unauthenticated
 from quorate_client.pool import POOL
 from quorate_counting.shares import WeightUnit
 from quorate_office.accounts.model import Rights, Role
-from quorate_office.electorate import Electorate
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.mail.entries import address_book
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.organisation import change_settings
+from quorate_office.organisation.settings import change_settings
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import upkeep
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.plan import Plan
 from quorate_office.roll.units import ShareSettings
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED

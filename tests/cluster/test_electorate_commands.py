@@ -22,7 +22,6 @@ from quorate_client import (
 from quorate_office import checkup, folder_backup, sharing
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting, manage
-from quorate_office.electorate import Electorate, create
 from quorate_office.jobs.keys import KeySweeper
 from quorate_office.letters.mailing import election_from_cluster
 from quorate_office.mail.entries import address_book
@@ -30,7 +29,9 @@ from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.roll import members
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.csv_import import ListOptions
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.secret import stored_ids
+from quorate_office.roll.electorates.writing import create
 from quorate_office.roll.importing import ImportChoices, MemberList, apply_import, preview_import
 from quorate_office.roll.renewal import replace_unused_codes
 from quorate_office.sealed import actions, announcing, setups

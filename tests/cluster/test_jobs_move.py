@@ -21,8 +21,8 @@ from quorate_office.mail import Ending, Kind, Mailer, Request, State
 from quorate_office.mail.ledger import MAX_CLAIMED
 from quorate_office.mail.queue import MailQueue
 from quorate_office.mail.runs import Runs
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from support import programs
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer

@@ -6,8 +6,8 @@ import httpx2
 import pytest
 
 from quorate_client import Client, Profile, SealedStage
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from support.cli_user import Desk
 from support.cluster import LocalCluster

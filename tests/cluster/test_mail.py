@@ -16,10 +16,10 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import Client, LocalError, Profile, Unauthenticated
 from quorate_counting.definition import Definition
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.mail import Ending, Kind, Mailer, Request, pacing, sending
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.schema.mail import TABLES as MAIL_TABLES

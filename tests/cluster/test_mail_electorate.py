@@ -11,11 +11,11 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, NotFound, Profile, reading_with
-from quorate_office.electorate import Electorate
 from quorate_office.mail import Kind, Mailer, Request, entries, link_requests
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import open_codes
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.members import add_member, remove_member
 from quorate_proto.signing.encoding import from_base64
 from support.cli_user import Desk

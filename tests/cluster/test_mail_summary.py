@@ -22,8 +22,8 @@ from quorate_office.mail import Kind, Mailer, Request, Search, State
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.printing import Order, prepare_letters
 from quorate_office.mail.queue import by_category
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.members import add_member, edit_member, reissue_code, remove_member
 from quorate_office.store.database import Store

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate_client import Client, SealedStage
-from quorate_office.electorate import follow_roll
+from quorate_office.roll.electorates.upkeep import follow_roll
 from quorate_proto.signing.encoding import to_base64
 from support.cli_user import Desk
 from support.cluster import LocalCluster

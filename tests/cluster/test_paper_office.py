@@ -13,8 +13,8 @@ from quorate_client import Client, LocalError, Papers, Unknown
 from quorate_office import sharing
 from quorate_office.jobs.paper import follow_up
 from quorate_office.mail import Kind, Mailer, Request
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, counting, marking, notices, sheet
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import Refused

@@ -17,8 +17,8 @@ from quorate_counting.definition import Definition
 from quorate_office import sharing
 from quorate_office.mail import Ending, Mailer, Request, link_requests
 from quorate_office.mail.link_requests import Answer, take_request, usage
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation, change_settings
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.roll.credentials import open_codes
 from quorate_office.store.database import Store
 from quorate_operations.backups.keys import ensure_backup_key

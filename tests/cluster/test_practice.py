@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from quorate_client import Client, ElectionState, InvalidRequest
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.roll import members
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList

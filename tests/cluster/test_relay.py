@@ -13,8 +13,8 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, LocalError, PermissionDenied, Profile, SealedStage
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.trustees.files import LossNotice

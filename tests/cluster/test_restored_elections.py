@@ -26,10 +26,10 @@ from quorate_client import (
 )
 from quorate_client.sync import download_record
 from quorate_counting.definition import Definition
+from quorate_office.elections.runoff import sealed_terms
 from quorate_office.meetings import secret, votes
 from quorate_office.publishing import fetch_publication
 from quorate_office.relay.trustee import RelayLink
-from quorate_office.runoff import sealed_terms
 from quorate_office.sealed.actions import annulment, confirmation, opening_extension, publication
 from quorate_office.sealed.election_files import load_setup
 from quorate_operations.backups.schedule import Schedule

@@ -12,8 +12,8 @@ from quorate_client import Client, Profile, acting_for
 from quorate_client.keys import write_key_files
 from quorate_client.pool import POOL
 from quorate_office.accounts.store import AccountStore
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation, load_password, save_password
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation, load_password, save_password
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed.setup_folder import SetupFolder

@@ -22,9 +22,9 @@ from quorate_office.folder_backup import backup_files
 from quorate_office.mail import Mailer
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State
 from quorate_office.mail.signing_in import PendingSignIn, sign_out
-from quorate_office.mail_account import MailAccount
-from quorate_office.microsoft_account import Application, save_cloud
-from quorate_office.organisation import Organisation, change_settings, load_password
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.microsoft_account import Application, save_cloud
+from quorate_office.organisation.settings import Organisation, change_settings, load_password
 from quorate_office.roll.credentials import CodeList, Letter, lock_code_list, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.secret import make_secret, require_secret

@@ -11,14 +11,15 @@ import pytest
 
 from quorate_client import ActionOutcome, AsyncClient, Client, Unauthenticated, VoterKey
 from quorate_office import folder_backup, sharing, sign_in
-from quorate_office.electorate import Electorate, Replaced, create
 from quorate_office.erasure.stores import StoredPeople
 from quorate_office.letters.mailing import Mailing, election_from_cluster
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, marking
 from quorate_office.roll import members
 from quorate_office.roll.accounts import set_account
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.announced import Electorate, Replaced
+from quorate_office.roll.electorates.writing import create
 from quorate_office.sign_in import Reason, attempts, pins
 from quorate_office.sign_in.delivery import ALONE, Deliverer, NoLink
 from quorate_office.sign_in.identity import Identity

@@ -12,7 +12,7 @@ import pytest
 
 from quorate_client import Client, InvalidRequest, Profile
 from quorate_client.purging import wait_for_purge
-from quorate_office.organisation import FILE_NAME, Organisation
+from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_operations.recovery.recover import restore
 from quorate_proto.store_limits import MAX_PART_BYTES, MAX_RECORD_BYTES
 from quorate_proto.v1 import store_pb2 as pb

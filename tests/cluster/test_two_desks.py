@@ -14,7 +14,7 @@ from quorate_cli.main import main
 from quorate_client import Client, Profile
 from quorate_client.pool import POOL
 from quorate_office import sharing
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import Store
 from quorate_operations.backups.keys import ensure_backup_key

@@ -24,7 +24,7 @@ from compose.pebble import HOST, pebble
 from compose.project import LABEL, TIMEOUT_S, WEB, Project
 from quorate_client import Client
 from quorate_office.accounts.store import AccountStore
-from quorate_office.backup_status import BackupStatus
+from quorate_office.troubles.backup_status import BackupStatus
 from support.booth_voter import Visitor
 from support.cluster import eventually
 from support.off_site import sftp_server

@@ -7,10 +7,10 @@ from pathlib import Path
 from quorate_client import ActionOutcome, Client, PutRollBatchOutcome, SealedStage
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting
-from quorate_office.electorate import Electorate
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.csv_import import Entry
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.plan import Plan
 from quorate_office.sealed import announcing
 from quorate_office.sealed.setup_folder import SetupFolder

@@ -17,7 +17,7 @@ from urllib.parse import parse_qsl
 
 from aiosmtpd.smtp import SMTP, AuthResult
 
-from quorate_office.microsoft_account import Cloud
+from quorate_office.organisation.microsoft_account import Cloud
 from support.mail_server import MailServer
 from support.pages.https import write_certificate
 

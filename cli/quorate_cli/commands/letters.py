@@ -36,8 +36,8 @@ from quorate_office.mail.printing import (
     Order,
     prepare_letters,
 )
-from quorate_office.mail_account import SettingError
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import SettingError
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList, Letter, open_codes
 
 

@@ -6,7 +6,7 @@ import typer
 
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.output import console
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.roll.credentials import CODES_FILE
 
 app = typer.Typer(help="Try an election with sample members.", no_args_is_help=True)

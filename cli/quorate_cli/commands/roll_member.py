@@ -20,10 +20,10 @@ from quorate_cli.output.roll import (
     renewal_note,
 )
 from quorate_client import LocalError
-from quorate_office.electorate import Renewal
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.shares import is_share
 from quorate_office.roll.units import weight_unit

@@ -15,9 +15,9 @@ from quorate_cli.output.times import format_iso
 from quorate_client import Client, LocalError, NotDone, Profile, QuorateError
 from quorate_client.status_check import cross_check
 from quorate_client.validation import format_duration
-from quorate_office.backup_status import BackupStatus, OffSiteStatus
-from quorate_office.disk_space import describe_space, is_low
 from quorate_office.sealed.signers import SigningNodes
+from quorate_office.troubles.backup_status import BackupStatus, OffSiteStatus
+from quorate_office.troubles.disk_space import describe_space, is_low
 from quorate_operations.members.change import signing_nodes
 from quorate_operations.pki.inventory import RENEWAL_WINDOW
 from quorate_operations.pki.store import read_certificates

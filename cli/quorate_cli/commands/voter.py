@@ -26,9 +26,10 @@ from quorate_client import (
     UnregisterVoterOutcome,
 )
 from quorate_client.keys import PUBLIC_SUFFIX, read_public_keys
-from quorate_office.electorate import Renewal, Replaced, follow_roll
 from quorate_office.roll.apply import RollUpdater, open_elections
 from quorate_office.roll.credentials import open_codes
+from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.upkeep import Renewal, follow_roll
 from quorate_proto.signing.confusables import spellings
 from quorate_proto.v1.roll_pb2 import Voter
 

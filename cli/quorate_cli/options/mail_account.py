@@ -10,8 +10,8 @@ import typer
 
 from quorate_cli.options.common import file_option
 from quorate_cli.options.locale import Language
-from quorate_office.mail_account import MailAccount, SettingError
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount, SettingError
+from quorate_office.organisation.settings import Organisation
 
 Settings = TypeVar("Settings", Organisation, MailAccount)
 

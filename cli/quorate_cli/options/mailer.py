@@ -16,8 +16,8 @@ from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
 from quorate_common.commands import command_output
 from quorate_office.mail import Mailer
 from quorate_office.mail.microsoft import sign_in_of
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation, load_password
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.roll.credentials import CODES_FILE
 
 P = ParamSpec("P")

@@ -10,7 +10,7 @@ from quorate_cli.options.common import file_option, name_argument
 from quorate_cli.options.mail_account import as_option_error, with_given
 from quorate_client import Client, LocalError
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory, Member
 

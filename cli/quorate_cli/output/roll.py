@@ -9,7 +9,8 @@ from quorate_common.system import quote_word
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_counting.shares import WeightUnit
-from quorate_office.electorate import Renewal, Replaced
+from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered
 from quorate_office.roll.importing import Imported, Preview

@@ -9,7 +9,7 @@ from quorate_client import LocalError
 from quorate_client.files.io import read_file
 from quorate_common.files.parsing import ParseError, decode_text
 from quorate_common.messages import message_of
-from quorate_office.attachments import (
+from quorate_office.election_toml.attachments import (
     MAX_SOURCE_BYTES,
     Attachment,
     prepare_photo,

@@ -11,12 +11,12 @@ from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_office.elections.manage import extend as extend  # noqa: PLC0414
-from quorate_office.electorate import Electorate, Replaced
 from quorate_office.roll import members
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import MAX_WEIGHT
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.electorates.writing import no_more_latecomers, voting_is_over
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES

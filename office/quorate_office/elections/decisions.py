@@ -13,12 +13,12 @@ from quorate_common.messages import Message, message_of
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.naming import find_name
 from quorate_counting.questions import Question
-from quorate_office import runoff
 from quorate_office.election_toml import (
     ElectionFileError,
     format_election_file,
     parse_election_table,
 )
+from quorate_office.elections import runoff
 from quorate_office.elections.drafting import require_free_name, require_future_end
 from quorate_office.elections.refusals import Refused
 from quorate_office.publishing import find_publication

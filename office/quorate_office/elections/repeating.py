@@ -26,13 +26,13 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.election_toml import format_election_file
 from quorate_office.elections import drafting, manage
+from quorate_office.elections.runoff import sealed_terms
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import require_restored
 from quorate_office.mail.compose import MAX_SUBJECT_CHARS
 from quorate_office.mail.queue import Kind, MailQueue
-from quorate_office.organisation import Organisation
-from quorate_office.runoff import sealed_terms
+from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed.election_files import file_for, load_setup
 from quorate_office.sealed.restored import REASON
 from quorate_proto.signing.confusables import MAX_NAME_BYTES

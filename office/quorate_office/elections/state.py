@@ -6,7 +6,7 @@ from quorate_client import ElectionDetails, SealedElection, SealedStage
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
-from quorate_office.runoff import needs_runoff
+from quorate_office.elections.runoff import needs_runoff
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

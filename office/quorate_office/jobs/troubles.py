@@ -24,13 +24,13 @@ from quorate_client.pool import POOL
 from quorate_client.status_check import cross_check
 from quorate_common.messages import Message, message_of
 from quorate_office import sharing
-from quorate_office.disk_space import space_of
 from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Mail, Mailer, describe_reason
 from quorate_office.mail.health import MailHealth
 from quorate_office.mail.replies import Outcome
 from quorate_office.troubles import probes
 from quorate_office.troubles.debounce import LOOK_S, Sightings
+from quorate_office.troubles.disk_space import space_of
 from quorate_office.troubles.history import History, Stage
 from quorate_office.troubles.rule import (
     Facts,

@@ -12,8 +12,13 @@ from quorate_common.messages import Message, message_of
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail.providers import PROVIDERS
-from quorate_office.mail_account import IMAP_PORTS, MailAccount, SettingError, parse_server
-from quorate_office.organisation import Organisation, change_settings, load_password
+from quorate_office.organisation.mail_account import (
+    IMAP_PORTS,
+    MailAccount,
+    SettingError,
+    parse_server,
+)
+from quorate_office.organisation.settings import Organisation, change_settings, load_password
 
 OPERATORS_ACCOUNT = Message(
     "only the operator can change this account's servers", code="mail-operator-account"

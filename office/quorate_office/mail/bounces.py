@@ -23,7 +23,7 @@ from quorate_office.mail.login import Login, tls_context
 from quorate_office.mail.message import BOUNDARY, MESSAGE_ID
 from quorate_office.mail.queue import DAY_S
 from quorate_office.mail.replies import clean_reply, is_wrong_address
-from quorate_office.mail_account import IMAP_PORTS, MailAccount, parse_server
+from quorate_office.organisation.mail_account import IMAP_PORTS, MailAccount, parse_server
 
 MAX_BOUNCE_BYTES = 128 << 10
 """Of each message, only the beginning is read."""

@@ -22,7 +22,7 @@ from quorate_office.letters.mailing import Mailing
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import LOGO_ID, Mail, one_line
 from quorate_office.mail.queue import Kind
-from quorate_office.mail_account import SettingError, check_line
+from quorate_office.organisation.mail_account import SettingError, check_line
 from quorate_office.roll.credentials import Letter
 from quorate_proto.signing.codes import format_code
 

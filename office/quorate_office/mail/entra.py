@@ -19,8 +19,8 @@ from quorate_client.errors import LocalError
 from quorate_common.messages import Message
 from quorate_office.mail.login import TokenUnavailableError, tls_context
 from quorate_office.mail.replies import clean_reply
-from quorate_office.mail_account import parse_email
-from quorate_office.microsoft_account import Application, Cloud, Tokens
+from quorate_office.organisation.mail_account import parse_email
+from quorate_office.organisation.microsoft_account import Application, Cloud, Tokens
 
 TIMEOUT_S = 15
 MAX_ANSWER_BYTES = 256 << 10

@@ -12,10 +12,10 @@ from typing import Any
 from quorate_client import Client, LocalError, NotDone
 from quorate_common.messages import Message
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.electorate import Electorate
 from quorate_office.letters.mailing import LetterElection, reasons_for
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.electorates.upkeep import replace_misdirected
 from quorate_office.roll.roll_copy import PAGE_SIZE, in_pages
 from quorate_proto.signing.electorate import GUEST, OWN_KEYS

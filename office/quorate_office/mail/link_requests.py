@@ -29,7 +29,7 @@ from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.message import Mail
 from quorate_office.mail.queue import DAY_S, Kind, MailQueue, new_token
 from quorate_office.mail.runs import Runs
-from quorate_office.mail_account import MailAccount
+from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.roll.credentials import open_codes
 from quorate_office.store.database import Store
 from quorate_proto.v1.election_pb2 import Election

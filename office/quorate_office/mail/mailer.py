@@ -65,9 +65,9 @@ from quorate_office.mail.replies import Attempt, Outcome
 from quorate_office.mail.runs import Runs
 from quorate_office.mail.sending import Ending, Progress, SendLoop, Transport
 from quorate_office.mail.smtp import SmtpTransport
-from quorate_office.mail_account import MailAccount, SettingError, parse_email
-from quorate_office.microsoft_account import SignIn
-from quorate_office.organisation import Organisation, load_password
+from quorate_office.organisation.mail_account import MailAccount, SettingError, parse_email
+from quorate_office.organisation.microsoft_account import SignIn
+from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.renewal import check_renewal, renew_codes

@@ -16,8 +16,13 @@ from quorate_client.errors import LocalError
 from quorate_office import sharing
 from quorate_office.mail.entra import Entra, RefusedError
 from quorate_office.mail.login import Login
-from quorate_office.mail_account import MailAccount
-from quorate_office.microsoft_account import SignIn, get_sign_in, load_sign_in, put_sign_in
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.microsoft_account import (
+    SignIn,
+    get_sign_in,
+    load_sign_in,
+    put_sign_in,
+)
 from quorate_office.store.database import Store
 
 KEEP_ALIVE_S = 86_400

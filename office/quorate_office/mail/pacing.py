@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from math import inf
 
 from quorate_office.mail.queue import DAY_S
-from quorate_office.mail_account import MailAccount, parse_server
+from quorate_office.organisation.mail_account import MailAccount, parse_server
 
 ASSUMED_REMOTE_S, ASSUMED_LOCAL_S = 0.3, 0.005
 """For estimates only: the time for one mail at a provider, and at a server on this machine."""

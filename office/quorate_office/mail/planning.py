@@ -13,7 +13,7 @@ from quorate_office.mail.queue import (
     State,
     new_token,
 )
-from quorate_office.mail_account import parse_email
+from quorate_office.organisation.mail_account import parse_email
 from quorate_office.roll.credentials import Letter
 
 REMINDER_GAP_S = 12 * 3600

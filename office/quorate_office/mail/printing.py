@@ -27,8 +27,8 @@ from quorate_office.mail.compose import Words
 from quorate_office.mail.entries import address_book
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.queue import Kind
-from quorate_office.mail_account import check_line, checking
-from quorate_office.organisation import MAX_NAME_CHARS, Organisation, change_settings
+from quorate_office.organisation.mail_account import check_line, checking
+from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_proto.signing.confusables import spellings
 

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from quorate_office.mail_account import MailAccount
-from quorate_office.microsoft_account import Cloud
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.microsoft_account import Cloud
 
 
 class Provider(NamedTuple):

@@ -18,15 +18,15 @@ from quorate_office.mail.login import Login
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.providers import provider_in
 from quorate_office.mail.smtp import CONNECT_TIMEOUT_S, SmtpTransport
-from quorate_office.mail_account import MailAccount
-from quorate_office.microsoft_account import (
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.microsoft_account import (
     Application,
     SignIn,
     get_sign_in,
     load_cloud,
     put_sign_in,
 )
-from quorate_office.organisation import Organisation, change_settings
+from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.store.database import Store
 
 

@@ -24,7 +24,7 @@ from quorate_office.mail.replies import (
     clean_reply,
     exchange_problem,
 )
-from quorate_office.mail_account import MailAccount, parse_email, parse_server
+from quorate_office.organisation.mail_account import MailAccount, parse_email, parse_server
 
 CONNECT_TIMEOUT_S = 30
 COMMAND_TIMEOUT_S = 300

@@ -26,10 +26,10 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_office.elections.corrections import require_electorate
-from quorate_office.electorate import Electorate, Replaced
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.electorates.secret import delete_secrets, make_secret
 from quorate_office.roll.electorates.upkeep import used_in_open_vote
 from quorate_office.roll.members import correct_member

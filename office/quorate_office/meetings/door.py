@@ -10,7 +10,6 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, Client, LocalError, Meeting, VoteState
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
-from quorate_office.electorate import Electorate
 from quorate_office.letters.mailing import check_against_roll
 from quorate_office.meetings.codes import follow_members, require_entry
 from quorate_office.meetings.guests import add_guest, find_guest, remove_guest
@@ -19,7 +18,7 @@ from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.cards import end_proxies
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.directory import Directory, Member
-from quorate_office.roll.electorates.announced import guests_of
+from quorate_office.roll.electorates.announced import Electorate, guests_of
 from quorate_office.roll.roll_copy import voters_by_number
 
 

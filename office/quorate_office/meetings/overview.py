@@ -15,9 +15,9 @@ from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
+from quorate_office.elections.runoff import needs_runoff
 from quorate_office.meetings import guards, votes, weighting
 from quorate_office.publishing import describe_irregularities
-from quorate_office.runoff import needs_runoff
 
 
 class CountedVote(NamedTuple):

@@ -29,6 +29,7 @@ from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
 from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
+from quorate_office.elections.runoff import require_runoff
 from quorate_office.lan import require_https
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.guards import (
@@ -40,7 +41,6 @@ from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
-from quorate_office.runoff import require_runoff
 from quorate_office.sealed import actions
 from quorate_record.meetings import VoteDraft
 

@@ -14,7 +14,7 @@ from quorate_office.i18n import format_time, translations
 from quorate_office.mail import Mailer
 from quorate_office.mail.ledger import TRANSIENT
 from quorate_office.mail.message import Mail, one_line
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import counting, marking
 from quorate_office.paper.poll import Poll
 from quorate_office.relay.turn_mail import compose_note

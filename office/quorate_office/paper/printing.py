@@ -20,7 +20,7 @@ from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.i18n import format_time, translations
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
 from quorate_office.paper.marking import Person
 from quorate_office.paper.poll import Poll

@@ -30,7 +30,7 @@ from quorate_office.accounts.store import AccountStore
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.mail import Mailer
 from quorate_office.mail.ledger import TRANSIENT
-from quorate_office.mail_account import parse_email
+from quorate_office.organisation.mail_account import parse_email
 from quorate_office.relay.links import Contact, Contacts
 from quorate_office.relay.turn_mail import compose_officer_turn, compose_turn
 from quorate_office.relay.turns import OpeningState, Task, Turn, read_losses, setup_turns

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.compose import html_template
 from quorate_office.mail.message import Mail, one_line
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turns import Turn
 
 

@@ -25,12 +25,13 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_definition
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
-from quorate_office.electorate import Progress, follow_roll, read_token_of
 from quorate_office.lan import require_https
 from quorate_office.roll import intents
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing
-from quorate_office.roll.electorates.secret import make_secret, require_secret
+from quorate_office.roll.electorates.secret import make_secret, read_token_of, require_secret
+from quorate_office.roll.electorates.upkeep import follow_roll
+from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import setups
 from quorate_office.sealed.actions import MAX_ATTEMPTS, await_signatures
 from quorate_office.sealed.election_key import ElectionKey, unlock_file

@@ -12,10 +12,10 @@ from typing import NamedTuple
 from quorate_client import Client, NotFound
 from quorate_client.errors import local_error
 from quorate_counting.display import quoted
-from quorate_office.electorate import Renewal
 from quorate_office.roll.accounts import logins_with
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.sign_in import pins
 from quorate_office.sign_in.identity import Identity
 from quorate_office.sign_in.pins import Match, Reason

@@ -19,10 +19,10 @@ from typing import NamedTuple
 from quorate_client import Client, ElectionState, LocalError, NotFound, QuorateError
 from quorate_client.errors import local_error
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.electorate import Electorate, open_electorates
 from quorate_office.letters.mailing import LetterElection, election_or_meeting
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
+from quorate_office.roll.electorates.announced import Electorate, open_electorates
 from quorate_office.roll.electorates.upkeep import replace_misdirected
 from quorate_office.roll.links import meeting_link, personal_link
 from quorate_office.roll.roll_copy import CodeState, code_state

@@ -19,10 +19,10 @@ from typing import NamedTuple
 
 from quorate_client import Client, NotFound, QuorateError
 from quorate_common.messages import message_of
-from quorate_office.electorate import Renewal, replacing_codes
 from quorate_office.roll import intents
 from quorate_office.roll.accounts import account_key, account_of, logins_with
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.electorates.upkeep import Renewal, replacing_codes
 from quorate_office.roll.members import reissue_code
 from quorate_office.sign_in.identity import Identity
 from quorate_office.sign_in.settings import read_settings

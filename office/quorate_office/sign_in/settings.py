@@ -18,8 +18,8 @@ from quorate_client import LocalError
 from quorate_client.errors import local_error
 from quorate_common.address import address_problem, format_address, is_local_url
 from quorate_common.messages import Message
-from quorate_office.mail_account import SettingError, check_line
-from quorate_office.organisation import Organisation, change_settings
+from quorate_office.organisation.mail_account import SettingError, check_line
+from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.released import Documents

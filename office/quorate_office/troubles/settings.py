@@ -17,8 +17,13 @@ from quorate_client import LocalError
 from quorate_client.errors import local_error
 from quorate_common.address import address_problem, format_address
 from quorate_common.messages import Message
-from quorate_office.mail_account import MAX_TEXT_CHARS, SettingError, checking, parse_email
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import (
+    MAX_TEXT_CHARS,
+    SettingError,
+    checking,
+    parse_email,
+)
+from quorate_office.organisation.settings import Organisation
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ALERTS, MAIL_PASSWORD

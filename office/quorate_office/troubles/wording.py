@@ -9,7 +9,7 @@ from babel.numbers import format_decimal
 
 from quorate_office.i18n import format_time, translations
 from quorate_office.mail.message import Mail, one_line
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_note
 from quorate_office.troubles.history import Entry, Stage
 from quorate_office.troubles.rule import Key, Kind, Trouble

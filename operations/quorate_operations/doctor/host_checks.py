@@ -19,7 +19,7 @@ from typing import Any
 
 from quorate_common.address import parse_address
 from quorate_common.files.writing import LOST_AND_FOUND
-from quorate_office.disk_space import FULL_DISK_BYTES, LOW_DISK_BYTES
+from quorate_office.troubles.disk_space import FULL_DISK_BYTES, LOW_DISK_BYTES
 from quorate_operations.cluster_folder import DATA, FORMER, NODES, SECRET
 from quorate_operations.doctor.model import (
     Finding,

@@ -20,8 +20,8 @@ from typing import Any
 from quorate_client import Client, LocalError, NotDone, Profile
 from quorate_client.files.io import read_file, write_file
 from quorate_common.files.staging import PRIVATE_FOLDER
-from quorate_office.backup_status import BackupStatus
 from quorate_office.sharing import is_shared
+from quorate_office.troubles.backup_status import BackupStatus
 from quorate_operations.backups.off_site import OffSiteFolder, check_target
 from quorate_operations.backups.source import Source
 from quorate_operations.backups.target import Target

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from quorate_client import Client, ElectionState, MeetingState, NotDone, Profile, event_loop
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.election_key import FOLDER as KEYS
 from quorate_office.sealed.setup_folder import SetupFolder

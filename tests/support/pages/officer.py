@@ -8,10 +8,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from urllib.parse import parse_qs, urlsplit
 
-from quorate_office.electorate import Electorate
-from quorate_office.microsoft_account import save_cloud
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.microsoft_account import save_cloud
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import open_codes
+from quorate_office.roll.electorates.announced import Electorate
 from support import programs
 from support.microsoft import APPLICATION, TENANT, USER, Microsoft
 from support.pages.council import Council

@@ -11,8 +11,8 @@ from PIL import ExifTags, Image
 
 from quorate_client import LocalError
 from quorate_common.attachments import MAX_STATEMENT_FILE_BYTES, photo_type
-from quorate_office import attachments
-from quorate_office.attachments import Attachment, prepare_photo, prepare_statement
+from quorate_office.election_toml import attachments
+from quorate_office.election_toml.attachments import Attachment, prepare_photo, prepare_statement
 from support.photos import encoded, portrait
 
 
@@ -45,7 +45,7 @@ def test_an_exif_field_of_the_wrong_type_does_not_matter(kind: str) -> None:
 @pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
 def test_the_largest_photo_fits_the_desks_container() -> None:
     program = (
-        "import sys; from quorate_office.attachments import prepare_photo;"
+        "import sys; from quorate_office.election_toml.attachments import prepare_photo;"
         "prepare_photo(sys.stdin.buffer.read());"
         "print(open('/proc/self/status').read().split('VmHWM:')[1].split()[0])"
     )

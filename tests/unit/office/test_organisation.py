@@ -5,8 +5,18 @@ from dataclasses import replace
 import pytest
 
 from quorate_client import LocalError
-from quorate_office.mail_account import MailAccount, SettingError, parse_email, parse_server
-from quorate_office.organisation import Organisation, load_password, save_password, store_logo
+from quorate_office.organisation.mail_account import (
+    MailAccount,
+    SettingError,
+    parse_email,
+    parse_server,
+)
+from quorate_office.organisation.settings import (
+    Organisation,
+    load_password,
+    save_password,
+    store_logo,
+)
 
 ACCOUNT = MailAccount("smtp://mail.example.org", "vote", "vote@example.org", 30, 500)
 CLUB = Organisation('Club "Süd"', "", "Europe/Berlin", "de", "Ada", "https://v.example", ACCOUNT)

@@ -10,7 +10,7 @@ from quorate_client import LocalError, SealedElection
 from quorate_counting import Context, Headcount, Majority, Quorum, Threshold, count
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import format_election_file, read_election_file
-from quorate_office.runoff import default_name, plan_runoff, questions_to_repeat
+from quorate_office.elections.runoff import default_name, plan_runoff, questions_to_repeat
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from support.actions import CHAIR, define
 from support.results import counted, published

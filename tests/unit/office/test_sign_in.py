@@ -13,8 +13,8 @@ from joserfc import jwk
 from joserfc.util import urlsafe_b64encode
 
 from quorate_office import sign_in
-from quorate_office.mail_account import SettingError
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import SettingError
+from quorate_office.organisation.settings import Organisation
 from quorate_office.sign_in import Cause, Kind, Provider, SignInError, flow, oidc, transport
 from quorate_office.sign_in.flow import Flow
 from quorate_office.sign_in.relying_party import relying_party

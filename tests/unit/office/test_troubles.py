@@ -13,11 +13,11 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import LocalError
-from quorate_office.disk_space import LOW_DISK_BYTES
-from quorate_office.mail_account import MailAccount, SettingError
-from quorate_office.organisation import FILE_NAME, Organisation
+from quorate_office.organisation.mail_account import MailAccount, SettingError
+from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_office.troubles import probes
 from quorate_office.troubles.debounce import LOOKS, Sightings
+from quorate_office.troubles.disk_space import LOW_DISK_BYTES
 from quorate_office.troubles.history import OWN_FILE, Entry, History
 from quorate_office.troubles.rule import (
     CERTIFICATE_ALARM,

@@ -15,7 +15,7 @@ from quorate_client import LocalError
 from quorate_common.sample_members import GROUP
 from quorate_office.lan import require_https
 from quorate_office.letters.mailing import parse_root_url
-from quorate_office.organisation import Organisation, change_settings
+from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.qr_code import qr_lines
 from quorate_operations import lan
 from quorate_operations.lan import Interface, LanOptions, LanSite, plan_site, rank_interfaces

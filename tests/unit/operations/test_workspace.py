@@ -9,7 +9,7 @@ import pytest
 
 from quorate_client import LocalError, Profile
 from quorate_common.address import parse_address
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_operations import start
 from quorate_operations import workspace as module
 from quorate_operations.moved import Moved

@@ -16,7 +16,7 @@ from quorate_client import (
     QuorateError,
     Unknown,
 )
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_proto.signing.codes import make_code
 from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
 from quorate_web.server.settings import Settings

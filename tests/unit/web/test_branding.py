@@ -12,8 +12,8 @@ from threading import Thread
 import pytest
 
 from quorate_client import LocalError
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import FILE_NAME, Organisation, store_logo
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import FILE_NAME, Organisation, store_logo
 from quorate_web.server.settings import Settings
 from quorate_web.site import branding
 from quorate_web.site.app import make_app

@@ -31,8 +31,8 @@ from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
 from quorate_counting.rules import Majority
 from quorate_office.election_toml import read_election_file
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed import announcing
 from quorate_office.sealed.setup_folder import SetupFolder, Step

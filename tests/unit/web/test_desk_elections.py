@@ -13,11 +13,10 @@ from quorate_common.data_format import DataFormat
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_counting.rules import Quorum, Threshold
-from quorate_office import practice
-from quorate_office.elections import drafting
+from quorate_office.elections import drafting, practice
 from quorate_office.jobs import turnout
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import TURNOUT

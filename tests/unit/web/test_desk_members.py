@@ -10,7 +10,7 @@ from starlette.testclient import TestClient
 
 from quorate_office import sign_in
 from quorate_office.erasure.stores import StoredPeople
-from quorate_office.organisation import Organisation, load_password
+from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.roll import importing
 from quorate_office.roll.accounts import exported_accounts, stored_accounts
 from quorate_office.roll.credentials import CodeList

@@ -19,10 +19,10 @@ from starlette.testclient import TestClient
 from quorate_client import NotDone
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.mail import Mailer
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation, change_settings
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.preflight import checks, runs
 from quorate_office.preflight.checks import check_backup, check_mail, check_site
 from quorate_office.preflight.findings import CLUSTER_HEADER, Verdict

@@ -27,7 +27,8 @@ from quorate_client import (
 )
 from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
-from quorate_office import practice, sharing
+from quorate_office import sharing
+from quorate_office.elections import practice
 from quorate_office.lan import lan_url
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES

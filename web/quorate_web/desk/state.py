@@ -13,7 +13,7 @@ from babel.localtime import LOCALTZ
 from quorate_client import Client
 from quorate_common.system import LINUX
 from quorate_office.jobs.runner import Runner
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.sharing import State

@@ -19,9 +19,14 @@ from quorate_client.files.io import read_toml
 from quorate_common.address import parse_address
 from quorate_common.logs import LogFormat
 from quorate_common.messages import describe_setting_error
-from quorate_office.colour import COLOUR_PATTERN, MIN_CONTRAST, USUAL_COLOUR, contrast_with_white
 from quorate_office.i18n import LANGUAGES
 from quorate_office.lan import is_lan_address
+from quorate_office.organisation.colour import (
+    COLOUR_PATTERN,
+    MIN_CONTRAST,
+    USUAL_COLOUR,
+    contrast_with_white,
+)
 from quorate_web.server.middleware.rate_limit import Rate
 
 Network = IPv4Network | IPv6Network

@@ -21,9 +21,9 @@ from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_client import NotFound
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.elections import corrections
-from quorate_office.electorate import Replaced
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CODES_FILE, CodeList
+from quorate_office.roll.electorates.announced import Replaced
 
 ElectionArgument = Annotated[str, name_argument("ELECTION", "The election's or meeting's name.")]
 MemberArgument = Annotated[

@@ -14,9 +14,9 @@ from quorate_client import LocalError
 from quorate_client.files.io import write_file
 from quorate_counting.shares import WeightUnit
 from quorate_office.elections import corrections
-from quorate_office.electorate import export
 from quorate_office.letters.mailing import parse_root_url
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
+from quorate_office.roll.electorates import export
 from quorate_office.roll.units import weight_unit
 
 OutputOption = Annotated[Path, file_option("--output", "The file to write.", "FILE.csv")]

@@ -21,7 +21,7 @@ from quorate_cli.output.times import format_time
 from quorate_client import LocalError, SealedStage
 from quorate_client.files.io import write_file
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.announcing import Announcement
 from quorate_office.sealed.election_key import (

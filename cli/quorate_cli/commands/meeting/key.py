@@ -19,7 +19,7 @@ from quorate_client import LocalError
 from quorate_client.files.io import write_file
 from quorate_office.meetings import secret
 from quorate_office.meetings.meeting_key import Teller
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed.election_key import parse_backup, read_backup
 from quorate_office.sealed.key_sheet import write_sheet
 

@@ -22,7 +22,7 @@ from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import Minutes, NamedBallot, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
 from quorate_office.meetings.votes import find_vote, is_unopened
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 
 
 def _text_option(flag: str, metavar: str, text: str) -> object:

@@ -17,8 +17,8 @@ from quorate_office.mail.bounces import Bounce, parse_bounce, read_bounces
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Sender, encode
 from quorate_office.mail.queue import MailQueue
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 
 TOKEN = "ab" * 16
 QUOTED = f"Message-ID: <quorate.{TOKEN}@example.org>\n"

@@ -13,7 +13,7 @@ from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.mail import Kind, Words
 from quorate_office.mail.compose import Composer
 from quorate_office.mail.message import MAX_LOGO_BYTES, Sender, encode, logo_part
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_turn
 from quorate_office.relay.turns import Task, Turn
 from quorate_office.roll.credentials import Letter

@@ -22,15 +22,15 @@ from quorate_office.mail.microsoft import KEEP_ALIVE_S, keep_alive, login_of
 from quorate_office.mail.replies import Outcome
 from quorate_office.mail.signing_in import PendingSignIn, sign_out
 from quorate_office.mail.smtp import SmtpTransport
-from quorate_office.mail_account import MailAccount
-from quorate_office.microsoft_account import (
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.microsoft_account import (
     Application,
     Cloud,
     load_cloud,
     load_sign_in,
     save_cloud,
 )
-from quorate_office.organisation import Organisation, change_settings, load_password
+from quorate_office.organisation.settings import Organisation, change_settings, load_password
 from support.full_disk import room_for
 from support.microsoft import APPLICATION, SMTP_OFF, TENANT, USER, Microsoft, refusal
 

@@ -14,8 +14,8 @@ from quorate_office.mail import Mailer
 from quorate_office.mail.login import Login
 from quorate_office.mail.replies import Outcome, Step, classify, clean_reply
 from quorate_office.mail.smtp import SmtpTransport
-from quorate_office.mail_account import MailAccount, Server
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import MailAccount, Server
+from quorate_office.organisation.settings import Organisation
 from support.cluster import free_ports
 from support.mail_server import MailServer
 

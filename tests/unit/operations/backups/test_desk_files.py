@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 
 from quorate_client import LocalError
-from quorate_office.organisation import Organisation, load_password, save_password
+from quorate_office.organisation.settings import Organisation, load_password, save_password
 from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.store.database import Store

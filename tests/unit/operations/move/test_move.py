@@ -10,8 +10,8 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import LocalError
-from quorate_office.mail_account import MailAccount
-from quorate_office.organisation import Organisation, load_password, save_password
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation, load_password, save_password
 from quorate_operations.move import lost_backups, new_desk
 from quorate_operations.move.ansible import cause_of
 from quorate_operations.move.host_list import literal, text_of, write_host_list

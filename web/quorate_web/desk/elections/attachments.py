@@ -14,8 +14,8 @@ from quorate_client import LocalError, NotFound
 from quorate_common.attachments import photo_type, statement_text
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
-from quorate_office.attachments import prepare_photo
 from quorate_office.election_toml import read_attachment, write_attachments
+from quorate_office.election_toml.attachments import prepare_photo
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.i18n.errors import error_text

@@ -13,9 +13,9 @@ from starlette.responses import Response
 
 from quorate_client import Client, LocalError, NotFound
 from quorate_office.elections import corrections
-from quorate_office.electorate import Electorate, Replaced
 from quorate_office.roll import members
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.members import MemberError, RollRefused
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter

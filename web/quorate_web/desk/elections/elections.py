@@ -27,16 +27,15 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
-from quorate_office import restores
 from quorate_office.awaited_paper import few_online_warning
-from quorate_office.elections import manage
+from quorate_office.elections import manage, restores
 from quorate_office.elections.decisions import standing
-from quorate_office.electorate import Electorate
+from quorate_office.elections.runoff import default_name
 from quorate_office.jobs.turnout import history
 from quorate_office.mail import Kind, Request
 from quorate_office.roll.directory import Member
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.units import weight_unit
-from quorate_office.runoff import default_name
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_proto.signing.encoding import to_base64
 from quorate_web.desk.elections.election_form import usual_end

@@ -15,9 +15,9 @@ from quorate_client import (
     QuorateError,
 )
 from quorate_common.address import is_local_url
-from quorate_office import practice
-from quorate_office.organisation import Organisation
-from quorate_office.restores import open_restores
+from quorate_office.elections import practice
+from quorate_office.elections.restores import open_restores
+from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.restored import held_elections
 from quorate_office.troubles.rule import Kind, Trouble

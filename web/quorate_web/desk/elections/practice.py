@@ -4,7 +4,7 @@ from functools import partial
 
 from starlette.responses import Response
 
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.request import redirect
 

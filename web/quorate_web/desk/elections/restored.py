@@ -9,8 +9,7 @@ from functools import partial
 from starlette.responses import Response
 
 from quorate_client import Client, MeetingState
-from quorate_office import restores
-from quorate_office.elections import repeating
+from quorate_office.elections import repeating, restores
 from quorate_office.sealed import restored
 from quorate_web.desk.fields import FieldError, written
 from quorate_web.desk.request import DeskContext, confirmed, desk_page

@@ -12,9 +12,9 @@ from quorate_client import (
 )
 from quorate_common.sample_members import is_practice
 from quorate_counting.publishing.publication import Publication
+from quorate_office.elections.runoff import default_name, needs_runoff
 from quorate_office.elections.state import AnnouncedElection
 from quorate_office.publishing import read_publication
-from quorate_office.runoff import default_name, needs_runoff
 from quorate_office.sealed.actions import signed_pages
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election

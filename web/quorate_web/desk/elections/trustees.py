@@ -4,7 +4,7 @@ from starlette.responses import Response
 
 from quorate_client import LocalError
 from quorate_office.letters.mailing import parse_root_url
-from quorate_office.mail_account import parse_email
+from quorate_office.organisation.mail_account import parse_email
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import opening
 from quorate_office.sealed.election_files import load_setup

@@ -32,7 +32,7 @@ from quorate_office.accounts.address import (
     parse_public_url,
 )
 from quorate_office.accounts.model import Accounts
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_web.desk import jobs
 from quorate_web.desk.__main__ import load_officer_profile
 from quorate_web.desk.hosted.access import Access

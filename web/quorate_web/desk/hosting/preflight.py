@@ -10,9 +10,9 @@ from urllib.parse import parse_qsl
 from starlette.responses import Response
 
 from quorate_client import LocalError
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.lan import lan_url
-from quorate_office.organisation import load_password
+from quorate_office.organisation.settings import load_password
 from quorate_office.preflight.checks import check_backup, check_mail, check_sign_in, check_site
 from quorate_office.preflight.findings import Finding, Topic
 from quorate_office.preflight.runs import DEADLINE_S, Preflight, Probe

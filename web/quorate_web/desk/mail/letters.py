@@ -15,12 +15,12 @@ from zoneinfo import ZoneInfo
 from starlette.responses import FileResponse, Response, StreamingResponse
 
 from quorate_client import LocalError, NotFound
-from quorate_office import practice
 from quorate_office.accounts.model import EventKind
+from quorate_office.elections import practice
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import PAPERS
 from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
-from quorate_office.mail_account import SettingError
+from quorate_office.organisation.mail_account import SettingError
 from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import site_for, subject_of

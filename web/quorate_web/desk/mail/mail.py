@@ -11,12 +11,12 @@ from typing import NamedTuple
 from starlette.responses import Response
 
 from quorate_client import ElectionState, LocalError
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.jobs.mail import Run
 from quorate_office.mail import Kind, Mailer, Plan, Request, Search, Words
 from quorate_office.mail.link_requests import usage
 from quorate_office.mail.queue import by_category
-from quorate_office.mail_account import SettingError
+from quorate_office.organisation.mail_account import SettingError
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.fields import FieldError, FormError, moment_of, read_paragraphs
 from quorate_web.desk.mail.mail_state import (

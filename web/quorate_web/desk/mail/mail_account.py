@@ -10,9 +10,9 @@ from quorate_client import LocalError
 from quorate_common.commands import command_output
 from quorate_office.mail.account import save_account
 from quorate_office.mail.providers import MICROSOFT, PROVIDERS, Provider, provider_in, provider_of
-from quorate_office.mail_account import MailAccount, SettingError
-from quorate_office.microsoft_account import SignIn
-from quorate_office.organisation import Organisation, load_password
+from quorate_office.organisation.mail_account import MailAccount, SettingError
+from quorate_office.organisation.microsoft_account import SignIn
+from quorate_office.organisation.settings import Organisation, load_password
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import mailbox_failure, mailer_for
 from quorate_web.desk.refusals import describe_error

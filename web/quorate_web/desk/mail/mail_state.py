@@ -8,13 +8,13 @@ from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_common.commands import command_output
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Batch, Kind, Mailer, State
 from quorate_office.mail.health import MailHealth
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite

@@ -11,8 +11,8 @@ from starlette.responses import Response
 from quorate_client import LocalError
 from quorate_office.jobs.runner import Job
 from quorate_office.mail import signing_in
-from quorate_office.mail_account import SettingError
-from quorate_office.microsoft_account import Application, load_sign_in
+from quorate_office.organisation.mail_account import SettingError
+from quorate_office.organisation.microsoft_account import Application, load_sign_in
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Collection, Mapping
 
-from quorate_office.electorate import Replaced
+from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.members import Edited
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.state import DeskSite

@@ -17,12 +17,12 @@ from quorate_counting.definition import (
 )
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
-from quorate_office.electorate.export import read_link
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.export import read_link
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for

@@ -8,11 +8,13 @@ from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
 from quorate_client import Client, NotDone
-from quorate_office import practice, sign_in
-from quorate_office.electorate import Renewal, Replaced
+from quorate_office import sign_in
+from quorate_office.elections import practice
 from quorate_office.roll import members
 from quorate_office.roll.accounts import account_key, account_of, set_account
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP

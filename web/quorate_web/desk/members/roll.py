@@ -8,7 +8,7 @@ from typing import NamedTuple
 from starlette.concurrency import run_in_threadpool
 from starlette.responses import Response
 
-from quorate_office import practice
+from quorate_office.elections import practice
 from quorate_office.roll.accounts import account_of, exported_accounts
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.directory import Counts, Directory

@@ -15,14 +15,15 @@ from starlette.responses import JSONResponse, Response
 from quorate_client import LocalError, PutRollBatchOutcome
 from quorate_common.memory import return_freed_memory
 from quorate_common.messages import Message
-from quorate_office import practice, sharing
-from quorate_office.electorate import Replaced
+from quorate_office import sharing
+from quorate_office.elections import practice
 from quorate_office.jobs.roll_import import ImportJob
 from quorate_office.roll import importing
 from quorate_office.roll.columns import HeaderError
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import SUMMABLE, ListOptions
 from quorate_office.roll.csv_table import EncodingError
+from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered, recall

@@ -5,7 +5,7 @@ from collections import Counter
 from starlette.responses import Response
 
 from quorate_office.mail import Mailer
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, marking, printing
 from quorate_office.paper.marking import Person
 from quorate_web.desk.documents import document_response

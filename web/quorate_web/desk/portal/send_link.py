@@ -13,8 +13,8 @@ from quorate_office.mail.link_requests import (
     Answer,
     take_request,
 )
-from quorate_office.mail_account import parse_email
-from quorate_office.organisation import Organisation
+from quorate_office.organisation.mail_account import parse_email
+from quorate_office.organisation.settings import Organisation
 from quorate_web.desk.portal.request import Visit, portal_page
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect

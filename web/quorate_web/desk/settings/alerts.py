@@ -6,7 +6,7 @@ from contextlib import suppress
 from starlette.responses import Response
 
 from quorate_client import LocalError
-from quorate_office.mail_account import SettingError
+from quorate_office.organisation.mail_account import SettingError
 from quorate_office.troubles.settings import AlertSettings, alerts_change, load_alerts
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error

@@ -1,4 +1,4 @@
-"""Desk views for the organisation's settings, which `quorate_office.organisation` stores."""
+"""Desk views for the organisation's settings."""
 
 import asyncio
 from collections.abc import Sequence
@@ -8,9 +8,9 @@ from zoneinfo import available_timezones
 
 from starlette.responses import Response
 
-from quorate_office.colour import USUAL_COLOUR
-from quorate_office.mail_account import SettingError
-from quorate_office.organisation import MAX_NAME_CHARS, Organisation, change_settings
+from quorate_office.organisation.colour import USUAL_COLOUR
+from quorate_office.organisation.mail_account import SettingError
+from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page

@@ -9,11 +9,13 @@ from typing import Any
 from starlette.responses import Response
 
 from quorate_client import NotFound
-from quorate_office import practice, sign_in
+from quorate_office import sign_in
 from quorate_office.accounts.model import EventKind
-from quorate_office.electorate import Renewal, Replaced
+from quorate_office.elections import practice
 from quorate_office.roll.accounts import account_of
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.sign_in.pins import pin_of_subject
 from quorate_web.desk.account_log import record
 from quorate_web.desk.mail.new_codes import send_new_codes

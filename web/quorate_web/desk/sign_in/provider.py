@@ -9,7 +9,7 @@ from starlette.responses import Response
 from quorate_client import LocalError
 from quorate_office import sign_in
 from quorate_office.accounts.model import EventKind
-from quorate_office.mail_account import SettingError
+from quorate_office.organisation.mail_account import SettingError
 from quorate_office.sign_in import Kind, Provider
 from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError, FormError

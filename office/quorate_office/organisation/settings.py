@@ -23,12 +23,12 @@ from quorate_client.files.io import read_file, read_toml, write_file
 from quorate_common.files.writing import PUBLIC
 from quorate_common.messages import Message
 from quorate_office.accounts.store import AccountStore
-from quorate_office.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_white
 from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE
 from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
-from quorate_office.mail_account import MailAccount, SettingError, check_line, checking
-from quorate_office.microsoft_account import SignIn, get_sign_in, put_sign_in
+from quorate_office.organisation.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_white
+from quorate_office.organisation.mail_account import MailAccount, SettingError, check_line, checking
+from quorate_office.organisation.microsoft_account import SignIn, get_sign_in, put_sign_in
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import (

@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 
 from quorate_common.address import address_problem, format_address
 from quorate_common.messages import Message
-from quorate_office.mail_account import (
+from quorate_office.organisation.mail_account import (
     IMAP_PORTS,
     SMTP_PORTS,
     MailAccount,

@@ -1,0 +1,1 @@
+"""The organisation: its name, look and addresses, and its mail account."""
