@@ -22,7 +22,7 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import upkeep
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.plan import Plan
-from quorate_office.roll.units import ShareSettings
+from quorate_office.roll.shares.units import ShareSettings
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_record.meetings import MeetingTerms
 from quorate_web.desk.hosted.app import make_hosted_desk

@@ -4,9 +4,10 @@ import pytest
 
 from quorate_client import Client, LocalError
 from quorate_counting.shares import WeightUnit
-from quorate_office.roll import importing, units
+from quorate_office.roll import importing
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.csv_import import ListOptions
+from quorate_office.roll.shares import units
 from release.user import User
 from support.cluster import LocalCluster
 

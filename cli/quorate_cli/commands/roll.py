@@ -45,8 +45,8 @@ from quorate_office.roll.importing import (
     unused_settings,
 )
 from quorate_office.roll.members import remove_members
-from quorate_office.roll.shares import parse_unit
-from quorate_office.roll.units import settled_unit
+from quorate_office.roll.shares.reading import parse_unit
+from quorate_office.roll.shares.units import settled_unit
 
 PAGE = 1000
 

@@ -25,8 +25,8 @@ from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.roll.latecomers import find_latecomers
-from quorate_office.roll.shares import is_share
-from quorate_office.roll.units import weight_unit
+from quorate_office.roll.shares.reading import is_share
+from quorate_office.roll.shares.units import weight_unit
 
 
 def _check_weight(text: str | None) -> str | None:

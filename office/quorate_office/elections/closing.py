@@ -7,10 +7,9 @@ that scripts go on.
 from contextlib import suppress
 from typing import NamedTuple
 
-from quorate_client import Client, MeetingVote, NotFound, VoteState
+from quorate_client import Client, MeetingVote, NotFound, SealedStage, VoteState
 from quorate_common.messages import Message
 from quorate_office.awaited_paper import few_online_warning
-from quorate_office.weighting import withholding_warning
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 
 
@@ -61,4 +60,27 @@ def _withholds_all(client: Client, vote: MeetingVote) -> bool:
     return (
         vote.ballots + vote.paper_marks < MIN_BALLOTS
         and client.get_sealed_election(vote.name, e=vote.sealed).definition.small == "withhold"
+    )
+
+
+def withholding_warning(client: Client, name: str) -> Message | None:
+    """Return a warning if ending an election now would leave some of its ballots sealed."""
+    try:
+        election = client.get_election(name, as_officer=True)
+    except NotFound:  # closing it reports that
+        return None
+    if not election.sealed:
+        return None
+    for text, detail in zip(election.warnings, election.warning_codes, strict=False):
+        if detail.code == "would-withhold":
+            return Message(text, detail.code, **detail.params)
+    sealed = client.get_sealed_election(name, e=election.sealed)
+    terms = sealed.definition
+    if sealed.stage is not SealedStage.OPEN or not terms.withheld({1: election.turnout.voted}):
+        return None
+    return Message(
+        f"fewer than {terms.min_cast} ballots are cast. If voting ends now, they are withheld and "
+        "not counted",
+        code="would-withhold-all",
+        least=terms.min_cast,
     )

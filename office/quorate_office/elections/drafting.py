@@ -26,9 +26,10 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, note_announced, stored_ids
 from quorate_office.roll.electorates.upkeep import drop_unannounced
-from quorate_office.roll.units import settled_unit, share_settings
+from quorate_office.roll.shares.units import settled_unit, share_settings
+from quorate_office.roll.shares.weighting import state_weighting, with_list_unit
+from quorate_office.roll.voter_counts import count_weights
 from quorate_office.sealed.election_files import save_election
-from quorate_office.weighting import count_weights, state_weighting, with_list_unit
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_json
 from quorate_proto.v1.election_pb2 import Election

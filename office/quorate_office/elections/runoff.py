@@ -16,7 +16,7 @@ from quorate_counting.decision import runoff_candidates, runoff_question, with_c
 from quorate_counting.definition import MEMBERS, PUBLIC, Definition, DefinitionError
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
-from quorate_office.weighting import with_one_vote_each
+from quorate_office.roll.shares.weighting import with_one_vote_each
 from quorate_record.formats.definition import Definition as SealedDefinition
 
 

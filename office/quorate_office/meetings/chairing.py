@@ -11,7 +11,7 @@ from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
-from quorate_office.roll.units import settled_unit
+from quorate_office.roll.shares.units import settled_unit
 from quorate_office.sealed.key_records import record_abandoned
 
 

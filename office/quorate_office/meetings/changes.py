@@ -27,7 +27,7 @@ from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.units import check_rules, with_unit_of
+from quorate_office.roll.shares.units import check_rules, with_unit_of
 from quorate_record.meetings import MAX_MEETING_VOTES, MeetingTerms, VoteDraft
 
 _PAGE_SIZE = 1000

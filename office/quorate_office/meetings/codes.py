@@ -33,7 +33,7 @@ from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.electorates.secret import delete_secrets, make_secret
 from quorate_office.roll.electorates.upkeep import used_in_open_vote
 from quorate_office.roll.members import correct_member
-from quorate_office.roll.units import with_unit_of
+from quorate_office.roll.shares.units import with_unit_of
 from quorate_record.meetings import MeetingTerms
 
 log = logging.getLogger(__name__)

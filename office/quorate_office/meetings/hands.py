@@ -38,7 +38,7 @@ from quorate_office.meetings.minutes import count_changes
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.shares import parse_share
+from quorate_office.roll.shares.reading import parse_share
 from quorate_proto.signing.encoding import MAX_JSON_INT, to_base64
 from quorate_record.meetings import MAX_MEETING_VOTES
 from quorate_record.offline_votes import Hands, measures_of

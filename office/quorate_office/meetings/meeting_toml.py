@@ -28,7 +28,7 @@ from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.units import with_unit_of
+from quorate_office.roll.shares.units import with_unit_of
 from quorate_proto.signing.confusables import legibility_error
 from quorate_record.formats.definition import SMALL_CLASS_POLICIES
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms, VoteDraft

@@ -19,7 +19,7 @@ from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import QuestionError, check_weighting
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import is_unopened
-from quorate_office.roll.units import check_rules
+from quorate_office.roll.shares.units import check_rules
 from quorate_record.formats.definition import needs_weights
 from quorate_record.meetings import VoteDraft
 

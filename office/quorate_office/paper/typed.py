@@ -22,7 +22,7 @@ from quorate_counting.naming import find_choice, find_grade
 from quorate_counting.paper import complete, offered
 from quorate_counting.questions import Question
 from quorate_office.paper.poll import Poll
-from quorate_office.roll.shares import parse_share
+from quorate_office.roll.shares.reading import parse_share
 from quorate_proto.signing.encoding import to_json
 from quorate_record.offline_votes import MAX_MARKS, Papers
 

@@ -50,9 +50,9 @@ from quorate_office.roll.eligibility import Filter, apply_filters, find_lapsed
 from quorate_office.roll.findings import Finding as Finding  # noqa: PLC0414
 from quorate_office.roll.findings import note
 from quorate_office.roll.memberships import one_row_each, rows_by_owner
-from quorate_office.roll.shares import MAX_WEIGHT as MAX_WEIGHT  # noqa: PLC0414
-from quorate_office.roll.shares import ShareColumn
-from quorate_office.roll.weights import Weights
+from quorate_office.roll.shares.column import Weights
+from quorate_office.roll.shares.reading import MAX_WEIGHT as MAX_WEIGHT  # noqa: PLC0414
+from quorate_office.roll.shares.reading import ShareColumn
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, legibility_error, tidy, visual_form
 from quorate_proto.signing.ed25519 import is_voter_key
 

@@ -18,7 +18,7 @@ from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_counting.shares import WeightUnit
-from quorate_office.roll import intents, units
+from quorate_office.roll import intents
 from quorate_office.roll.accounts import Stored, comparable_accounts, save_accounts, stored_accounts
 from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
@@ -35,8 +35,9 @@ from quorate_office.roll.import_settings import (
 from quorate_office.roll.inspection import inspect_member_list
 from quorate_office.roll.latecomers import Latecomers, find_latecomers
 from quorate_office.roll.plan import Plan, compare, compare_accounts, find_respelled, leaves_address
-from quorate_office.roll.shares import as_message
-from quorate_office.roll.units import ShareSettings, share_settings
+from quorate_office.roll.shares import units
+from quorate_office.roll.shares.reading import as_message
+from quorate_office.roll.shares.units import ShareSettings, share_settings
 from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000

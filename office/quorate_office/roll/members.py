@@ -41,9 +41,9 @@ from quorate_office.roll.electorates.upkeep import follow_roll, replacing_codes
 from quorate_office.roll.matching import Matcher, Person, person_of, typo_variants
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan, leaves_address
 from quorate_office.roll.roll_copy import search_text
-from quorate_office.roll.shares import parse_share
+from quorate_office.roll.shares.reading import parse_share
+from quorate_office.roll.shares.units import settled_unit
 from quorate_office.roll.stored_codes import Intent
-from quorate_office.roll.units import settled_unit
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter

@@ -32,13 +32,13 @@ from quorate_office.roll.electorates import writing
 from quorate_office.roll.electorates.secret import make_secret, read_token_of, require_secret
 from quorate_office.roll.electorates.upkeep import follow_roll
 from quorate_office.roll.electorates.writing import Progress
+from quorate_office.roll.voter_counts import count_voters
 from quorate_office.sealed import setups
 from quorate_office.sealed.actions import MAX_ATTEMPTS, await_signatures
 from quorate_office.sealed.election_key import ElectionKey, unlock_file
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
 from quorate_office.sealed.signers import receipt_key_warnings
-from quorate_office.weighting import count_voters
 from quorate_proto.signing.encoding import digest
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats.definition import ID_BYTES, Definition, needs_weights

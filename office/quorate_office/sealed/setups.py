@@ -30,11 +30,12 @@ from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.electorates.writing import abandon, is_written
+from quorate_office.roll.shares.weighting import state_weighting
+from quorate_office.roll.voter_counts import count_weights
 from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey
 from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
-from quorate_office.weighting import count_weights, state_weighting
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import Definition, format_fingerprint
 

@@ -17,7 +17,7 @@ from quorate_office.elections import corrections
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.electorates import export
-from quorate_office.roll.units import weight_unit
+from quorate_office.roll.shares.units import weight_unit
 
 OutputOption = Annotated[Path, file_option("--output", "The file to write.", "FILE.csv")]
 

@@ -42,7 +42,7 @@ from quorate_office.roll.electorates.writing import (
     refusal,
 )
 from quorate_office.roll.roll_copy import accepts, code_state, in_pages
-from quorate_office.roll.units import weight_unit
+from quorate_office.roll.shares.units import weight_unit
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_proto.signing.codes import check_of_lookup, derive_card_code, derive_lookup
 from quorate_proto.signing.electorate import GUEST, OWN_KEYS

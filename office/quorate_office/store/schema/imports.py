@@ -17,7 +17,7 @@ SHARES = Table(
     "share_settings",
     Holds.PLAIN,
     """
-    CREATE TABLE share_settings (  -- see `roll.units`
+    CREATE TABLE share_settings (  -- see `roll.shares`
         list TEXT NOT NULL, unit TEXT NOT NULL, sums INTEGER NOT NULL, is_changing INTEGER NOT NULL,
         UNIQUE (list)
     );

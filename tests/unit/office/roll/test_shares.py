@@ -7,7 +7,7 @@ import pytest
 from quorate_client import LocalError
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.csv_import import ListOptions, read_with_unit
-from quorate_office.roll.shares import parse_share, parse_unit
+from quorate_office.roll.shares.reading import parse_share, parse_unit
 
 
 def read(text: str, **options):

@@ -22,7 +22,7 @@ from quorate_office.elections.drafting import definition_of
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.units import UnitError
+from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.election_pb2 import Election

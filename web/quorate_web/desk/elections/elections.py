@@ -35,7 +35,7 @@ from quorate_office.jobs.turnout import history
 from quorate_office.mail import Kind, Request
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.announced import Electorate
-from quorate_office.roll.units import weight_unit
+from quorate_office.roll.shares.units import weight_unit
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_proto.signing.encoding import to_base64
 from quorate_web.desk.elections.election_form import usual_end

@@ -23,7 +23,7 @@ from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.qr_code import qr_svg
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.directory import Directory, Member
-from quorate_office.roll.units import weight_unit
+from quorate_office.roll.shares.units import weight_unit
 from quorate_proto.signing.codes import format_code
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import mailer_for

@@ -10,7 +10,7 @@ from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.walk_ins import WalkIn, add_walk_in
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.members import MemberError, RollRefused
-from quorate_office.roll.units import weight_unit
+from quorate_office.roll.shares.units import weight_unit
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.meetings.meeting_request import back_to, read_meeting, refusal_text, show
 from quorate_web.desk.members.member import typed_weight

@@ -18,7 +18,7 @@ from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
-from quorate_office.roll.units import weight_unit
+from quorate_office.roll.shares.units import weight_unit
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.new_codes import elections_with, send_new_codes, unreplaced_texts

@@ -13,7 +13,7 @@ from quorate_office.roll.accounts import account_of, exported_accounts
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.directory import Counts, Directory
 from quorate_office.roll.members import Member
-from quorate_office.roll.units import settled_unit, weight_unit
+from quorate_office.roll.shares.units import settled_unit, weight_unit
 from quorate_office.sealed.freezes import planned_ends
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.paging import (

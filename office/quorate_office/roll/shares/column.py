@@ -9,7 +9,13 @@ from quorate_counting.display import quoted
 from quorate_counting.formats.table import Row, plain_digits
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.findings import Finding, note
-from quorate_office.roll.shares import MAX_WEIGHT, ShareColumn, as_message, is_share, too_large
+from quorate_office.roll.shares.reading import (
+    MAX_WEIGHT,
+    ShareColumn,
+    as_message,
+    is_share,
+    too_large,
+)
 
 _MAX_DIGITS = 15
 

@@ -2,7 +2,7 @@
 
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.election_toml import parse_election_table
-from quorate_office.weighting import state_weighting
+from quorate_office.roll.shares.weighting import state_weighting
 
 TABLE = {
     "name": "agm",

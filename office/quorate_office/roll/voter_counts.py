@@ -1,0 +1,26 @@
+"""Counts the signed roll's voters by group and weight."""
+
+from collections import Counter
+from collections.abc import Collection
+from contextlib import suppress
+from pathlib import Path
+
+from quorate_client import Client, LocalError
+from quorate_client.sealed.definition import VoterCounts, replay_roll, weights_in
+from quorate_office.roll.credentials import CODES_FILE, open_codes
+from quorate_office.roll.directory import Directory
+
+
+def count_voters(client: Client, folder: Path | None = None) -> VoterCounts:
+    """Count the signed roll's voters. Without a folder that has a code list, this reads it all."""
+    with suppress(LocalError):  # a damaged code list is no reason to hold up an election
+        if folder is not None and (codes := open_codes(folder / CODES_FILE)).exists:
+            return Directory(client, codes).count_signed()
+    return Counter(replay_roll(client.get_roll_log()).values())
+
+
+def count_weights(
+    client: Client, groups: Collection[str], folder: Path | None = None
+) -> Counter[int]:
+    """Return how many voters of these groups have each weight, as `count_voters` finds them."""
+    return weights_in(count_voters(client, folder), groups)
