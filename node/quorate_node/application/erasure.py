@@ -10,6 +10,7 @@ from typing import NamedTuple
 from cryptography import x509
 
 from quorate_common.data_format import DataFormat
+from quorate_node.application.queries import hides_voters
 from quorate_node.auth.tokens import Bearer
 from quorate_proto.internal.command_pb2 import Command, RegisterVoter
 from quorate_proto.signing.erasure import MAX_LISTED
@@ -21,7 +22,13 @@ from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.ballot_box.simple import SimpleBox
 from quorate_replication.state.commands.audit_rows import row_id
-from quorate_replication.state.commands.erasure import find_person, is_person, obstacles, opaque_id
+from quorate_replication.state.commands.erasure import (
+    Reason,
+    find_person,
+    is_person,
+    obstacles,
+    opaque_id,
+)
 from quorate_replication.state.election import Election
 from quorate_replication.state.machine import FrozenElections
 from quorate_replication.state.roll.voters import unpack
@@ -55,7 +62,10 @@ async def erased_among(
 async def plan_erasure(
     replica: Replica, request: pb.PlanErasureRequest, reading_us: int, timeout_s: float
 ) -> pb.PlanErasureResponse:
-    """Return what the state has of a person, and what erasing them leaves. Raises NotCommitted."""
+    """Return what the state has of a person, and what erasing them leaves. Raises NotCommitted.
+
+    Where officers may not see who has voted, the answer is the same with and without a ballot.
+    """
     if replica.status.configuration.format < DataFormat.ELECTORATES:
         raise NotCommitted(
             "erasing needs data format 5, which the cluster enables once every node runs version "
@@ -79,13 +89,15 @@ def _plan(
     plan.known, plan.registered, plan.number = True, voter.registered, voter.number
     plan.display_name, plan.public_key = voter.display_name, voter.public_key
     for reason, name in islice(obstacles(state, voter, reading_us), MAX_LISTED):
-        plan.obstacles.add(reason=pb.Obstacle.Reason.ValueType(reason), name=name)
+        is_secret = reason is Reason.HAS_VOTED and hides_voters(state.elections[name])
+        shown = Reason.CAN_VOTE if is_secret else reason
+        plan.obstacles.add(reason=pb.Obstacle.Reason.ValueType(shown), name=name)
     requests = (
         Command(register_voter=RegisterVoter(request_id=it.request_id)) for it in voter.answers
     )
     plan.hashed_rows = sum(state.audit_log.has_id(row_id(each)) for each in requests)
     for election in state.elections.values():
-        plan.ballots += voter.name in election.participation
+        plan.ballots += voter.name in election.participation and not hides_voters(election)
         plan.created += election.creator == voter.name
     for meeting in state.meetings.by_name.values():
         entry = state.roll_of(meeting.electorate_id).roll.get_any(voter.name)

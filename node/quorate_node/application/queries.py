@@ -352,15 +352,18 @@ def _named(state: Elections, which: VoterSelection) -> list[Voter]:
     return sorted(set(filter(None, found)))
 
 
+def hides_voters(election: Election) -> bool:
+    """Return whether even officers may not see who has voted in an election."""
+    return holds(election, SealedBox) and not election.box.terms.officers_see_voters
+
+
 def list_participants(state: Elections, name: str, which: VoterSelection) -> Page[Voter] | None:
     """Like `list_voters`, but only those with a ballot or a mark. None if that is secret.
 
     A voting card is listed if it is asked for by number or name.
     """
     election = state.elections.get(name)
-    if election is None or election.deletion is not None:
-        return None
-    if holds(election, SealedBox) and not election.box.terms.officers_see_voters:
+    if election is None or election.deletion is not None or hides_voters(election):
         return None
     if not (which.numbers or which.names):
         numbers = state.roll_of(election.electorate_id).voters.numbers

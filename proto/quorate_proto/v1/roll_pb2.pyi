@@ -807,7 +807,7 @@ class PlanErasureResponse(_message.Message):
     display_name: _builtins.str
     public_key: _builtins.bytes
     ballots: _builtins.int
-    """elections in which they have voted"""
+    """elections in which they have voted, of those whose officers may see that"""
     created: _builtins.int
     """elections that they have created; these go to the officers"""
     meetings: _builtins.int
@@ -862,7 +862,7 @@ class Obstacle(_message.Message):
         DESCRIPTOR: _descriptor.EnumDescriptor
         REASON_UNSPECIFIED: Obstacle._Reason.ValueType  # 0
         REASON_CAN_VOTE: Obstacle._Reason.ValueType  # 1
-        """in an open election"""
+        """in an open election; also after voting, if its officers may not see that"""
         REASON_HAS_VOTED: Obstacle._Reason.ValueType  # 2
         """in an open election: under a new login id they could vote again"""
         REASON_MEETING_OPEN: Obstacle._Reason.ValueType  # 3
@@ -875,7 +875,7 @@ class Obstacle(_message.Message):
     class Reason(_Reason, metaclass=_ReasonEnumTypeWrapper): ...
     REASON_UNSPECIFIED: Obstacle.Reason.ValueType  # 0
     REASON_CAN_VOTE: Obstacle.Reason.ValueType  # 1
-    """in an open election"""
+    """in an open election; also after voting, if its officers may not see that"""
     REASON_HAS_VOTED: Obstacle.Reason.ValueType  # 2
     """in an open election: under a new login id they could vote again"""
     REASON_MEETING_OPEN: Obstacle.Reason.ValueType  # 3
