@@ -444,6 +444,7 @@ def test_anybody_verifies_the_election_and_an_altered_record_fails(
     ada.page.goto(f"{address}/booth/?verify={to_base64(e)}")
     ada.sees("The result is verified")
     ada.sees("Blue wins5Red 4")
+    ada.sees("A trustee could have replaced votes")
     files = dict(archive.read(trust.record()))
     files[archive.OUTCOME] = files[archive.OUTCOME].replace(b"[5,4]", b"[4,5]")
     altered_record = tampering.packed(files, e)

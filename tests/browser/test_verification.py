@@ -16,11 +16,12 @@ from quorate_counting.registry import METHODS, find_method
 from quorate_counting.rules import Presence
 from quorate_counting.withheld import could_change
 from quorate_record.audit.audit import audit
+from quorate_record.crypto.onion import LayerOutput
 from quorate_record.formats import archive, tally
 from support import tampering, trust
 from support.booth import Booth
 from support.forging import closed_election, lines, record, sign_board
-from support.sealed import SealedElection
+from support.sealed import SealedElection, insiders
 from support.sealed.scenarios import by_heads
 from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record, honest_record
 from support.trust.stages import E
@@ -287,3 +288,11 @@ def test_a_stray_file_or_a_wrong_table_of_contents_fails(booth: Booth) -> None:
     records = [tampering.packed(stray, E), trust.record().replace(b'"size":', b'"sizE":', 1)]
     found = booth.run(VERIFY, records=records)
     assert found == [["final", ["file-stray"]], ["final", ["file-other"]]]
+
+
+def test_ballots_that_a_trustee_lists_as_unopened_are_reported(booth: Booth) -> None:
+    books_one = {3: lambda taken, kept: LayerOutput(kept[1:], (taken[0],), ())}
+    forged = insiders.forge({"board": insiders.sets(outputs=books_one)})
+    script = """const { findings, unopened, invalid } = await t.verifyElection(given.it);
+        return [findings, unopened, invalid];"""
+    assert booth.run(script, it=forged) == [[], 1, 0]

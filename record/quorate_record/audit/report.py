@@ -164,12 +164,17 @@ _MAX_FINDINGS_SHOWN = 30  # one error can invalidate every row
 EXIT_OK, EXIT_FINDINGS = 0, 1
 _CHECK_LABELS = {"acts": "actions"}  # JSON keeps the released name
 UNKNOWABLE = (
+    "that the opened votes are those that were cast",
     "that everybody on the roll exists, and got their letter",
     "that trustees did not open ballots together, earlier or later",
     "that the waiting periods were kept, and that voters checked in time",
     "what a voter's device did with the vote before it was sealed",
 )
 """What no record can prove."""
+_MAY_BE_REPLACED = (
+    "A key holder could have replaced votes while opening them. Only their voters can notice "
+    "that, by checking their own ballots."
+)
 
 
 def exit_status(report: Report) -> int:
@@ -274,6 +279,8 @@ def _lines(report: Report, now_us: int) -> Iterator[str]:
             yield f"- and {more:,} more: --json has all of them"
     yield from _section("What no record can show", UNKNOWABLE)
     yield ""
+    if report.is_good and report.results:
+        yield from wrapped(_MAY_BE_REPLACED)
     yield from wrapped(verdict(report))
 
 

@@ -53,6 +53,7 @@ def test_the_guides_command_says_what_the_guide_shows() -> None:
     assert done.returncode == 0, done.stderr
     assert done.stdout.startswith(shown[1])
     assert done.stdout.endswith("\nNothing is wrong.\n")
+    assert "A key holder could have replaced votes" in done.stdout.rpartition("\n\n")[2]
     assert max(map(len, done.stdout.splitlines())) <= 80
 
 

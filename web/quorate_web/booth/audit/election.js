@@ -53,10 +53,11 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
 /**
  * `meeting`: the fingerprint of the vote's meeting, or "". `reached`: as in a `Verdict`.
  * `results`: see `recount`; null unless the record has a published outcome and no findings.
+ * `unopened`: the ballots that a trustee lists as not opening. `invalid`: those that opened, to no vote or to a copy.
  * `withheld`: the ballots that stay sealed.
  *
  * @typedef {{definition: Definition, reached: string, findings: import("./reader.js").Finding[],
- *   ballots: number, closedEarly: Date | null, meeting: string, withheld: import("../counting/count.js").Headcount,
+ *   ballots: number, unopened: number, invalid: number, closedEarly: Date | null, meeting: string, withheld: import("../counting/count.js").Headcount,
  *   corrections: Corrections | null, paper: Audited["paper"], results: Awaited<ReturnType<typeof recount>> | null}} Report
  */
 
@@ -96,9 +97,12 @@ export async function verifyElection(record, progress) {
   const { audited, ...report } = await auditElection(record, progress);
   const { definition } = report;
   const { rows = [], weights = [] } = audited?.board ?? {};
+  const accounts = (audited?.lists ?? []).flat().flatMap(({ account }) => account ?? []);
   return {
     ...report,
     ballots: rows.length,
+    unopened: accounts.reduce((sum, { unopened }) => sum + unopened.length, 0),
+    invalid: accounts.reduce((sum, { surplus }) => sum + surplus, audited?.outcome?.invalid.length ?? 0),
     corrections: audited?.corrections ?? null,
     paper: audited?.paper ?? null,
     withheld: headcount(rows.filter(({ weight }) => !weights.includes(weight))),

@@ -84,10 +84,11 @@ async function showReport(report) {
         passed("verify.rules"),
         passed("verify.count"),
       ),
+      report.unopened > 0 && make("p", {}, make("strong", {}, localized("verify.unopened", { count: report.unopened }))),
+      report.invalid > 0 && paragraph("verify.invalid", { count: report.invalid }),
       ...sections,
     ],
     make("h2", {}, localized("verify.left")),
-    paragraph(keyFor(definition, "verify.left-voters")),
     paragraph("verify.audit"),
     make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${meeting || definition.printed}`),
     buttonRow(recordButton(toBase64(definition.e))),
@@ -142,6 +143,7 @@ function verdictHeading({ definition, findings, reached, results }) {
   return successBox(
     title("verify.passed"),
     paragraph(reached === "final" ? "stage.FINAL" : keyFor(definition, "verify.provisional")),
+    paragraph(keyFor(definition, "verify.replaced")),
   );
 }
 
