@@ -7,12 +7,16 @@ Rule 2. The cluster keeps the key encrypted to `backup.pub`, from the officer's 
 Rule 3. Files that people edit are taken up by `catch_up`, which a desk calls all the time.
 """
 
+import dataclasses
 import io
 import logging
+import socket
 import time
+from collections import Counter
 from collections.abc import Generator, Sequence
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
+from ipaddress import ip_address
 from pathlib import Path
 from threading import Event, Thread
 from typing import NamedTuple
@@ -21,10 +25,11 @@ from quorate_client import LocalError, Profile, QuorateError
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_file, writing
 from quorate_common import age
+from quorate_common.address import is_ipv6, is_local_url, parse_address
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.logs import once_a_minute
 from quorate_office.cluster_choice import using_cluster
-from quorate_office.organisation.settings import Organisation
+from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter
 from quorate_office.roll.stored_codes import StoredCodes
 from quorate_office.store.database import READ_TIMEOUT_S, STORE_FILE, Store
@@ -76,6 +81,7 @@ __all__ = [
     "lease",
     "mark_if_new",
     "new_handover",
+    "nodes_are_elsewhere",
     "put_into_service",
     "recover_handover",
     "refresh",
@@ -119,6 +125,25 @@ def status(folder: Path) -> Status:
     theirs = connection.head or Head()
     own = connection.diverged if connection.state == State.DIVERGED else None
     return Status(connection.state, bool(theirs.recipient), _time(own), _time(theirs))
+
+
+def nodes_are_elsewhere(profile: Profile, *, on_a_server: bool = False) -> bool:
+    """Return whether a majority of the nodes would outlast this computer, as their addresses show.
+
+    A desk `on_a_server` counts as running beside the largest group of nodes.
+    """
+    hosts = Counter(parse_address(node.client)[0] for node in profile.nodes)
+    here = sum(count for host, count in hosts.items() if _is_this_computer(host))
+    return 2 * max(here, *(hosts.values() if on_a_server else [0])) < len(profile.nodes)
+
+
+def _is_this_computer(host: str) -> bool:
+    with suppress(ValueError, OSError):  # only an address of this computer can be bound
+        with socket.socket(socket.AF_INET6 if is_ipv6(host) else socket.AF_INET) as probe:
+            probe.bind((str(ip_address(host)), 0))
+        return True
+    own = socket.gethostname().lower().partition(".")[0]
+    return is_local_url(f"//{host}") or host.lower().partition(".")[0] == own
 
 
 def count_erasures(folder: Path) -> int:
@@ -284,10 +309,15 @@ def put_into_service(folder: Path) -> Status:
 
 
 @contextmanager
-def following(folder: Path, cluster: Path) -> Generator[None]:
-    """Keep a desk's copy current in the background, also if it is shared only later."""
+def following(folder: Path, cluster: Path, site: str = "") -> Generator[None]:
+    """Keep a desk's copy current in the background, also if it is shared only later.
+
+    Other desks get `site`, the voting site that runs beside this one, unless the settings have one.
+    """
     stop = Event()
-    thread = Thread(target=_follow, args=(folder, cluster, stop), name="following", daemon=True)
+    thread = Thread(
+        target=_follow, args=(folder, cluster, site, stop), name="following", daemon=True
+    )
     with _reaching(folder, cluster):
         refresh(folder)
         thread.start()
@@ -298,7 +328,7 @@ def following(folder: Path, cluster: Path) -> Generator[None]:
             thread.join(POLL_S)
 
 
-def _follow(folder: Path, cluster: Path, stop: Event) -> None:
+def _follow(folder: Path, cluster: Path, site: str, stop: Event) -> None:
     warnings, files_at = once_a_minute(__name__), 0.0
     store: Store | None = None
     while not stop.is_set():
@@ -309,6 +339,7 @@ def _follow(folder: Path, cluster: Path, stop: Event) -> None:
                 if _read(store) and time.monotonic() >= files_at:
                     files_at = time.monotonic() + FILES_EVERY_S
                     _follow_files(store)
+                    _pass_on_site(folder, site)
         except QuorateError as error:
             store = None
             warnings.warning(f"shared folder: {error}")
@@ -316,6 +347,11 @@ def _follow(folder: Path, cluster: Path, stop: Event) -> None:
             log.exception("following the cluster failed")
         is_stuck = status(folder).state in {State.DIVERGED, State.FOREIGN, State.REFUSED}
         stop.wait(FILES_EVERY_S if is_stuck else POLL_S)
+
+
+def _pass_on_site(folder: Path, site: str) -> None:
+    if site and not Organisation.load(folder).site:
+        change_settings(folder, lambda stored: dataclasses.replace(stored, site=site))
 
 
 def _read(store: Store) -> bool:

@@ -212,3 +212,14 @@ def test_without_a_majority_the_desk_shows_what_it_has_and_keeps_the_form(desks,
     eventually(lambda: second.is_signed_in, "the other desk knows the session")
     first.post("/settings", data=SETTINGS | {"name": "Lake Club"})
     assert "Lake Club" in second.get("/settings").text
+
+
+def test_a_desk_that_joins_gets_the_site_that_runs_beside_the_first(tmp_path):
+    first, second, site = tmp_path / "first", tmp_path / "second", "http://127.0.0.1:7900"
+    first.mkdir()
+    with LocalCluster(tmp_path / "cluster", nodes=1) as cluster:
+        sharing.share(first, cluster.folder)
+        with sharing.following(first, cluster.folder, site):
+            eventually(lambda: Organisation.load(first).site, "the site is saved")
+        sharing.join(second, cluster.folder, sharing.handover(first))
+        assert Organisation.load(second).site == site

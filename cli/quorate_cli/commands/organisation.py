@@ -15,6 +15,7 @@ from quorate_client.files.io import read_file
 from quorate_common.commands import command_output
 from quorate_office.mail.account import save_account
 from quorate_office.mail.microsoft import sign_in_of
+from quorate_office.mail.providers import keeps_sent_mail
 from quorate_office.organisation.mail_account import check_line
 from quorate_office.organisation.microsoft_account import Cloud, load_cloud, save_cloud
 from quorate_office.organisation.settings import MAX_LOGO_BYTES, Organisation, load_password
@@ -145,6 +146,13 @@ def set_(  # noqa: PLR0913 - one for each setting
         save_alerts(folder)
     if problem:
         console.warn(f"the settings are saved, but {problem}")
+    if (smtp, sender, user) != (None, None, None) and keeps_sent_mail(
+        Organisation.load(folder).mail
+    ):
+        console.warn(
+            "this provider keeps every invitation, with its code, in the Sent folder, and its "
+            "readers can vote with those codes; use a mailbox that nobody shares"
+        )
     _print(folder, as_json=as_json)
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.mail_account import MailAccount, parse_server
 from quorate_office.organisation.microsoft_account import Cloud
 
 
@@ -27,6 +27,23 @@ PROVIDERS: Mapping[str, Provider] = {
     "gmx": Provider("GMX", "smtp://mail.gmx.net", "imaps://imap.gmx.net"),
     "webde": Provider("WEB.DE", "smtp://smtp.web.de", "imaps://imap.web.de"),
 }
+
+_KEEP_SENT_MAIL = (
+    "gmail.com",
+    "googlemail.com",
+    "office365.com",
+    "office365.us",
+    "outlook.com",
+    "outlook.cn",
+)
+
+
+def keeps_sent_mail(account: MailAccount) -> bool:
+    """Return whether the account's server puts each mail, with its code, into the Sent folder."""
+    host = parse_server(account.server).host.lower() if account.server else ""
+    return host.startswith(("smtp.", "smtp-mail.")) and host.endswith(
+        tuple(f".{it}" for it in _KEEP_SENT_MAIL)
+    )
 
 
 def provider_in(cloud: Cloud) -> Provider:

@@ -19,7 +19,8 @@ _HOUR_S = 3600
 @contextmanager
 def running(desk: DeskSite) -> Generator[None]:
     """Run the periodic jobs while the context lasts, and then stop every job."""
-    with sharing.following(desk.folder, desk.settings.cluster), closing(desk.state.jobs):
+    site = "" if desk.hosted else desk.served_site  # a hosted desk's is shared with its accounts
+    with sharing.following(desk.folder, desk.settings.cluster, site), closing(desk.state.jobs):
         desk.state.jobs.compete(desk.folder, lambda: not mailer_for(desk).lacks_login())
         sender_of(desk).schedule()
         code_list.schedule(desk.state.jobs, desk.letters, desk.connect)

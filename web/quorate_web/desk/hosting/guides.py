@@ -32,14 +32,14 @@ def _guide(ctx: DeskContext, template: str, **variables: object) -> Response:
     return ctx.render_desk(
         template,
         200,
-        installation=_installation(ctx.desk),
+        installation=installation_of(ctx.desk),
         program=shlex.quote(str(program) if program.exists() else program.name),
         folder=shlex.quote(str(ctx.desk.folder)),
         **variables,
     )
 
 
-def _installation(desk: DeskSite) -> str:
+def installation_of(desk: DeskSite) -> str:
     """Return "start", "compose", "playbooks", or "other" for an officer's own desk."""
     if desk.hosted:
         return "compose" if "QUORATE_DESK_PORT" in os.environ else "playbooks"

@@ -28,7 +28,8 @@ SAMPLE_SITE = "https://vote.example.org"
 def site_for(desk: DeskSite, organisation: Organisation, groups: Sequence[str]) -> str:
     """Return the voting site that links lead to, or "". A practice stays on this machine."""
     sites = [lan_url(desk.folder) or organisation.site, desk.served_site]
-    return next(filter(None, reversed(sites) if practice.is_practice(groups) else sites), "")
+    site = next(filter(None, reversed(sites) if practice.is_practice(groups) else sites), "")
+    return site or organisation.with_hosted_site(desk.folder).site
 
 
 def mailer_for(desk: DeskSite, groups: Sequence[str] = (), *, fallback_site: str = "") -> Mailer:

@@ -7,6 +7,7 @@ from starlette.responses import Response
 
 from quorate_office import sharing
 from quorate_office.mail import Mailer
+from quorate_web.desk.hosting.guides import installation_of
 from quorate_web.desk.mail.mail_state import MailState
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
 from quorate_web.server.forms import form_value
@@ -19,7 +20,17 @@ HANDOVER_FILE = "office.handover"
 @offline_page
 async def show(ctx: DeskContext) -> Response:
     """Show whether the office is shared, and what the officer can do about it."""
-    return ctx.render_desk("sharing/sharing.html", done=ctx.query("done"), file=HANDOVER_FILE)
+    desk = ctx.desk
+    is_elsewhere = installation_of(desk) not in {
+        "start",
+        "compose",
+    } and sharing.nodes_are_elsewhere(desk.client.profile, on_a_server=desk.hosted)
+    return ctx.render_desk(
+        "sharing/sharing.html",
+        done=ctx.query("done"),
+        file=HANDOVER_FILE,
+        is_elsewhere=is_elsewhere,
+    )
 
 
 @desk_page
