@@ -216,14 +216,14 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     yes: Annotated[
         bool,
         typer.Option(
-            "--yes", help="Do not ask. A name that looks like a corrected one is then refused."
+            "--yes", help="Do not ask. During an election, a line that half matches is refused."
         ),
     ] = False,
     new_people: Annotated[
         bool,
         typer.Option(
             "--new-people",
-            help="During an election: confirm that no new name is a missing voter's corrected one.",
+            help="During an election or a meeting: confirm that every new name is a new person.",
         ),
     ] = False,
     replace_missing: Annotated[
@@ -248,7 +248,8 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     Addresses go into the codes file, never to a node.
     The key is a .pub file, for voters who have their own keys; all others get codes. Voters are
     recognised by name, member number and address, and keep their codes. A changed name needs the
-    same member number, and either the same address or a similar spelling. If the file
+    same member number, and either the same address or a similar spelling. During an election or a
+    meeting, a line that agrees with a voter only in part needs your answer. If the file
     has errors, they are listed by line and nothing changes. Safe to repeat: after an interruption
     it continues where it stopped.
 
@@ -291,7 +292,9 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         recoded = preview.recoded(replace_missing=replace_missing, replace_exposed=replace_exposed)
         output.print_warnings(preview, recoded)
         if preview.risks_second_ballot and asks and not (dry_run or new_people):
-            prompts.confirm("Are they all new people?", yes=False)
+            is_assumed = any(each.is_assumed for each in preview.plan.half_matches)
+            question = "Is all of that right?" if is_assumed else "Are they all new people?"
+            prompts.confirm(question, yes=False)
             new_people = True
         done, total = 0, preview.count - preview.plan.corrections
         if not dry_run:

@@ -15,6 +15,7 @@ from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered
 from quorate_office.roll.importing import Imported, Preview
 from quorate_office.roll.latecomers import Latecomers
+from quorate_office.roll.matching import HalfMatch
 from quorate_office.roll.plan import Plan
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -61,8 +62,11 @@ def print_warnings(preview: Preview, recoded: Sequence[Voter]) -> None:
         ]
         lines.append("note: corrections by hand are kept; correct the file, or --undo-corrections")
         lines += _truncated(" ", kept)
-    if preview.risks_second_ballot:
-        new = _first_names([entry.display_name for entry in plan.maybe_known])
+    if plan.half_matches:
+        lines.append("warning: somebody could get a second ballot, or another person's:")
+        lines += _truncated(" ", list(map(_half_match, plan.half_matches)))
+    if replacing := preview.replacing:
+        new = _first_names([entry.display_name for entry in replacing])
         absent = _first_names([voter.display_name or voter.name for voter in plan.maybe_renamed])
         lines.append(
             f"warning: an election is under way, and the list has new names ({new}) while others "
@@ -78,6 +82,13 @@ def print_warnings(preview: Preview, recoded: Sequence[Voter]) -> None:
         lines.append(exposed_codes_warning(exposed))
     for line in lines:
         console.print_note(line)
+
+
+def _half_match(match: HalfMatch) -> str:
+    entry, person = match.entry, match.person
+    taken = "is taken for" if match.is_assumed else "is taken for a new person, but may be"
+    who = f"the {'' if person.voter else 'removed '}voter {quoted(person.login_id)}"
+    return f"line {entry.line}: {quoted(entry.display_name)} {taken} {who}"
 
 
 def print_afterwards(imported: Imported, recoded: Sequence[Voter]) -> None:

@@ -23,7 +23,7 @@ from quorate_client import (
 from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_common import sample_members
 from quorate_office.roll import intents
-from quorate_office.roll.cards import end_proxies, leave_meetings
+from quorate_office.roll.cards import end_proxies, leave_meetings, unended_meetings
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
@@ -317,14 +317,14 @@ def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:
             yield election.name
 
 
-def risks_second_ballot(client: Client, plan: Plan) -> bool:
-    """Return whether a voter in `plan.maybe_known` could vote in an open or announced election."""
-    groups = {entry.group for entry in plan.maybe_known}
-    return bool(groups) and any(
-        election.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
-        and groups & set(election.groups)
-        for election in client.list_elections(page_size=1000)
-    )
+def voting_groups(client: Client) -> frozenset[str]:
+    """Return the groups of the elections and meetings in which ballots can still be cast."""
+    elections = [
+        each.groups
+        for each in client.list_elections(page_size=1000)
+        if each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN} or each.paper.awaited
+    ]
+    return frozenset[str]().union(*elections, *(each.groups for each in unended_meetings(client)))
 
 
 def _removals(voters: Sequence[Voter]) -> Iterator[RollChange]:

@@ -20,10 +20,10 @@ from quorate_counting.formats.model import listing
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll import intents
 from quorate_office.roll.accounts import Stored, comparable_accounts, save_accounts, stored_accounts
-from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
+from quorate_office.roll.apply import RollUpdater, open_elections, voting_groups
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import ListOptions, read_whole_list
+from quorate_office.roll.csv_import import Entry, ListOptions, read_whole_list
 from quorate_office.roll.electorates.upkeep import Renewal, follow_roll, replacing_codes
 from quorate_office.roll.findings import Finding
 from quorate_office.roll.import_settings import (
@@ -34,7 +34,8 @@ from quorate_office.roll.import_settings import (
 )
 from quorate_office.roll.inspection import inspect_member_list
 from quorate_office.roll.latecomers import Latecomers, find_latecomers
-from quorate_office.roll.plan import Plan, compare, compare_accounts, find_respelled, leaves_address
+from quorate_office.roll.matching import HalfMatch, leaves_address
+from quorate_office.roll.plan import Plan, compare, compare_accounts
 from quorate_office.roll.shares import units
 from quorate_office.roll.shares.reading import as_message
 from quorate_office.roll.shares.units import ShareSettings, share_settings
@@ -84,7 +85,7 @@ class Preview:
         removed: those of `plan.absent` who would be removed.
         refusal: why it cannot be applied: the list has errors, or removes too many.
         open_elections: in which a member who changes groups may gain or lose a vote.
-        risks_second_ballot: whether one of `plan.maybe_known` could vote twice.
+        voting: the groups of the unfinished elections and meetings.
         without_code: members who stay, and whose valid code is not in the code list.
         settings: to remember for the next import.
         replaced: the corrections by hand that the plan knows of.
@@ -98,7 +99,7 @@ class Preview:
     removed: Sequence[Voter]
     refusal: LocalError | None
     open_elections: Sequence[str]
-    risks_second_ballot: bool
+    voting: frozenset[str]
     without_code: Sequence[Voter]
     settings: ImportSettings
     replaced: Replaced
@@ -110,6 +111,19 @@ class Preview:
     def changes_unit(self) -> bool:
         """Whether it gives the list another unit, or finishes doing so."""
         return self.shares.unit != self.former_shares.unit or self.former_shares.is_changing
+
+    @property
+    def risks_second_ballot(self) -> bool:
+        """Whether somebody could vote twice, or in another's place. Ask the officer."""
+        return bool(self.plan.half_matches or self.replacing)
+
+    @property
+    def replacing(self) -> list[Entry]:
+        """The new members who could vote, and may be missing ones although nothing agrees."""
+        matched = {each.entry.line for each in self.plan.half_matches}
+        is_voting = any(voter.group in self.voting for voter in self.plan.maybe_renamed)
+        unmatched = (entry for entry in self.plan.maybe_known if entry.line not in matched)
+        return [entry for entry in unmatched if is_voting or entry.group in self.voting]
 
     @property
     def count(self) -> int:
@@ -183,6 +197,8 @@ def preview_import(
     roll = client.list_voters(page_size=_PAGE_SIZE)
     replaced = {} if letters is None else replaced_values(letters)
     stored = stored_accounts(letters) if letters is not None and accounts else {}
+    is_first = not roll and (letters is None or not letters.exists)
+    voting = frozenset[str]() if is_first else voting_groups(client)
     plan = compare(
         entries,
         roll,
@@ -193,6 +209,7 @@ def preview_import(
         replaced=replaced,
         undo_corrections=choices.undo_corrections,
         accounts=comparable_accounts(accounts, stored) if stored else None,
+        voting=voting,
     )
     if letters is None:
         plan = _without_reread_names(plan)
@@ -210,7 +227,7 @@ def preview_import(
         removed=removed,
         refusal=_refusal(removing, roll, file.path, choices),
         open_elections=list(open_elections(client, plan.moved)),
-        risks_second_ballot=risks_second_ballot(client, plan),
+        voting=voting,
         without_code=RollUpdater(client, letters).without_code(removing, roll, remove=True),
         settings=ImportSettings.of(entries, file.options),
         replaced=replaced,
@@ -274,7 +291,7 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
         preview: what the officer has seen.
         recoded: the members who get a new code; see `Preview.recoded`.
         new_people: whether the officer confirms that no new name is a corrected one. With None,
-            nobody could be asked, and only a name that resembles a missing one is refused.
+            nobody could be asked, and only the plan's `half_matches` are refused.
         progress: called with the number of changes of the signed roll so far.
     """
     plan, updater = preview.plan, RollUpdater(client, letters, progress)
@@ -356,19 +373,14 @@ def _check(
     plan = preview.plan
     if preview.refusal:
         raise preview.refusal
-    if not new_people and risks_second_ballot(client, plan):
-        if new_people is not None:
+    if not new_people:
+        if new_people is None and plan.half_matches:
+            raise LocalError(_unanswered(plan.half_matches))
+        is_unchecked = (plan.maybe_known or plan.doubts) and voting_groups(client) - preview.voting
+        # A script's other new names pass: in released ones, some have joined and some have left.
+        if is_unchecked or (new_people is not None and preview.risks_second_ballot):
             problem = "an election is under way; confirm that the new members are new people"
-            raise local_error(problem, code="import-unconfirmed")
-        # Other names pass: released scripts import lists that some have joined and left.
-        respelled = list(find_respelled(plan, () if letters is None else letters))
-        if risks_second_ballot(client, replace(plan, maybe_known=respelled)):
-            names = listing((entry.display_name for entry in respelled), 5)
-            raise LocalError(
-                f"new names resemble missing voters' ({names}); correct those voters with "
-                "`quorate roll edit`, or confirm with --new-people that they are other people; "
-                "nothing was done"
-            )
+            raise local_error(f"{problem} with --new-people", code="import-unconfirmed")
     if letters is None and plan.new:
         raise LocalError(
             f"{_count(plan.new, 'new voter')}: give --codes FILE.csv to save their codes; "
@@ -385,6 +397,22 @@ def _check(
     if letters is not None and (is_outdated or replaced_values(letters) != preview.replaced):
         problem = "a member was corrected after the list was checked; nothing was done"
         raise local_error(problem, code="import-outdated")
+
+
+def _unanswered(half_matches: Sequence[HalfMatch]) -> str:
+    names = listing((each.entry.display_name for each in half_matches), 5)
+    ways = "for the same person, first correct the voter with `quorate roll edit`"
+    if not all(each.is_assumed for each in half_matches):
+        ways += "; --new-people confirms that the new names are other people"
+    if any(each.is_assumed for each in half_matches):
+        ways += (
+            "; with --new-people a known name stays that voter, so add a namesake with "
+            "`quorate roll add --namesake`"
+        )
+    return (
+        f"an election or a meeting is unfinished, and lines agree with a voter only in part "
+        f"({names}); {ways}; nothing was done"
+    )
 
 
 def _note_exposed(letters: CodeList, plan: Plan, recoded: Sequence[Voter]) -> None:

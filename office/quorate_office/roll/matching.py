@@ -10,20 +10,31 @@ Rule 2. A value matches only if one line and one person have it, among those sti
 Rule 3. A line that agrees with somebody only in part is a doubt, which the officer can answer.
         Unanswered, the name decides, with a warning. Between namesakes it is an error.
 Rule 4. A removed voter who returns gets their former login id, and so no second ballot.
+Rule 5. While either of the two could vote, a doubt needs the officer's answer. So does a new line
+        that resembles a missing person, or shares a listed one's name, number or account.
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from difflib import get_close_matches
 from functools import cached_property
 from itertools import count, islice
 from typing import NamedTuple
 
+from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_office.roll.credentials import Letter
-from quorate_office.roll.csv_import import Entry, member_number_key
+from quorate_office.roll.csv_import import Entry, member_number_key, without_leading_zeros
 from quorate_office.roll.findings import Finding, note
-from quorate_office.roll.similarity import NAMESAKE_SUFFIX, are_similar
+from quorate_office.roll.similarity import (
+    MIN_RESEMBLANCE,
+    NAMESAKE_SUFFIX,
+    are_similar,
+    first_name,
+    may_be_relatives,
+)
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy, visual_form
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -31,6 +42,8 @@ MIN_TYPO_CHECK_LENGTH = 8
 """In a shorter name, a typo cannot be distinguished from a different name."""
 MAX_CANDIDATES = 5
 """Of the people who share one value with a doubtful line."""
+MAX_COMPARISONS = 50_000
+"""Beyond so many pairs of names, only a difference of one letter is found."""
 
 
 class Person(NamedTuple):
@@ -44,6 +57,16 @@ class Person(NamedTuple):
     is_listed: bool = False
     """Whether the code list has them."""
     has_code: bool = False
+    group: str = ""
+    """The present one, or the last of a removed voter."""
+
+
+class HalfMatch(NamedTuple):
+    """A line that may be `person`. It is taken for them if `is_assumed`, and is new otherwise."""
+
+    entry: Entry
+    person: Person
+    is_assumed: bool = False
 
 
 class Doubt(NamedTuple):
@@ -73,7 +96,7 @@ class Doubt(NamedTuple):
         others = ", ".join(quoted(each.display_name) for each in self.candidates)
         return note(
             line,
-            f"{quoted(name)} has the member number or the address of {others}, and is taken for "
+            f"{quoted(name)} agrees in part with {others}, and is taken for "
             "another person, with a code and a ballot of their own; if only the name has changed, "
             "keep the earlier voter instead, and correct the name with `quorate roll edit`",
         )
@@ -95,13 +118,15 @@ def assumed_same(entry: Entry, person: Person) -> Finding:
 def person_of(voter: Voter, letter: Letter | None) -> Person:
     """Combine a voter's entries on the roll and in the code list."""
     if letter is None:
-        return Person(voter.name, voter.display_name or voter.name, "", "", voter)
+        name = voter.display_name or voter.name
+        return Person(voter.name, name, "", "", voter, group=voter.group)
     return _listed(letter, letter.shown_as or voter.display_name or letter.name, voter)
 
 
 def _listed(letter: Letter, name: str, voter: Voter | None) -> Person:
     details = letter.name, name, letter.email, letter.member_number, voter
-    return Person(*details, is_listed=True, has_code=bool(letter.code))
+    group = (voter or letter).group
+    return Person(*details, is_listed=True, has_code=bool(letter.code), group=group)
 
 
 def known_people(roll: Iterable[Voter], letters: Iterable[Letter]) -> list[Person]:
@@ -124,6 +149,133 @@ def typo_variants(name: str) -> set[str]:
     if len(key) < MIN_TYPO_CHECK_LENGTH or any(map(str.isdecimal, key)):
         return {key}
     return {key, *(key[:place] + key[place + 1 :] for place in range(len(key)))}
+
+
+def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Finding]:
+    """Yield notes for new voters who may be on the roll under another name.
+
+    Args:
+        new: voters in the file who are not on the roll.
+        others: voters on the roll who are not in the file.
+    """
+    written = {each: e for e in new if others for each in typo_variants(e.display_name)}
+    reported = set[int]()
+    for voter in others if written else ():
+        former = voter.display_name or voter.name
+        close = (written[each] for each in typo_variants(former) if each in written)
+        entry = min(close, key=lambda each: each.line, default=None)  # a set has no order
+        if entry is not None and entry.line not in reported:
+            reported.add(entry.line)
+            message = Message(
+                f"{quoted(entry.display_name)} is new, and {quoted(former)} is on the roll "
+                "but not in the list; if they are one person, first correct the name "
+                "with `quorate roll edit`, or that person gets two ballots",
+                code="maybe-renamed",
+                name=entry.display_name,
+                other=former,
+            )
+            yield note(entry.line, message)
+
+
+def find_maybe_known(
+    new: Sequence[Entry],
+    absent: Sequence[Voter],
+    near_misses: Sequence[Finding],
+    people: Sequence[Person],
+) -> Iterator[Entry]:
+    """Yield the new voters whom nothing tells apart from an absent one.
+
+    In a list of the whole roll or a whole group, any name may have replaced a missing one, as after
+    a marriage, unless both have member numbers. A list of latecomers misses nearly everybody, so
+    there only a similar name counts.
+    """
+    similar = {finding.line for finding in near_misses}
+    sizes = Counter(each.group for each in people if each.voter)
+    missing = Counter(voter.group for voter in absent)
+    numbered = {each.login_id for each in people if absent and each.member_number}
+    unnumbered = {voter.group for voter in absent if voter.name not in numbered}
+    is_whole = 0 < len(absent) <= sizes.total() / 2
+    for entry in new:
+        has_gaps = is_whole or 0 < missing[entry.group] <= sizes[entry.group] / 2
+        is_distinct = entry.member_number and entry.group not in unnumbered
+        if entry.line in similar or (has_gaps and not is_distinct):
+            yield entry
+
+
+def _respelled(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[HalfMatch]:
+    """Yield the lines whose name is another spelling of a person's, and not a relative's."""
+    is_small = len(entries) * len(people) <= MAX_COMPARISONS
+    forms_of = _forms if is_small else typo_variants
+    named = defaultdict[str, list[Person]](list)
+    for person in people if entries else ():
+        for form in forms_of(person.display_name):
+            named[form].append(person)
+    for entry in entries if people else ():
+        forms = forms_of(entry.display_name)
+        if is_small:
+            forms = {c for f in forms for c in get_close_matches(f, named, cutoff=MIN_RESEMBLANCE)}
+        for each in (each for form in sorted(forms) for each in named.get(form, ())):
+            is_relative = may_be_relatives(entry.display_name, each.display_name)
+            if not is_relative and not _are_distinct(entry, each):
+                yield HalfMatch(entry, each)
+
+
+def _resurnamed(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[HalfMatch]:
+    """Yield the lines that have a person's first name, as after a marriage."""
+    named = defaultdict[str, list[Person]](list)
+    for person in people if entries else ():
+        named[first_name(person.display_name)].append(person)
+    named.pop("", None)
+    for entry in entries:
+        namesakes = named.get(first_name(entry.display_name), ())
+        found = (HalfMatch(entry, each) for each in namesakes if not _are_distinct(entry, each))
+        yield from islice(found, MAX_CANDIDATES)
+
+
+def _are_distinct(entry: Entry, person: Person) -> bool:
+    """Return whether both have member numbers, or have different addresses."""
+    has_moved = entry.email and leaves_address(person.email, entry.email)
+    return bool(has_moved or (entry.member_number and person.member_number))
+
+
+def _forms(name: str) -> set[str]:
+    """Return a name as written and with sorted words. Names with digits resemble no others."""
+    return set() if any(map(str.isdecimal, name)) else {name.casefold(), name_key(name)}
+
+
+def leaves_address(former: str, new: str) -> bool:
+    """Return whether a change of address leaves earlier mail, with its code, in another mailbox."""
+    return former.lower() not in ("", new.lower())
+
+
+def with_login_ids(
+    entries: Sequence[Entry], found: Mapping[int, Person], people: Sequence[Person]
+) -> Iterator[Entry]:
+    """Yield the entries with their login ids. `found` has the known people by index."""
+    # A name on the unsigned roll is not avoided: `_conflict` reports it.
+    unsigned = {each.login_id for each in people if each.voter and not each.voter.number}
+    unsigned.difference_update(person.login_id for person in found.values())
+    ids = LoginIds(
+        each.login_id
+        for each in (people if len(found) < len(entries) else ())
+        if each.login_id not in unsigned
+    )
+    for at, entry in enumerate(entries):
+        if (person := found.get(at)) is None:
+            yield entry.with_login_id(entry.name and ids.make(entry.name))
+            continue
+        # An export has login ids, and an older list may have nothing else. Neither undoes a
+        # correction.
+        is_bare = entry.number or not (entry.member_number or entry.email)
+        keeps = entry.name == tidy(person.display_name) or (
+            is_bare and entry.name == tidy(person.login_id)
+        )
+        name = person.display_name if keeps else entry.name
+        lost_zeros = entry.member_number == without_leading_zeros(person.member_number)
+        number = person.member_number if lost_zeros else entry.member_number
+        if (name, number) != (entry.name, entry.member_number):
+            entry = entry._replace(name=name, member_number=number)  # noqa: PLW2901
+        yield entry.with_login_id(person.login_id)
 
 
 class LoginIds:
@@ -179,6 +331,10 @@ class _Traits:
         return self._loose_name
 
     @property
+    def first_name(self) -> str:
+        return first_name(self._written)
+
+    @property
     def login_id(self) -> str:
         return tidy(self._of.name if isinstance(self._of, Entry) else self._of.login_id)
 
@@ -206,6 +362,7 @@ class Matcher:
         accounts: Mapping[int | str, str] | None = None,
     ) -> None:
         self._entries, self._people, accounts = entries, people, accounts or {}
+        self._accounts, self._answered = accounts, set[int]()
         lines = ((at, _Traits(e)) for at, e in enumerate(entries) if people and e.name)
         self.found: dict[int, Person] = {}
         """The person of each line that has one."""
@@ -344,6 +501,47 @@ class Matcher:
         for line, doubt in self.unanswered.items():
             yield line, doubt.finding
 
+    def half_matches(
+        self, identified: Sequence[Entry], unsure: Collection[int], voting: AbstractSet[str]
+    ) -> list[HalfMatch]:
+        """Return the lines that need an answer (rule 5), each with one person who it may be.
+
+        Args:
+            identified: the entries with their login ids and groups.
+            unsure: the line numbers from `find_maybe_known`.
+            voting: the groups that have something to vote on.
+        """
+        found = [
+            HalfMatch(identified[line], each, doubt.assumed is not None)
+            for line, doubt in self.unanswered.items()
+            for each in ([doubt.assumed] if doubt.assumed else doubt.candidates)
+        ]
+        settled = self.found.keys() | self._answered
+        new = {line: identified[line] for line in self._lines if line not in settled}
+        found += (HalfMatch(new[line], each) for line, each in self._beside_listed(new.keys()))
+        listed = {each.login_id for each in self.found.values()}
+        missing = [self._people[at] for at in self._left if self._people[at].login_id not in listed]
+        absent = [each for each in missing if each.voter and each.voter.number]
+        removed = [it for it in missing if not it.voter and it.group != sample_members.GROUP]
+        replacing = [entry for entry in new.values() if entry.line in unsure]
+        found += (*_respelled(replacing, absent), *_resurnamed(replacing, absent))
+        found += _respelled([*new.values()], removed)
+        by_line = dict[int, HalfMatch]()
+        for each in found:
+            if not voting.isdisjoint((each.entry.group, each.person.group)):
+                by_line.setdefault(each.entry.line, each)
+        return [by_line[line] for line in sorted(by_line)]
+
+    def _beside_listed(self, new: AbstractSet[int]) -> Iterator[tuple[int, Person]]:
+        """Yield the new lines that may repeat a person who has a line already."""
+        lines = {line: self._lines[line] for line in new}
+        for fields in (("number",), ("account",), ("loose_name",), ("email", "first_name")):
+            index = _index(lines, fields)
+            for person in self.found.values() if index else ():
+                traits = _Traits(person, self._accounts.get(person.login_id, ""))
+                for line in index.pop(tuple(getattr(traits, field) for field in fields), ()):
+                    yield line, person
+
     def _settle(self, answers: Mapping[int, str]) -> None:
         """Apply the answers, and then the assumptions. Nobody is given to two lines."""
         doubts = dict(self._find_doubts())
@@ -353,7 +551,9 @@ class Matcher:
             chosen = next((each for each in doubt.candidates if each.login_id == answer), None)
             if chosen and claims[answer] == 1:
                 self.found[line] = chosen
-            elif answer != "":
+            elif answer == "":
+                self._answered.add(line)
+            else:
                 assumed = (
                     None if doubt.assumed and claims[doubt.assumed.login_id] else doubt.assumed
                 )
@@ -366,7 +566,9 @@ class Matcher:
         voters = {at: each for at, each in self._left.items() if each.roll_number}
         removed = {at: each for at, each in self._left.items() if not self._people[at].voter}
         indexes = {"loose_name": _index(voters, ("loose_name",))}
-        indexes |= {field: _index(voters | removed, (field,)) for field in ("number", "email")}
+        for field in ("number", "email", "account"):
+            indexes[field] = _index(voters | removed, (field,))
+        sources = [*indexes.items(), ("loose_name", _index(removed, ("loose_name",)))]
         assumed = {
             line: self._people[found[0]]
             for name, (line, *others) in _index(self._lines, ("loose_name",)).items()
@@ -376,7 +578,7 @@ class Matcher:
         for line, traits in self._lines.items():
             candidates = {
                 at: self._people[at]
-                for field, index in indexes.items()
+                for field, index in sources
                 for at in islice(index.get((getattr(traits, field),), ()), MAX_CANDIDATES)
             }
             if candidates:

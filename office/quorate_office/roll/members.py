@@ -38,8 +38,8 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.directory import Member as Member  # noqa: PLC0414
 from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.electorates.upkeep import follow_roll, replacing_codes
-from quorate_office.roll.matching import Matcher, Person, person_of, typo_variants
-from quorate_office.roll.plan import DEFAULT_GROUP, Plan, leaves_address
+from quorate_office.roll.matching import Matcher, Person, leaves_address, person_of, typo_variants
+from quorate_office.roll.plan import DEFAULT_GROUP, Plan
 from quorate_office.roll.roll_copy import search_text
 from quorate_office.roll.shares.reading import parse_share
 from quorate_office.roll.shares.units import settled_unit

@@ -1,15 +1,14 @@
 """The import plan: the changes that make the roll match a file.
 
 `matching` finds the lines that are voters already. A voter who is not in the file stays on the
-roll, unless removal is requested. A corrected name changes only the display name. In a list that
-has nothing but names, a corrected typo looks like a new member, so the plan warns of near misses.
+roll, unless removal is requested. A corrected name changes only the display name.
 """
 
 import unicodedata
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
-from difflib import get_close_matches
 from functools import cache
 
 from quorate_client import LocalError
@@ -30,46 +29,21 @@ from quorate_office.roll.csv_import import Entries, Entry, without_leading_zeros
 from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.matching import (
     Doubt,
-    LoginIds,
+    HalfMatch,
     Matcher,
     Person,
     assumed_same,
+    find_maybe_known,
+    find_renamed,
     known_people,
-    person_of,
-    typo_variants,
+    leaves_address,
+    with_login_ids,
 )
-from quorate_office.roll.similarity import MIN_RESEMBLANCE, are_similar, may_be_relatives
-from quorate_proto.signing.confusables import name_key, tidy, visual_form
+from quorate_office.roll.similarity import are_similar
+from quorate_proto.signing.confusables import tidy, visual_form
 from quorate_proto.v1.roll_pb2 import Voter
 
 DEFAULT_GROUP = "members"
-MAX_COMPARISONS = 50_000
-
-
-def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Finding]:
-    """Yield notes for new voters who may be on the roll under another name.
-
-    Args:
-        new: voters in the file who are not on the roll.
-        others: voters on the roll who are not in the file.
-    """
-    written = {each: e for e in new if others for each in typo_variants(e.display_name)}
-    reported = set[int]()
-    for voter in others if written else ():
-        former = voter.display_name or voter.name
-        close = (written[each] for each in typo_variants(former) if each in written)
-        entry = min(close, key=lambda each: each.line, default=None)  # a set has no order
-        if entry is not None and entry.line not in reported:
-            reported.add(entry.line)
-            message = Message(
-                f"{quoted(entry.display_name)} is new, and {quoted(former)} is on the roll "
-                "but not in the list; if they are one person, first correct the name "
-                "with `quorate roll edit`, or that person gets two ballots",
-                code="maybe-renamed",
-                name=entry.display_name,
-                other=former,
-            )
-            yield note(entry.line, message)
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,6 +87,8 @@ class Plan:
     """The accounts to store, by login id."""
     other_account: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
     """Those of `known` with a new account, after the former one."""
+    half_matches: list[HalfMatch] = field(default_factory=list[HalfMatch])
+    """Lines that need the officer's answer, because an election or a meeting is unfinished."""
 
     def count(self, *, remove: bool) -> int:
         """Return the number of changes. With `remove`, the absent voters are among them."""
@@ -173,6 +149,7 @@ def compare(  # noqa: PLR0913 - the officer's choices
     replaced: Replaced | None = None,
     undo_corrections: bool = False,
     accounts: Mapping[int | str, str] | None = None,
+    voting: AbstractSet[str] = frozenset(),
 ) -> Plan:
     """Return the plan that makes the roll match the file.
 
@@ -187,6 +164,7 @@ def compare(  # noqa: PLR0913 - the officer's choices
         replaced: the values that were corrected by hand.
         undo_corrections: whether the file brings such values back.
         accounts: from `comparable_accounts`.
+        voting: the groups of the unfinished elections and meetings.
     """
     if group != sample_members.GROUP:  # no list of real members has the samples
         roll = [voter for voter in roll if voter.group != sample_members.GROUP]
@@ -202,7 +180,7 @@ def compare(  # noqa: PLR0913 - the officer's choices
     owners = _key_owners(roll) if any(entry.keys for entry in entries.voters) else {}
     plan.doubts.extend(matcher.unanswered.values())
     plan.findings.extend(doubts.values())
-    identified = _with_login_ids(entries.voters, matcher.found, people)
+    identified = with_login_ids(entries.voters, matcher.found, people)
     voters = list(_with_groups(identified, roll, tidy(group)))
     for at, person in matcher.found.items() if replaced else ():
         found = compare_corrections(entries.voters[at], voters[at], person, replaced)
@@ -233,10 +211,22 @@ def compare(  # noqa: PLR0913 - the officer's choices
     plan.left_out.extend(_left_out(entries.left_out, plan.absent, people, replaced))
     near_misses = list(find_renamed(plan.new, others))
     plan.findings.extend(near_misses)
-    plan.maybe_known.extend(_maybe_known(plan, near_misses, people, roll))
+    plan.maybe_known.extend(find_maybe_known(plan.new, plan.absent, near_misses, people))
+    if voting:
+        _add_half_matches(plan, matcher, voters, voting)
     plan.findings.extend(_similar_groups(voters, roll))
     plan.findings.sort(key=lambda finding: finding.line)
     return plan
+
+
+def _add_half_matches(
+    plan: Plan, matcher: Matcher, identified: Sequence[Entry], voting: AbstractSet[str]
+) -> None:
+    """Add the lines that need an answer. Only new names make a list one of latecomers."""
+    unsure = {entry.line for entry in plan.maybe_known}
+    plan.half_matches.extend(matcher.half_matches(identified, unsure if plan.known else (), voting))
+    new = (each.entry for each in plan.half_matches if not each.is_assumed)
+    plan.maybe_known.extend(entry for entry in new if entry.line not in unsure)
 
 
 def compare_accounts(
@@ -339,92 +329,6 @@ def _empty_cells(
                 value=used,
             )
             yield note(entry.line, message)
-
-
-def _maybe_known(
-    plan: Plan, near_misses: Sequence[Finding], people: Sequence[Person], roll: Sequence[Voter]
-) -> Iterator[Entry]:
-    """Yield the new voters whom nothing tells apart from an absent one.
-
-    In a list of the whole roll or a whole group, any name may have replaced a missing one, as after
-    a marriage, unless both have member numbers. A list of latecomers misses nearly everybody, so
-    there only a similar name counts.
-    """
-    similar = {finding.line for finding in near_misses}
-    sizes, missing = Counter(v.group for v in roll), Counter(v.group for v in plan.absent)
-    numbered = {each.login_id for each in people if plan.absent and each.member_number}
-    unnumbered = {voter.group for voter in plan.absent if voter.name not in numbered}
-    is_whole = 0 < len(plan.absent) <= len(roll) / 2
-    for entry in plan.new:
-        has_gaps = is_whole or 0 < missing[entry.group] <= sizes[entry.group] / 2
-        is_distinct = entry.member_number and entry.group not in unnumbered
-        if entry.line in similar or (has_gaps and not is_distinct):
-            yield entry
-
-
-def find_respelled(plan: Plan, letters: Iterable[Letter]) -> Iterator[Entry]:
-    """Yield those of `plan.maybe_known` whose name resembles an absent voter's.
-
-    Relatives, latecomers, and voters with different member numbers or addresses are different
-    people. Beyond MAX_COMPARISONS pairs of names, only a difference of one letter is found.
-    """
-    listed = {letter.name: letter for letter in letters}
-    is_small = len(plan.maybe_known) * len(plan.absent) <= MAX_COMPARISONS
-    forms_of = _forms if is_small else typo_variants
-    absent = defaultdict[str, list[Person]](list)
-    for voter in plan.absent if plan.known else ():
-        person = person_of(voter, listed.get(voter.name))
-        for form in forms_of(person.display_name):
-            absent[form].append(person)
-    for entry in plan.maybe_known:
-        forms = forms_of(entry.display_name)
-        if is_small:
-            forms = {c for f in forms for c in get_close_matches(f, absent, cutoff=MIN_RESEMBLANCE)}
-        if not all(_are_distinct(entry, each) for form in forms for each in absent.get(form, ())):
-            yield entry
-
-
-def _are_distinct(entry: Entry, person: Person) -> bool:
-    return (
-        bool(entry.member_number and person.member_number)
-        or bool(entry.email and leaves_address(person.email, entry.email))
-        or may_be_relatives(entry.display_name, person.display_name)
-    )
-
-
-def _forms(name: str) -> set[str]:
-    """Return a name as written and with sorted words. Names with digits resemble no others."""
-    return set() if any(map(str.isdecimal, name)) else {name.casefold(), name_key(name)}
-
-
-def _with_login_ids(
-    entries: Sequence[Entry], found: Mapping[int, Person], people: Sequence[Person]
-) -> Iterator[Entry]:
-    """Yield the entries with their login ids. `found` has the known people by index."""
-    # A name on the unsigned roll is not avoided: `_conflict` reports it.
-    unsigned = {each.login_id for each in people if each.voter and not each.voter.number}
-    unsigned.difference_update(person.login_id for person in found.values())
-    ids = LoginIds(
-        each.login_id
-        for each in (people if len(found) < len(entries) else ())
-        if each.login_id not in unsigned
-    )
-    for at, entry in enumerate(entries):
-        if (person := found.get(at)) is None:
-            yield entry.with_login_id(entry.name and ids.make(entry.name))
-            continue
-        # An export has login ids, and an older list may have nothing else. Neither undoes a
-        # correction.
-        is_bare = entry.number or not (entry.member_number or entry.email)
-        keeps = entry.name == tidy(person.display_name) or (
-            is_bare and entry.name == tidy(person.login_id)
-        )
-        name = person.display_name if keeps else entry.name
-        lost_zeros = entry.member_number == without_leading_zeros(person.member_number)
-        number = person.member_number if lost_zeros else entry.member_number
-        if (name, number) != (entry.name, entry.member_number):
-            entry = entry._replace(name=name, member_number=number)  # noqa: PLW2901
-        yield entry.with_login_id(person.login_id)
 
 
 def _with_groups(entries: Iterable[Entry], roll: Sequence[Voter], group: str) -> Iterator[Entry]:
@@ -547,11 +451,6 @@ def _compare_details(plan: Plan, person: Person, entry: Entry) -> bool:
     if person.is_listed and entry.member_number not in ("", person.member_number):
         plan.renumbered.append((person.member_number, entry))
     return plan.corrections > before
-
-
-def leaves_address(former: str, new: str) -> bool:
-    """Return whether a change of address leaves earlier mail, with its code, in another mailbox."""
-    return former.lower() not in ("", new.lower())
 
 
 def _compare_signed(plan: Plan, voter: Voter, entry: Entry) -> bool:

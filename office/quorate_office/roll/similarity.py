@@ -42,6 +42,12 @@ def may_be_relatives(one: str, other: str) -> bool:
     )
 
 
+def first_name(name: str) -> str:
+    """Return the first of several words, as it is compared. A name with digits has none."""
+    words = _words(name)
+    return words[0] if words[1:] and not any(map(str.isdecimal, "".join(words))) else ""
+
+
 def _words(name: str) -> list[str]:
     """Return a name's words without case and accents, beginning with the first name."""
     last, _, first = NAMESAKE_SUFFIX.sub("", name).partition(",")

@@ -363,6 +363,28 @@ def test_a_script_can_add_a_relative_during_an_election(terminal, others, relati
     assert relative in voters(terminal)
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("answer", ["edit", "new people"])
+def test_a_script_cannot_import_a_new_surname_during_an_election(terminal, answer):
+    put("ID,name\n101,Ann Alder\n102,Ben Birch\n")
+    imported(terminal)
+    lunch = ("lunch", "--group", "members", "--choice", "soup", "--for", "1h")
+    terminal.ask("election", "create", *lunch, *AS_ALICE)
+    put("ID,name\n101,Ann Zeller\n102,Ben Birch\n103,Cy Cedar\n")
+    before = Path("letters.csv").read_bytes(), voters(terminal)
+    assert "may be the voter 'Ann Alder'" in imported(terminal, "--dry-run")
+    for options in ((), ("--yes", "--remove-absent")):
+        assert "--new-people" in imported(terminal, *options, exit_code=6)
+    assert (Path("letters.csv").read_bytes(), voters(terminal)) == before
+    if answer == "edit":
+        terminal.ask("roll", "edit", "Ann Alder", "--name", "Ann Zeller", "--codes", "letters.csv")
+    imported(terminal, *["--new-people"] * (answer != "edit"))
+    assert ("Ann Zeller" in voters(terminal)) == (answer != "edit")
+    assert CodeList(Path("letters.csv"))["Ann Alder"].display_name == (
+        "Ann Zeller" if answer == "edit" else "Ann Alder"
+    )
+
+
 def test_a_list_whose_numbers_were_once_read_as_names_needs_no_codes_file(terminal):
     put("name\n1001\n")
     imported(terminal)

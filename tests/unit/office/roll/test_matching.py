@@ -126,6 +126,68 @@ def test_a_number_or_an_address_alone_passes_no_code_on_unless_the_officer_says_
     assert plan_of(line, letters, answers={2: ""}).doubts == []
 
 
+OTHERS = ";8,Ben Birch,;9,Cy Cedar,"
+
+
+def half_matches(before, after, voting=("members",), **options):
+    plan = plan_of(after + OTHERS, imported(before + OTHERS), voting=set(voting), **options)
+    return [(each.entry.display_name, each.person.login_id) for each in plan.half_matches]
+
+
+@pytest.mark.parametrize("removed", [(), ["Ann Alder"]])
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("1,Ann Alder,", "1,Ann Zeller,"),
+        ("1,Ann Alder,a@x.org", "1,Zoe Young,z@x.org"),
+        (",Ann Alder,a@x.org", ",Ann Zeller,a@x.org"),
+        ("1,Ann Alder,a@x.org", "2,Ann Zeller,a@x.org"),
+        ("1,Ann Alder,", "2,Ann Alder,"),
+        (",Ann Alder,", ",Ann Adler,"),
+    ],
+)
+def test_a_half_match_needs_an_answer_while_somebody_can_vote(before, after, removed):
+    assert half_matches(before, after, removed=removed) == [(after.split(",")[1], "Ann Alder")]
+    assert half_matches(before, after, removed=removed, voting=["staff"]) == []
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        (",Ann Alder,", ",Ann Zeller,"),
+        ("1,Ann Alder,", "1,Ann Alder,;1,Ann Zeller,"),
+        ("1,Ann Alder,", "1,Ann Alder,;2,Ann Alder,"),
+        (",Ann Alder,a@x.org", ",Ann Alder,a@x.org;,Ann Zeller,a@x.org"),
+    ],
+)
+def test_so_does_a_new_surname_alone_and_a_second_line(before, after):
+    assert half_matches(before, after) == [(after.split(",")[-2], "Ann Alder")]
+
+
+def test_so_does_an_account():
+    accounts = {2: "aa1", "Ann Alder": "aa1"}
+    assert half_matches(",Ann Alder,", ",Zoe Young,", accounts=accounts)
+
+
+@pytest.mark.parametrize("voting", ["members", "staff"])
+def test_a_half_match_counts_if_either_of_the_two_can_vote(voting):
+    assert half_matches("1,Ann Alder,", "1,Ann Zeller,", [voting], group="staff")
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "answers"),
+    [
+        ("1,Ann Alder,a@x.org", "1,Ann Zeller,a@x.org", {}),
+        ("1,Ann Alder,", "2,Ann Zeller,", {}),
+        (",Ann Alder,a@x.org", ",Ann Alder,a@x.org;,Tom Alder,a@x.org", {}),
+        ("1,Ann Alder,", "1,Ann Zeller,", {2: ""}),
+        ("1,Ann Alder,", "1,Ann Zeller,", {2: "Ann Alder"}),
+    ],
+)
+def test_clear_and_answered_lines_need_no_answer(before, after, answers):
+    assert half_matches(before, after, answers=answers) == []
+
+
 def test_two_lines_cannot_be_answered_with_one_person() -> None:
     letters = imported(",Ann,f@x.org;,Bob,f@x.org")
     plan = plan_of(",Anne,f@x.org;,Rob,f@x.org", letters, answers={2: "Ann", 3: "Ann"})
