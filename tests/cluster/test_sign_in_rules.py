@@ -96,6 +96,12 @@ def test_an_address_that_changes_hands_takes_no_ballot_along(office):
     assert office.attempt("successor").login == "Ada"
 
 
+def test_hidden_addresses_do_not_mean_that_somebody_is_not_on_the_list(office):
+    hidden = office.identity("shy")._replace(addresses=(), hides_addresses=True)
+    assert office.gets(hidden) == office.attempt("shy").reason == Reason.NO_ADDRESSES
+    sign_in.dismiss_attempts(office.codes, [hidden.id])
+
+
 def test_an_account_on_the_list_goes_before_the_address(office):
     set_account(office.codes, "Ben", "BB1")
     assert office.gets("ben") == Reason.UNLISTED

@@ -34,7 +34,11 @@ class _Handler(BaseHTTPRequestHandler):
                 parts.path, fields, self.headers["Authorization"] or ""
             )
         written = b"" if status == 302 else json.dumps(content).encode()
-        self.send_response(status)
+        self.send_response_only(status)
+        date_s, age_s = provider.dates.get(parts.path, (0, 0))
+        self.send_header("Date", self.date_time_string(time.time() + date_s))
+        if age_s:
+            self.send_header("Age", str(age_s))
         self.send_header(
             *(("Location", content) if status == 302 else ("Content-Type", "application/json"))
         )
@@ -60,6 +64,7 @@ class _Server:
             f"{'https://localhost' if tls else 'http://127.0.0.1'}:{self._server.server_port}"
         )
         self.requests, self.is_down, self.asked = Counter(), False, {}
+        self.dates = {}  # by path: the seconds that its Date is ahead, and its Age
         self._codes, self._tokens = {}, {}
 
     def __enter__(self):
@@ -108,6 +113,7 @@ class StandIn(_Server):
         self.claims, self.userinfo = {}, {}
         self.metadata = {"code_challenge_methods_supported": ["S256"]}
         self.forge, self.last_token, self.takes_basic = None, "", True
+        self.needs_client_id = False
         self.rotate()
 
     def rotate(self, kind="EC"):
@@ -144,6 +150,10 @@ class StandIn(_Server):
 
     def _token(self, fields, authorization):
         client = [fields.get("client_id"), fields.get("client_secret")]
+        if authorization and "client_id" in fields:  # as Okta
+            return 401, {"error": "invalid_request"}
+        if self.needs_client_id and "client_id" not in fields:
+            return 400, {"error": "invalid_request", "error_description": "no client_id"}
         if authorization and self.takes_basic:
             client = [*map(unquote, b64decode(authorization.split()[1]).decode().split(":"))]
         if client != [CLIENT, SECRET]:
@@ -165,6 +175,7 @@ class GitHubStandIn(_Server):
         super().__init__(tls)
         self.user = {"id": 7, "login": "ada", "name": "Ada Lovelace"}
         self.emails = [{"email": "ada@example.org", "verified": True, "primary": True}]
+        self.forbidden = {}  # the message of a 403, by path
 
     def provider(self, **changes):
         client = {"client_id": CLIENT, "client_secret": SECRET}
@@ -176,6 +187,8 @@ class GitHubStandIn(_Server):
         return dict(self.user), list(self.emails)
 
     def answer(self, path, fields, authorization):
+        if path in self.forbidden:
+            return 403, {"message": self.forbidden[path]}
         if path == "/login/oauth/authorize":
             return self._authorize(fields)
         if path == "/login/oauth/access_token":

@@ -132,6 +132,15 @@ def unverified() -> SignInError:
     return SignInError(Cause.CLAIM, Message(text, code="sign-in-claim-unverified"))
 
 
+def addresses_hidden() -> SignInError:
+    """Return the error for GitHub's refusal to list an account's addresses."""
+    text = (
+        "GitHub refuses to show e-mail addresses; register an OAuth app, or let your GitHub App "
+        "read the account permission Email addresses"
+    )
+    return SignInError(Cause.CLAIM, Message(text, code="sign-in-addresses-hidden"))
+
+
 def invalid_token(reason: str) -> SignInError:
     """Return the error for a token that fails a check."""
     text = f"the provider's token is not valid ({reason}); check the client's settings there"

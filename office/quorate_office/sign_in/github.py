@@ -41,14 +41,11 @@ class GitHub(RelyingParty):
     def _identify(self, flow: Flow, query: Mapping[str, str]) -> Identity:
         answer = self._redeem(flow, query["code"])
         self._require_tokens(answer)
-        ca, token = self.provider.ca, bearer(answer)
-        found = request(f"{self._api}/user", ca, authorization=token)
+        found = self._get("/user", token := bearer(answer))
         user = found.fields if found.is_ok else {}
         if type(number := user.get("id")) is not int or not claim_text(number):
             raise errors.invalid_token(reason=f"user, HTTP {found.status}")
-        listed = request(
-            f"{self._api}/user/emails?per_page={MAX_ADDRESSES}", ca, authorization=token
-        )
+        listed = self._get(f"/user/emails?per_page={MAX_ADDRESSES}", token)
         verified = [
             claim_text(each.get("email"))
             for each in (listed.content[:MAX_ADDRESSES] if isinstance(listed.content, list) else ())
@@ -62,7 +59,15 @@ class GitHub(RelyingParty):
             addresses=tuple(filter(None, verified)),
             is_verified=True,
             name=claim_text(user.get("name")),
+            hides_addresses=not listed.is_ok,  # from a GitHub App that lacks the permission
         )
+
+    def _get(self, path: str, token: str) -> Answer:
+        """Ask the API, whose 403 may also mean "too many requests"."""
+        answer = request(self._api + path, self.provider.ca, authorization=token)
+        if not answer.is_ok and "rate limit" in str(answer.fields.get("message")).lower():
+            raise errors.down(host=urlsplit(self._api).netloc, reason="rate limit")
+        return answer
 
     def _redeem(self, flow: Flow, code: str) -> Answer:
         provider = self.provider

@@ -13,6 +13,7 @@ class Identity(NamedTuple):
         accounts: what the member list's column of accounts may have for it.
         is_verified: whether `addresses` may be matched.
         claims: the names of the claims that an officer could choose instead.
+        hides_addresses: the provider has refused to list them.
     """
 
     issuer: str
@@ -22,6 +23,7 @@ class Identity(NamedTuple):
     is_verified: bool = False
     name: str = ""
     claims: tuple[str, ...] = ()
+    hides_addresses: bool = False
 
     @property
     def shown(self) -> str:

@@ -94,9 +94,10 @@ class OpenIdConnect(RelyingParty):
         """Check the issuer, the keys, the clock and the secret."""
         ahead_s = self._metadata.get(0).clock_ahead_s
         self._keys.get(0)
-        if abs(ahead_s) > LEEWAY_S:
-            raise errors.clocks_differ(seconds=round(abs(ahead_s)))
-        if refuses_client(self._redeem(Flow.begin("", ""), token_urlsafe(24))):
+        answer = self._redeem(Flow.begin("", ""), token_urlsafe(24))  # no cache answers this
+        if (off_s := max(abs(ahead_s), abs(answer.clock_ahead_s))) > LEEWAY_S:
+            raise errors.clocks_differ(seconds=round(off_s))
+        if refuses_client(answer):
             raise errors.wrong_secret()
 
     def _takes_pkce(self) -> bool:
@@ -140,7 +141,7 @@ class OpenIdConnect(RelyingParty):
 
     def _is_verified(self, claims: Claims) -> bool:
         stated = claims.get("email_verified", self.provider.trusts_addresses)
-        return stated is True or stated == "true"
+        return stated is True or stated == "true" or self.provider.trusts_unverified
 
     # ------------------------------------------------------------------ requests
 
@@ -190,12 +191,19 @@ class OpenIdConnect(RelyingParty):
                 return request(
                     url, provider.ca, form=form | {"client_secret": provider.client_secret}
                 )
-            return request(url, provider.ca, form=form, authorization=basic)
+            rest = {name: it for name, it in form.items() if name != "client_id"}  # Okta refuses it
+            return request(url, provider.ca, form=rest, authorization=basic)
+
+        def is_refused(answer: Answer) -> bool:
+            return refuses_client(answer) or answer.fields.get("error") == "invalid_request"
 
         posts = self._posts_secret
-        if refuses_client(answer := send(posts=posts)):
-            answer = send(posts=not posts)
-            self._posts_secret = posts if refuses_client(answer) else not posts
+        if is_refused(answer := send(posts=posts)):
+            other = send(posts=not posts)
+            self._posts_secret = posts if is_refused(other) else not posts
+            # A provider that minds something else than the client does not refuse the secret.
+            is_about_client = refuses_client(answer) or "client" in str(answer.content).lower()
+            answer = other if is_about_client or not is_refused(other) else answer
         return answer
 
     def _userinfo(self, subject: str, authorization: str) -> Claims:

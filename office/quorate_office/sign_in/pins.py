@@ -33,6 +33,8 @@ class Reason(StrEnum):
     """Why an account gets no ballot."""
 
     UNLISTED = auto()
+    NO_ADDRESSES = auto()
+    """Its name is not on the list, and the provider has refused to show its addresses."""
     SHARED = auto()
     TAKEN = auto()
     """The matching member has another account, or the account another member."""
@@ -83,7 +85,8 @@ def find_member(codes: CodeList, identity: Identity, counts: Callable[[str], boo
         return Match(own.login, pin=own)
     logins = _listed(codes, identity, counts)
     if len(logins) != 1:
-        return Match(own.login if own else "", Reason.SHARED if logins else Reason.UNLISTED)
+        unmatched = Reason.NO_ADDRESSES if identity.hides_addresses else Reason.UNLISTED
+        return Match(own.login if own else "", Reason.SHARED if logins else unmatched)
     login = logins[0]
     other = pin_of_login(codes, identity.issuer, login)
     if other and other != own and _is_valid(codes, other):

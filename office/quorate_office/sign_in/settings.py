@@ -54,6 +54,7 @@ class Provider:
         claim: what the member list's accounts are. Empty for the provider's usual one.
         ca: the PEM certificate of a private CA, which then replaces the system's.
         trusts_addresses: an address counts as verified if the provider does not say.
+        trusts_unverified: every address does, even if the provider says that it is not.
         fresh_login: the provider must ask for the password again.
     """
 
@@ -65,6 +66,7 @@ class Provider:
     claim: str = ""
     ca: str = field(default="", repr=False)
     trusts_addresses: bool = False
+    trusts_unverified: bool = False
     fresh_login: bool = True
 
     @property

@@ -21,11 +21,12 @@ _HEADERS = {"Accept": "application/json", "User-Agent": "Quorate"}
 
 
 class Answer(NamedTuple):
-    """A response. `content` is its JSON, or None. `date` is its header of that name."""
+    """A response. `content` is its JSON, or None. `date` and `age` are its headers."""
 
     status: int
     content: Any
     date: str
+    age: str = ""
 
     @property
     def fields(self) -> dict[str, Any]:
@@ -39,9 +40,13 @@ class Answer(NamedTuple):
 
     @property
     def clock_ahead_s(self) -> float:
-        """How far the provider's clock is ahead of ours; 0 if it does not say."""
+        """How far the provider's clock is at least ahead of ours; 0 if it does not say.
+
+        A cache adds `Age`. It may keep the first `Date`, as Google's does, or write its own.
+        """
         with suppress(ValueError, OverflowError):
-            return parsedate_to_datetime(self.date).timestamp() - time.time()
+            ahead_s = parsedate_to_datetime(self.date).timestamp() - time.time()
+            return max(ahead_s, min(0.0, ahead_s + int(self.age or 0)))
         return 0.0
 
 
@@ -80,7 +85,7 @@ def request(
         parsed = json.loads(content)
     except (ValueError, RecursionError):
         parsed = None
-    return Answer(status, parsed, response.getheader("Date", ""))
+    return Answer(status, parsed, response.getheader("Date", ""), response.getheader("Age", ""))
 
 
 def _read(response: HTTPResponse, deadline: float) -> bytes:

@@ -190,6 +190,45 @@ def test_the_check_names_what_is_wrong(uni, monkeypatch):
     assert failure(check, uni.provider())[0] == Cause.CLOCK
 
 
+def test_a_cached_configuration_is_no_wrong_clock(uni):
+    for date_s in (-900, 0):  # some caches keep the first Date, and some write their own
+        uni.dates = {DISCOVERY_PATH: (date_s, 900)}
+        sign_in.check_provider(uni.provider())
+    for dates in (
+        {DISCOVERY_PATH: (-900, 600)},
+        {DISCOVERY_PATH: (-900, 900), "/token": (-300, 0)},
+    ):
+        uni.dates = dates
+        assert failure(sign_in.check_provider, uni.provider())[0] == Cause.CLOCK
+
+
+def test_the_client_is_named_once_in_the_header_or_else_in_the_form(uni):
+    assert identify(uni.provider()).subject == "1"
+    assert uni.requests["/token"] == 1
+    uni.needs_client_id = True
+    assert identify(uni.provider()).subject == "1"
+    assert failure(sign_in.check_provider, uni.provider(client_secret="other"))[0] == Cause.SECRET
+
+
+def test_an_address_that_is_marked_unverified_needs_a_choice_of_its_own(uni, tmp_path):
+    uni.user["email_verified"] = False
+    sign_in.save_provider(tmp_path, uni.provider(trusts_addresses=True))
+    assert not identify(sign_in.load_provider(tmp_path)).is_verified
+    sign_in.save_provider(tmp_path, uni.provider(trusts_unverified=True))
+    assert identify(sign_in.load_provider(tmp_path)).is_verified
+
+
+def test_github_that_forbids_a_request_is_named_as_the_cause():
+    with GitHubStandIn() as github:
+        github.forbidden = {"/api/v3/user/emails": "Resource not accessible by integration"}
+        found = identify(github.provider())
+        assert (found.accounts, found.hides_addresses) == (("ada", "7"), True)
+        assert claim_problem(github.provider(), found).code == "sign-in-addresses-hidden"
+        for path in ("/api/v3/user", "/api/v3/user/emails"):
+            github.forbidden = {path: "API rate limit exceeded for user ID 7."}
+            assert failure(identify, github.provider()) == (Cause.DOWN, "rate limit")
+
+
 def test_a_private_ca_must_be_entered(tmp_path):
     write_certificate(tmp_path, ["localhost"])
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

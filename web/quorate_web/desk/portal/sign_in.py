@@ -37,7 +37,7 @@ MAX_FLOWS = 5
 """In one browser. A further one ends the oldest."""
 _STATUS = {
     **dict.fromkeys(("expired", Cause.CODE, Cause.DENIED, Cause.STALE_LOGIN), 400),
-    **dict.fromkeys(("unlisted", "shared", "taken", "not_entitled"), 403),
+    **dict.fromkeys(("unlisted", "no_addresses", "shared", "taken", "not_entitled"), 403),
     **dict.fromkeys(("on_paper", "own_keys", "no_code", "over"), 409),
     **dict.fromkeys(("busy", Cause.DOWN), 503),
     "off": 404,

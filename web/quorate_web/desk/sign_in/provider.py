@@ -51,6 +51,7 @@ def _as_fields(provider: Provider) -> FormFields:
         "claim": provider.claim,
         "ca": provider.ca,
         "trusts_addresses": "yes" * provider.trusts_addresses,
+        "trusts_unverified": "yes" * provider.trusts_unverified,
         "keeps_login": "" if provider.fresh_login else "yes",
     }
     return {name: [value] for name, value in fields.items()}
@@ -124,6 +125,7 @@ def _read_provider(filled: FormFields, secret: str) -> Provider:
         claim="" if key == "github" else value("claim"),
         ca=value("ca"),
         trusts_addresses=key == "oidc" and bool(value("trusts_addresses")),
+        trusts_unverified=key == "oidc" and bool(value("trusts_unverified")),
         fresh_login=not value("keeps_login"),
     )
 

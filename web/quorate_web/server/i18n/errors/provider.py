@@ -51,6 +51,11 @@ TEXTS = {
         "Verify it there, or choose a claim for a column of accounts. If members cannot change "
         "their addresses there, let the desk trust them under “More settings”."
     ),
+    "sign-in-addresses-hidden": lazy(
+        "GitHub refuses to show e-mail addresses, so only members with an account on the member "
+        "list can sign in. Register an OAuth app, or let your GitHub App read the account "
+        "permission “Email addresses”."
+    ),
     "sign-in-token": lazy(
         "The provider's token is not valid (%(reason)s). Check the client's settings there."
     ),
