@@ -34,6 +34,8 @@ class DataFormat(enum.IntEnum):
 
     Also the officers' replicated store, signed electorates, and elections for members only.
     """
+    HANDS_AGAIN = 7
+    """An annulled show of hands can be entered again after the end of its meeting."""
 
 
 LATEST_FORMAT = int(max(DataFormat))
@@ -48,6 +50,10 @@ NEEDS_FORMAT_6 = (
     "format 6, which the cluster enables once every node runs version 0.4 or newer; finish the "
     "upgrade and try again"
 )
+NEEDS_FORMAT_7 = (
+    "this needs data format 7, which the cluster enables once every node runs version 0.5 or "
+    "newer; finish the upgrade and try again"
+)
 STORE_NEEDS_FORMAT_6 = (
     "sharing a desk needs data format 6, which the cluster enables once every node runs version "
     "0.4 or newer; finish the upgrade and try again"
@@ -56,4 +62,6 @@ STORE_NEEDS_FORMAT_6 = (
 
 def upgrade_advice(needed: int) -> str:
     """Return why a cluster that has not enabled this format refuses an action."""
+    if needed >= DataFormat.HANDS_AGAIN:
+        return NEEDS_FORMAT_7
     return NEEDS_FORMAT_6 if needed >= DataFormat.SEALED_V4 else NEEDS_FORMAT_5
