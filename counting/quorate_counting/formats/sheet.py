@@ -37,7 +37,7 @@ from quorate_counting.formats.sheet_answers import (
     NamedAnswers,
     UnreadableError,
 )
-from quorate_counting.formats.sheet_cells import NO_MARK, SPOILT, CellReader, Marks
+from quorate_counting.formats.sheet_cells import CHOSEN, NO_MARK, SPOILT, CellReader, Marks
 from quorate_counting.formats.sheet_layout import (
     Column,
     Layout,
@@ -92,6 +92,13 @@ _SURVEY_TOOLS = {
     "SurveyMonkey": {"respondentid", "collectorid"},
     "Qualtrics": {"responseid", "recordeddate", "distributionchannel"},
 }
+_SUBMITTED = re.compile(
+    r"(?:date|time)?submitted(?:at|on|date|time)?|submitdate|submission(?:date|time)|finished"
+    r"|completed?(?:at|on)?|completiontime|datumabgeschickt|abgeschickt|abgeschlossen"
+)
+"""Headings of the column in which a survey says whether, or when, a row was submitted."""
+_STATUS = re.compile(r"(?:response|completion|survey|submission)?status")
+_UNFINISHED = {"partial", "incomplete", "unfinished", "in progress", "started", "draft"}
 _SEATS = re.compile(r"\b(?:seats|vacancies|sitze)[:=]? ([0-9]{1,3})\b|\b([0-9]{1,3}) seats\b")
 
 
@@ -182,6 +189,7 @@ class _SheetReader:
             content.ambiguous_weight = _ambiguous_weight(layout.weight)
         content.warnings += self._check_stated_totals(layout, ballots, content.weighted)
         content.warnings += self._repeated_identifiers(layout.identifiers, ballots)
+        content.warnings += self._unsubmitted_rows(layout)
         if self._table.hides_rows:
             content.warnings.append("the workbook has hidden rows, which are read like the others")
         return content
@@ -442,6 +450,20 @@ class _SheetReader:
                     f"the column adds up to {found}; check that the file is complete"
                 )
                 return
+
+    def _unsubmitted_rows(self, layout: Layout) -> Iterator[str]:
+        """Warn of the rows that a survey exports although their voters never sent them."""
+        for column in layout.left_out:
+            signs = _UNFINISHED if _STATUS.fullmatch(column.key) else set[str]()
+            if _SUBMITTED.fullmatch(column.key) and column.cells:
+                signs = _UNFINISHED | {"", "0", "n/a", *(it for it in CHOSEN if not CHOSEN[it])}
+            if signs and (
+                lines := [r.line for r in self._rows if fold(r.text([column.at])) in signs]
+            ):
+                yield (
+                    f"{name_lines(lines)}: by the column {excerpt(column.title)}, the response was "
+                    "never submitted, but it is counted; delete such rows unless they are votes"
+                )
 
     def _repeated_identifiers(
         self, columns: Sequence[Column], ballots: Sequence[list[str]]

@@ -57,6 +57,7 @@ _IDENTIFIER = re.compile(
 _TIME = re.compile(
     r"timestamp|zeitstempel|(?:start|completion|lastmodified|vote|end)time|startzeit"
     r"|fertigstellungszeit|zeitpunktderletztenänderung|(?:date)?submitted(?:at|on)?"
+    r"|submitdate|datumabgeschickt"
 )
 _BOOKKEEPING = re.compile(
     r"precinct(?:id|name|portion)?|pollid|ballot(?:style|type)|overvoterank|hasduplicaterank"
@@ -592,6 +593,12 @@ class LayoutFinder:
 def is_identifier(heading: str) -> bool:
     """Return whether a heading is usual for the numbers of ballots or voters."""
     return heading in ("#", "No.") or _IDENTIFIER.fullmatch(heading_key(heading)) is not None
+
+
+def is_bookkeeping(heading: str) -> bool:
+    """Return whether a heading is usual for a ballot's number, its time or its place."""
+    key = heading_key(heading)
+    return is_identifier(heading) or any(each.fullmatch(key) for each in (_TIME, _BOOKKEEPING))
 
 
 def _unlikely_names(columns: Sequence[Column]) -> set[Column]:

@@ -101,3 +101,21 @@ def test_yes_and_no_as_candidates_get_a_warning() -> None:
     [warning] = read(votes, CountOptions("plurality")).warnings
     assert "--method motion" in warning
     assert not read(votes, CountOptions("motion")).warnings
+
+
+@pytest.mark.parametrize(
+    ("heading", "sent", "unsent"),
+    [
+        ("Date submitted", "2026-05-01 10:00", ""),
+        ("submitdate", "2026-05-01 10:00", ""),
+        ("Status", "Complete", "Partial"),
+        ("Finished", "True", "False"),
+    ],
+)
+def test_a_survey_row_that_was_never_submitted_is_named(heading, sent, unsent) -> None:
+    def warnings(*states):
+        rows = "".join(f"{at},{state},5,0\n" for at, state in enumerate(states, 1))
+        return " ".join(read(f"Response ID,{heading},A,B\n{rows}".encode(), SCORE).warnings)
+
+    assert "line 3: by the column" in warnings(sent, unsent, sent)
+    assert "never submitted" not in warnings(sent, sent, sent)
