@@ -188,16 +188,14 @@ def test_a_sheet_has_names_numbers_or_a_column_for_each_choice(client):
     poll = club.mark_and_close(client, "sheet", ADA, BEN)
 
     def read(text):
-        return [
-            (each.vote, each.ballots) for each in sheet.read_sheet(poll, text.encode(), "a.csv")
-        ]
+        return [it[:2] for it in sheet.read_sheet(poll, text.encode(), "a.csv").papers]
 
     wanted = [(b"[[0,2],[[2],[0]],[5,-1],[2,0]]", 1), (b"[0,[],[],[]]", 1)]
     assert read("board,chair,trip,cook\n1 3,2 - 1,5 -,3 1\n/,,-,blank\n") == wanted
     assert read('Board,Chair,Trip,Cook\n"cy; Ann",Flo > Dan,5 -,3 1\nspoilt,,,\n') == wanted
     header = ["No.", "Ann", "Bo", "Cy", "chair: Dan", "Eve", "Flo", "Lake", "Hills", "Hal", "Ida"]
     rows = [["Papers"], header, [1, "x", "", 1, 2, "", 1, 5, "", "good", "Poor"], [2, "spoilt"]]
-    assert [it[:2] for it in sheet.read_sheet(poll, xlsx({"a": rows}), "a.xlsx")] == wanted
+    assert [it[:2] for it in sheet.read_sheet(poll, xlsx({"a": rows}), "a.xlsx").papers] == wanted
     for text, problem in {
         "board,chair,trip\n1,,\n": "line 1: cook needs",
         "board,chair,trip,cook,name\n1,,,,Ada\n": "must have no names",

@@ -55,7 +55,7 @@ _ANSWERS = {
     ActionOutcome.HAS_OWN_KEYS: "NO PAPER: {name} has keys of their own, and can vote only online",
     ActionOutcome.NOT_ENTITLED: "NO PAPER: {name} has no ballot in this vote",
 }
-_MEASURES = {"choosing": "votes", "ranking": "first places", "scoring": "sum of the numbers"}
+_MEASURES = {"choosing": "votes", "ranking": "first places", "scoring": "points"}
 
 
 @app.command()
@@ -215,7 +215,8 @@ def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
             raise poll.refusal()
         if file:
             content = read_file_or_pipe(file, sheet.MAX_FILE_BYTES)
-            papers = sheet.read_sheet(poll, content, str(file), sheet_name)
+            papers, warnings = sheet.read_sheet(poll, content, str(file), sheet_name, missing)
+            console.warn(*(f"{file}: {each}" for each in warnings))
         else:
             papers = list(_read_totals(poll, totals or ()))
         summary = counting.summarize(poll, papers)
@@ -304,10 +305,14 @@ def _summary_lines(poll: Poll, summary: counting.Summary) -> Iterator[str]:
     for each in summary.totals if summary.stack else ():
         question = each.question
         rows = [*zip(question.choices, each.votes, strict=True)]
-        rows += [("(blank)", each.blank), ("(spoilt)", each.spoilt)]
-        columns = question.id, _MEASURES[question.kind]
-        cells = [(label, f"{count:,}") for label, count in rows]
-        yield from (*console.format_table(columns, cells, numbers=columns[1:]), "")
+        others = [("(blank)", (each.blank,)), ("(spoilt)", (each.spoilt,))]
+        columns = question.id, *(question.grades or [_MEASURES[question.kind]])
+        rows += [] if question.grades else others
+        cells = [(label, *(f"{count:,}" for count in counts)) for label, counts in rows]
+        yield from console.format_table(columns, cells, numbers=columns[1:])
+        if question.grades:
+            yield f"blank: {each.blank:,}, spoilt: {each.spoilt:,}"
+        yield ""
     if len(summary.lines) > 1:
         labels = "share" if poll.unit else "weight", "marks", "papers"
         lines = [

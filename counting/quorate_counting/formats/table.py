@@ -27,6 +27,7 @@ SPREADSHEET_ERROR = re.compile(r"#N/?[ADV]|#[^\sa-z]+[!?]|Err:\d+|=\S+")
 """What a spreadsheet leaves in a cell, in several languages: #N/A, #NV, #REF!, #NAME?, =A1&B1."""
 
 _SEPARATORS = "\t;,|"
+_NO_SEPARATOR = "\x1f"
 _SEPARATOR_LINE = re.compile(r'"?sep=(.)"?[ ,;\t]*(?:\r\n?|\n)', re.IGNORECASE)  # Excel's
 _SAMPLE_CHARS, _SAMPLE_LINES = 1 << 20, 200
 _MAX_SHARED_ROWS = 50_000
@@ -93,23 +94,24 @@ class Table:
     hides_rows: bool = False
 
 
-def read_tables(
+def read_tables(  # noqa: PLR0913 - the file, and how to read it
     data: bytes,
     encoding: str | None = None,
     sheet: str = "",
     *,
     limits: TableLimits = LIMITS,
     leading_zeros: bool = True,
+    one_column: bool = False,
 ) -> list[Table]:
     """Return the one table of a CSV file, or a workbook's sheets that are not empty.
 
     With `sheet`, return only the sheet of that name. With `leading_zeros`, an integer keeps the
-    zeros that its format shows. Raises InputError.
+    zeros that its format shows. With `one_column`, a line of CSV is one cell. Raises InputError.
     """
     if not is_workbook(data):
         if sheet:
             raise InputError("sheet", "it is not a workbook, so it has no sheets; omit --sheet")
-        return [_read_csv(*as_utf8(data, encoding), limits)]
+        return [_read_csv(*as_utf8(data, encoding), limits, one_column=one_column)]
     book = read_workbook(data, limits, leading_zeros=leading_zeros)
     tables = list[Table]()
     for name, rows in book.sheets:
@@ -165,14 +167,16 @@ def stated_count(row: Row) -> int | None:
     return int(found[1] or found[2] or found[3]) if found else None
 
 
-def _read_csv(utf8: bytes, guessed_encoding: str, limits: TableLimits) -> Table:
+def _read_csv(
+    utf8: bytes, guessed_encoding: str, limits: TableLimits, *, one_column: bool
+) -> Table:
     refuse_other_formats(utf8)
     if b"\0" in utf8:
         line = utf8.count(b"\n", 0, utf8.index(b"\0")) + 1
         raise InputError("format", "not a text file; save it as CSV", line)
     text = unicodedata.normalize("NFC", utf8.decode())
     declared = _SEPARATOR_LINE.match(text)
-    separator = declared[1] if declared else _guess_separator(text)
+    separator = _NO_SEPARATOR if one_column else declared[1] if declared else _guess_separator(text)
     if max(text.count("\n"), text.count("\r")) > limits.lines:
         raise InputError("size", f"more than {limits.lines:,} lines; is it the right file?")
     if text.count(separator) > limits.cells:

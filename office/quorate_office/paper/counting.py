@@ -66,11 +66,12 @@ class Line(NamedTuple):
 class Totals(NamedTuple):
     """What the papers say on one question, by heads.
 
-    `votes` has for each choice its marks, its first places, or the sum of its scores or grades.
+    `votes` has for each choice its marks, its first places or its points. With grades, it has how
+    often the choice got each.
     """
 
     question: Question
-    votes: tuple[int, ...]
+    votes: tuple[tuple[int, ...], ...]
     blank: int
     spoilt: int
 
@@ -228,7 +229,9 @@ def summarize(poll: Poll, papers: Sequence[Papers] | None = None) -> Summary:
         stack=stack,
         entries=tuple(reversed(entries)),
         lines=tuple(_lines(poll, stack)),
-        totals=tuple(_totals(at, each, stack) for at, each in enumerate(poll.definition.questions)),
+        totals=tuple(
+            totals_of(at, each, stack) for at, each in enumerate(poll.definition.questions)
+        ),
         warnings=tuple(_warnings(poll, stack)),
         seen=f"{count.revision}-{sha256(repr(numbers).encode()).hexdigest()[:16]}",
         needs_comparison=may_lack_marks(poll),
@@ -260,8 +263,9 @@ def _lines(poll: Poll, papers: Sequence[Papers]) -> list[Line]:
     return [Line(weight, marks[weight], entered[weight]) for weight in sorted({*marks, *entered})]
 
 
-def _totals(at: int, question: Question, stack: Sequence[Papers]) -> Totals:
-    votes, blank, spoilt = [0] * len(question.choices), 0, 0
+def totals_of(at: int, question: Question, stack: Sequence[Papers]) -> Totals:
+    """Return what papers say on the question with this index."""
+    votes, blank, spoilt = [[0] * (len(question.grades) or 1) for _ in question.choices], 0, 0
     for papers in stack:
         answer = answers_of(papers)[at]
         if answer == SPOILT:
@@ -270,12 +274,15 @@ def _totals(at: int, question: Question, stack: Sequence[Papers]) -> Totals:
             blank += papers.ballots
         elif question.kind == "scoring":
             for choice, score in enumerate(cast("Sequence[int]", answer)):
-                votes[choice] += (score + 1 if question.grades else max(score, 0)) * papers.ballots
+                if score >= 0 and question.grades:
+                    votes[choice][score] += papers.ballots
+                elif score >= 0:
+                    votes[choice][0] += score * papers.ballots
         else:
             first = answer[:1] if question.kind == "ranking" else answer
             for choice in named_choices(question, first):
-                votes[choice] += papers.ballots
-    return Totals(question, tuple(votes), blank, spoilt)
+                votes[choice][0] += papers.ballots
+    return Totals(question, tuple(map(tuple, votes)), blank, spoilt)
 
 
 def _warnings(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:

@@ -4,7 +4,7 @@
 |---|---|
 | choosing | the numbers that are printed beside the marked choices: `1 3` |
 | ranking | what each box has, from top to bottom, with `-` for an empty one: `2 - 1` |
-| scoring | likewise. A grade is the number of its column |
+| scoring | likewise. A grade is its name, or the number of its column |
 
 `-` alone is a blank answer, and `/` a spoilt one. No error repeats an answer.
 """
@@ -17,7 +17,8 @@ from typing import Literal
 from quorate_client import LocalError
 from quorate_client.errors import local_error
 from quorate_counting.answers import SPOILT, Answer, check
-from quorate_counting.formats.table import fold
+from quorate_counting.formats import sheet_cells
+from quorate_counting.formats.table import fold, plain_digits
 from quorate_counting.naming import find_choice, find_grade
 from quorate_counting.paper import complete, offered
 from quorate_counting.questions import Question
@@ -28,23 +29,35 @@ from quorate_record.offline_votes import MAX_MARKS, Papers
 
 Given = Answer | Literal[0]
 """An answer, or `SPOILT`."""
-EMPTY = "-"
-BLANK_WORDS = frozenset({EMPTY, "\u2013", "blank", "leer"})
-SPOILT_WORDS = frozenset({"/", "spoilt", "spoiled", "invalid", "void", "ungültig"})
 MAX_TYPED_CHARS = 2000
 _SEPARATORS = re.compile(r"[\s,;+]+")
 _NUMBER = re.compile(r"[0-9]{1,9}")
+_INITIALS = {"y": "Yes", "j": "Yes", "n": "No", "a": "Abstain", "e": "Abstain"}
+"""Those of yes, no and abstain, and of ja, nein and Enthaltung."""
+
+
+def is_blank(text: str) -> bool:
+    """Return whether a text stands for no answer, unless it is the name of one."""
+    return fold(text) in sheet_cells.NO_MARK
+
+
+def is_spoilt(text: str) -> bool:
+    """Return whether a text calls an answer spoilt."""
+    return text == "/" or fold(text) in sheet_cells.SPOILT
 
 
 def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) -> Given:
     """Return the answer that a teller has typed. Raises LocalError."""
     word = fold(text[:MAX_TYPED_CHARS])
-    if word in SPOILT_WORDS:
+    if is_spoilt(word):
         return SPOILT
     parts = [each for each in _SEPARATORS.split(word) if each]
     if not parts:
         raise local_error("no answer; type - for blank, or / for spoilt", code="paper-no-answer")
-    if word in BLANK_WORDS:
+    is_named = question.kind == "choosing" and not any(map(str.isdigit, word))
+    if is_named and (choice := named_choice(question, word)) is not None:
+        return checked(question, (choice,), withdrawn)
+    if is_blank(word) and _named_grade(question, word) is None:
         return checked(question, (), withdrawn)
     if question.kind == "choosing":
         return checked(question, _read_choices(question, parts), withdrawn)
@@ -63,7 +76,7 @@ def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[i
     if question.kind == "scoring":
         scores = tuple(_read_score(question, each) for each in boxes)
         return checked(question, scores if max(scores) >= 0 else (), withdrawn)
-    places = [0 if each in BLANK_WORDS else _number(each, 1, len(boxes)) for each in boxes]
+    places = [0 if is_blank(each) else _number(each, 1, len(boxes)) for each in boxes]
     used, ranks = sorted(set(places) - {0}), list[tuple[int, ...]]()
     for place in used:  # after two first places, the next is 2 or 3
         if place not in {len(ranks) + 1, sum(map(len, ranks)) + 1}:
@@ -107,13 +120,20 @@ def _read_choices(question: Question, parts: Sequence[str]) -> tuple[int, ...]:
 
 
 def _read_score(question: Question, text: str) -> int:
-    if text in BLANK_WORDS:
-        return -1
-    if not question.grades:
-        return _number(text, 0, question.best)
-    if not _NUMBER.fullmatch(text) and (grade := find_grade(question, text)) is not None:
+    if (grade := _named_grade(question, text)) is not None:
         return grade
-    return _number(text, 1, len(question.grades)) - 1
+    if is_blank(text):
+        return -1
+    if question.grades:
+        return _number(text, 1, len(question.grades)) - 1
+    return _number(text, 0, question.best)
+
+
+def _named_grade(question: Question, text: str) -> int | None:
+    if not question.grades or _NUMBER.fullmatch(text):
+        return None
+    same = [at for at, name in enumerate(question.grades) if fold(name) == fold(text)]
+    return same[0] if len(same) == 1 else find_grade(question, _INITIALS.get(fold(text), text))
 
 
 def _number(text: str, least: int, most: int) -> int:
@@ -129,9 +149,23 @@ def read_count(text: str) -> int:
 
 
 def named_choice(question: Question, text: str) -> int | None:
-    """Return the choice that has this name, in any case."""
+    """Return the choice that has this name, in any case. Yes and no have usual words too."""
     same = [at for at, name in enumerate(question.choices) if fold(name) == fold(text)]
-    return same[0] if len(same) == 1 else find_choice(question, text)
+    return same[0] if len(same) == 1 else find_choice(question, _INITIALS.get(fold(text), text))
+
+
+def named_choices(question: Question, text: str) -> list[list[int]]:
+    """Return the choices that a text names, by rank. It is empty unless all are on the ballot."""
+    for whole in (text, plain_digits(text)):
+        if (choice := named_choice(question, whole)) is not None:
+            return [[choice]]
+    for separators in ("[;>|\n]", "[;>|\n,]"):  # a name may have a comma
+        ranks = [each.split("=") for each in re.split(separators, text) if each.strip()]
+        found = [[named_choice(question, name.strip()) for name in rank] for rank in ranks]
+        known = [[choice for choice in rank if choice is not None] for rank in found]
+        if known == found:
+            return known
+    return []
 
 
 def read_weight(poll: Poll, text: str) -> int:
