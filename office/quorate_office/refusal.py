@@ -1,7 +1,10 @@
-"""The error for a step that the cluster's state or rules do not allow."""
+"""The error for a step that the cluster's state or rules do not allow, and its wording."""
 
-from quorate_client import LocalError
+from datetime import UTC
+
+from quorate_client import Client, LocalError
 from quorate_common.messages import Message
+from quorate_proto.v1.election_pb2 import Election
 
 
 class Refused(LocalError):  # noqa: N818 - an outcome, shown as one
@@ -16,3 +19,20 @@ class Refused(LocalError):  # noqa: N818 - an outcome, shown as one
 
     def __str__(self) -> str:
         return f"rejected ({self.args[0]})"
+
+
+def describe_awaited_paper(election: Election) -> Message:
+    """Return until when papers are awaited, and what to do."""
+    deadline = election.paper.deadline.ToDatetime(UTC)
+    return Message(
+        f"online voting is over, and the count waits for paper ballots until "
+        f"{deadline:%Y-%m-%dT%H:%M:%SZ}; enter them at the desk or with `quorate paper enter`. "
+        "If there are none, run `quorate paper finish`",
+        code="paper-awaited",
+    )
+
+
+def require_no_paper_awaited(client: Client, name: str) -> None:
+    """Raise Refused if an election waits for its paper ballots."""
+    if (election := client.get_election(name)).paper.awaited:
+        raise Refused("AWAITS_PAPER", describe_awaited_paper(election))

@@ -11,6 +11,7 @@ layer and sorts the output. Voters find their own ballot at every step.
 - `evidence/`: proofs of misbehaviour.
 - `trustees/`: a trustee's offline work.
 - `audit_request.py`: a complete audit, of several copies and with evidence.
+- `anonymity.py`: the people among whom a ballot hides.
 - `action_types.py`: the table of actions in the audit log.
 
 E, or `e`, is the election hash: the hash of the definition. A *step* is the board or a complete

@@ -217,7 +217,7 @@ def meetings(scene):
     for each in present:
         meeting.arrive(each)
     vote = scene.draft("motion", "secret", weighted=True, meeting=meeting)
-    scene.does(officer.add_vote, vote, None, told=["may withhold", "unmasks"])
+    scene.does(officer.add_vote, vote, None, told=["may withhold"])
     [vote.name] = [each.name for each in scene.world.installation.client.get_meeting("agm").votes]
     scene.does(officer.open_vote, vote)
     scene.club.elections.append(vote)

@@ -28,6 +28,13 @@ from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
 from quorate_proto.signing.roll import Act, Add, Change, Remove, parse_change
 from quorate_proto.signing.x509 import ca_fingerprint
+from quorate_record.anonymity import (
+    Ballot,
+    anonymity_sets,
+    list_weights,
+    people_by_weight,
+    rare_weights,
+)
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import (
     ID_BYTES,
@@ -247,17 +254,17 @@ def _check_people(meeting: MeetingVote, min_class: int, unit: WeightUnit) -> Non
 
     A proxy's holder counts once: they know all the ballots that they cast.
     """
-    holders = {proxy.card: proxy.holder for proxy in meeting.entitled.proxies}
-    casters = {(holders.get(n, n), meeting.weight_of(n)) for n in meeting.entitled.voters}
-    if len({person for person, _ in casters}) < MIN_BALLOTS:
+    entitled = meeting.entitled
+    by_heads = anonymity_sets((Ballot(n, 1) for n in entitled.voters), entitled)
+    if sum(each.people for each in by_heads.values()) < MIN_BALLOTS:
         raise local_error(
             f"a secret vote needs at least {MIN_BALLOTS} members who vote in person; proxies do "
             "not count towards that",
             code="secret-vote-too-few",
             least=MIN_BALLOTS,
         )
-    people = weight_classes(weight for _, weight in casters)
-    if rare := ", ".join([unit.format(of.weight) for of in people if of.holders < min_class][:5]):
+    people = {} if meeting.by_heads else people_by_weight(entitled)
+    if rare := list_weights(rare_weights(people, min_class), unit.text):
         raise local_error(
             f"fewer than {MIN_BALLOTS} of those who may vote have the weight {rare}, which would "
             'reveal their votes; count every ballot (small = "accept"), give everybody one vote, '
@@ -348,7 +355,8 @@ def _check_weights(
     raise local_error(
         f"fewer than {terms.min_class} voters (min_class) have these weights: "
         f"{examples}. A rare weight can identify a voter; group voters into bands of "
-        'equal weight, or count every ballot with small = "accept" and min_class = 1',
+        "equal weight, vote by heads with weighted = false, or count every ballot with small = "
+        '"accept" and min_class = 1',
         code="rare-weights",
         least=terms.min_class,
         weights=examples,

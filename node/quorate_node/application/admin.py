@@ -10,7 +10,7 @@ from quorate_common.messages import Message
 from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import MAX_TITLE_BYTES, MEMBERS, Definition, DefinitionError
 from quorate_counting.pitfalls import find_pitfalls
-from quorate_node.application import validation
+from quorate_node.application import secrecy, validation
 from quorate_node.application.erasure import erased_among
 from quorate_node.application.queries import ResultQueries, fit_page
 from quorate_node.application.signed_roll import check_officer_name, enter_signer
@@ -208,16 +208,20 @@ class AdminApplication:
         if isinstance(action, PutVote) and action.draft:
             meeting = await self._replica.read(lambda state: state.meetings.get(action.name))
             draft = VoteDraft.read(act.attachment)
-            return await self.draft_warnings(draft.definition(meeting.terms, 0)) if meeting else []
+            if meeting is None:
+                return []
+            asked = draft.definition(meeting.terms, 0)
+            found = await self.draft_warnings(asked, is_secret=draft.secret)
+            return found + await secrecy.vote_warnings(self._replica, action.name, draft)
         if (definition := _definition_in(act)) is None:
             return []
         return await self.draft_warnings(definition[1])
 
-    async def draft_warnings(self, parsed: Definition) -> list[Message]:
+    async def draft_warnings(self, parsed: Definition, *, is_secret: bool = False) -> list[Message]:
         """Return warnings about a draft, including its rules, which can still be changed."""
         weights = await self._replica.read(lambda state: state.roll.groups.weights(parsed.groups))
         return [
-            *await self.definition_warnings(parsed, weights=True),
+            *await self.definition_warnings(parsed, weights=not is_secret),
             *(Message(it.text, it.code, **it.params) for it in find_pitfalls(parsed, weights)),
         ]
 

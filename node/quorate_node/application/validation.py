@@ -21,11 +21,11 @@ import grpc
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
-from quorate_counting.shares import WeightUnit
 from quorate_node.auth.audience import INSIDER, Reader
 from quorate_node.errors import FieldViolation, Refusal
 from quorate_proto.signing.confusables import find_confusable_pair, legibility_error, visual_form
 from quorate_proto.signing.ed25519 import is_voter_key
+from quorate_record.anonymity import ordinary_weights_warning
 from quorate_replication import Elections, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.collections import SortedView
@@ -166,9 +166,6 @@ def _refused(field: str, why: str) -> Refusal:
 _HOMOGLYPHS = "АВЕЅІЈКМНОРСТУХаеѕіјорсухԁһԛԝΑΒΕΖΗΙΚΜΝΟΡΤΥΧονι"  # noqa: RUF001 - confusable on purpose
 _LATIN = str.maketrans(_HOMOGLYPHS, "ABESIJKMHOPCTYXaesijopcyxdhqwABEZHIKMNOPTYXovi")
 """Maps Cyrillic and Greek letters to the Latin ones they resemble."""
-MIN_HOLDERS = 20
-"""A weight that fewer voters share can identify them in the result."""
-MAX_SHOWN = 5
 
 
 def find_warnings(
@@ -198,21 +195,9 @@ def find_warnings(
                     one=ascii(other),
                     other=ascii(choice),
                 )
-    rare = [weight for weight, voters in sorted(weights.items()) if voters < MIN_HOLDERS]
-    if definition.uses_weights and rare and len(weights) > 1 and not definition.roll_call:
-        shown = list_weights(rare, definition.weight_unit)
-        yield Message(
-            f"fewer than {MIN_HOLDERS} voters share a weight ({shown}): the result may unmask them",
-            code="weight-identifies",
-            least=MIN_HOLDERS,
-            weights=shown,
-        )
-
-
-def list_weights(weights: Sequence[int], unit: str) -> str:
-    """Return the first few weights as shares of a `WeightUnit`, for a warning."""
-    shown = map(WeightUnit(unit).format, weights[:MAX_SHOWN])
-    return ", ".join(shown) + (", ..." if len(weights) > MAX_SHOWN else "")
+    hides_votes = definition.uses_weights and not definition.roll_call
+    if hides_votes and (warning := ordinary_weights_warning(weights, definition.weight_unit)):
+        yield warning
 
 
 def _empty_group_warnings(missing: Collection[str], groups: Collection[str]) -> Iterator[Message]:

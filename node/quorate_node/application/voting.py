@@ -23,8 +23,8 @@ from quorate_node.application.queries import (
     list_answers,
 )
 from quorate_node.application.relay import RelayApplication
+from quorate_node.application.secrecy import closing_warnings
 from quorate_node.application.signed_roll import SignedRollApplication
-from quorate_node.application.withholding import withholding_warnings
 from quorate_node.auth import audience
 from quorate_node.auth.audience import INSIDER, Applicant, Reader
 from quorate_node.auth.login import Authenticator
@@ -316,9 +316,9 @@ class Application(AdminApplication):
             lambda state: queries.find(state, name, reader), timeout_s
         )
 
-    async def closing_warnings(self, e: bytes) -> list[Message]:
+    async def closing_warnings(self, e: bytes, *, is_open: bool) -> list[Message]:
         """Return what officers should know before a sealed election ends."""
-        return await withholding_warnings(self._replica, e)
+        return await closing_warnings(self._replica, e, is_open=is_open)
 
     async def local_election(self, name: str, reader: Reader) -> ElectionView | None:
         """Return an election from the local state, which may be stale."""

@@ -269,11 +269,15 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
         election = election_message(view, officer=officer)
         if not view.closed:
+            weights = officer and not view.box.e  # a sealed election's warnings follow its ballots
             add_warnings(
-                election, await self._application.definition_warnings(view.terms, weights=officer)
+                election, await self._application.definition_warnings(view.terms, weights=weights)
             )
         if officer and view.box.e and not view.is_over:
-            add_warnings(election, await self._application.closing_warnings(view.box.e))
+            found = await self._application.closing_warnings(
+                view.box.e, is_open=not election.paper.awaited
+            )
+            add_warnings(election, found)
         return pb.GetElectionResponse(
             election=election,
             definition=view.as_definition(),

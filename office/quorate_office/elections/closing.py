@@ -4,37 +4,51 @@ The desk refuses an objection. The command line prints it, and asks if there is 
 that scripts go on.
 """
 
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
 from quorate_client import Client, MeetingVote, NotFound, SealedStage, VoteState
 from quorate_common.messages import Message
-from quorate_office.awaited_paper import few_online_warning
+from quorate_proto.v1.election_pb2 import Election
+from quorate_record.anonymity import ONLINE_CODES
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 
 
 class Doubt(NamedTuple):
-    """A reason not to go on. Unless it `is_objection`, the desk lets the officer confirm."""
+    """Reasons not to go on. Unless it `is_objection`, the desk lets the officer confirm."""
 
-    message: Message
+    messages: Sequence[Message]
     is_objection: bool
 
 
 def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
-    """Return an objection to closing a vote now, or else a warning about its secrecy."""
+    """Return an objection to closing a vote now, or else the warnings about its secrecy."""
     if objection := objection_to_closing(client, vote):
-        return Doubt(objection, is_objection=True)
-    warning = _warning(client, vote)
-    return Doubt(warning, is_objection=False) if warning else None
+        return Doubt([objection], is_objection=True)
+    with suppress(NotFound):  # closing it reports that
+        election = client.get_election(vote, as_officer=True)
+        if warnings := closing_warnings(election) or _too_few_ballots(client, election):
+            return Doubt(warnings, is_objection=False)
+    return None
 
 
-def _warning(client: Client, name: str) -> Message | None:
-    """While papers may follow, the online ballots do not show what will be withheld."""
-    with suppress(NotFound):
-        election = client.get_election(name, as_officer=True)
-        if election.HasField("paper") and (election.paper.marks or not election.meeting):
-            return few_online_warning(election)
-    return withholding_warning(client, name)
+def closing_warnings(election: Election) -> list[Message]:
+    """Return what ending an election would withhold or reveal. It must be read as an officer."""
+    return warnings_of(
+        election, ONLINE_CODES if _awaits_post(election) else ("would-withhold", *ONLINE_CODES)
+    )
+
+
+def warnings_of(election: Election, codes: Collection[str]) -> list[Message]:
+    """Return those of the nodes' warnings that have these codes."""
+    coded = zip(election.warnings, election.warning_codes, strict=False)
+    return [Message(text, it.code, **it.params) for text, it in coded if it.code in codes]
+
+
+def _awaits_post(election: Election) -> bool:
+    """While envelopes may follow, the ballots so far do not show what will be withheld."""
+    return election.HasField("paper") and not election.meeting
 
 
 def objection_to_closing(client: Client, election: str) -> Message | None:
@@ -63,24 +77,15 @@ def _withholds_all(client: Client, vote: MeetingVote) -> bool:
     )
 
 
-def withholding_warning(client: Client, name: str) -> Message | None:
-    """Return a warning if ending an election now would leave some of its ballots sealed."""
-    try:
-        election = client.get_election(name, as_officer=True)
-    except NotFound:  # closing it reports that
-        return None
-    if not election.sealed:
-        return None
-    for text, detail in zip(election.warnings, election.warning_codes, strict=False):
-        if detail.code == "would-withhold":
-            return Message(text, detail.code, **detail.params)
-    sealed = client.get_sealed_election(name, e=election.sealed)
-    terms = sealed.definition
-    if sealed.stage is not SealedStage.OPEN or not terms.withheld({1: election.turnout.voted}):
-        return None
-    return Message(
+def _too_few_ballots(client: Client, election: Election) -> list[Message]:
+    if not election.sealed or _awaits_post(election):
+        return []
+    sealed = client.get_sealed_election(election.name, e=election.sealed)
+    terms, ballots = sealed.definition, election.turnout.voted + election.paper.marks
+    if sealed.stage is not SealedStage.OPEN or not terms.withheld({1: ballots}):
+        return []
+    text = (
         f"fewer than {terms.min_cast} ballots are cast. If voting ends now, they are withheld and "
-        "not counted",
-        code="would-withhold-all",
-        least=terms.min_cast,
+        "not counted"
     )
+    return [Message(text, code="would-withhold-all", least=terms.min_cast)]

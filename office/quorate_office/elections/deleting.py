@@ -8,9 +8,9 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, Meeting
 from quorate_common.messages import Message
 from quorate_counting.questions import attachments_of
-from quorate_office import awaited_paper
 from quorate_office.election_toml.details import delete_attachments
 from quorate_office.elections.refusals import Refused
+from quorate_office.refusal import describe_awaited_paper
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.upkeep import delete_spent_secrets
 from quorate_proto.v1.election_pb2 import Election
@@ -45,7 +45,7 @@ def plan_deletion(client: Client, name: str) -> Deletion:
     """Return what `delete` would do. Raises Refused while the election is running."""
     election = client.get_election(name)
     if election.paper.awaited:
-        raise Refused("AWAITS_PAPER", awaited_paper.describe(election))
+        raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
     if election.state in _RUNNING:
         ends = election.end_time.ToDatetime(UTC)
         problem = f"it is not finished: voting ends {ends:%Y-%m-%dT%H:%M:%SZ}"

@@ -18,11 +18,11 @@ from quorate_client import (
 )
 from quorate_common.messages import Message
 from quorate_counting.decision import awaits_casting_vote
-from quorate_office import awaited_paper
 from quorate_office.elections.closing import objection_to_closing
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.elections.refusals import Refused
 from quorate_office.publishing import find_publication
+from quorate_office.refusal import describe_awaited_paper, require_no_paper_awaited
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.sealed import actions
@@ -76,7 +76,7 @@ def publish(client: Client, name: str, *, act_id: bytes | None = None) -> Action
     themselves.
     """
     if (election := election_or_empty(client, name)).paper.awaited:
-        raise Refused("AWAITS_PAPER", awaited_paper.describe(election))
+        raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
     if (sealed := _find_sealed(client, name)) is None:
         return client.publish_results(name, act_id=act_id)
     _require_counted(sealed)
@@ -148,7 +148,7 @@ def _published(client: Client, name: str) -> SealedElection:
     if not (e := client.get_election(name).sealed):
         problem = f"{name}: its ballots are not sealed, so nothing has to be confirmed"
         raise NotFound(problem)
-    awaited_paper.require_no_paper_awaited(client, name)
+    require_no_paper_awaited(client, name)
     sealed = client.get_sealed_election(name, e=e)
     _require_counted(sealed)
     if sealed.stage == SealedStage.COUNTED:

@@ -9,7 +9,6 @@ from quorate_client import Client, ElectionDetails, ElectionState, GetResultsOut
 from quorate_client.errors import local_error
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.publishing.publication import Publication
-from quorate_office.awaited_paper import require_no_paper_awaited
 from quorate_office.election_toml import read_election_file
 from quorate_office.letters.mailing import (
     LetterElection,
@@ -19,6 +18,7 @@ from quorate_office.letters.mailing import (
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.queue import Kind
 from quorate_office.publishing import fetch_publication
+from quorate_office.refusal import require_no_paper_awaited
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.roll_copy import in_pages
 from quorate_proto.signing.encoding import from_json

@@ -256,6 +256,7 @@ def save_meeting(
         if vote in changed
         and weighting.sorts_by_weight(saved, draft)
         and not draft.count_every_ballot
+        and not weighting.secrecy_risk(changed[vote])
     )
     if changed and written.terms.weighted and not weighting.rule_of(saved):
         warnings.append(

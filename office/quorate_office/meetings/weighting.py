@@ -15,6 +15,7 @@ from dataclasses import replace
 from quorate_client import Client, Meeting, MeetingVote
 from quorate_client.errors import local_error
 from quorate_common.data_format import DataFormat
+from quorate_common.messages import Message
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import QuestionError, check_weighting
 from quorate_office.meetings.refusals import require
@@ -27,6 +28,12 @@ WITHHOLDS = (
     "this secret vote keeps rare weights secret: if too few members of one weight vote, their "
     "ballots are withheld, and there may be no decision"
 )
+
+
+def secrecy_risk(warnings: Iterable[str]) -> str:
+    """Return the code of the nodes' warning that a vote by heads would cure, or ""."""
+    codes = (each.code for each in warnings if isinstance(each, Message))
+    return next((code for code in codes if code.startswith("secrecy-")), "")
 
 
 def can_store_rule(client: Client) -> bool:

@@ -31,7 +31,9 @@ from quorate_office.store.locks import retrying
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.encoding import tag, u64
+from quorate_proto.v1.office_pb2 import PaperMark
 from quorate_proto.v1.roll_pb2 import Voter
+from quorate_record.anonymity import Ballot, anonymity_sets, exposed_papers, papers_warning
 from quorate_record.crypto.onion import derive
 
 MAX_FOUND = 50
@@ -200,6 +202,30 @@ def mark(poll: Poll, person: Person, *, attempt: bytes) -> Marked:
             marks = poll.client.list_paper_marks(poll.name)
             times = [each.at_us for each in marks if each.number == person.number]
     return Marked(act.outcome, person, from_microseconds(times[0]) if times else None)
+
+
+def exposed_weights(poll: Poll, marks: Iterable[PaperMark]) -> list[int]:
+    """Return the weights whose papers, with these marks, would show the tellers whose they are."""
+    ballots = [Ballot(each.number, each.weight, on_paper=True) for each in marks]
+    if poll.definition.roll_call or not ballots:
+        return []
+    return exposed_papers(anonymity_sets(ballots, poll.entitled))
+
+
+def secrecy_warning(poll: Poll, people: Collection[Person]) -> Message | None:
+    """Return a warning if these members' papers, marked or about to be, would not be secret."""
+    marks = {it.number: PaperMark(number=it.number, weight=it.weight) for it in people if it.number}
+    weights = {each.weight for each in marks.values()}
+    if weights:
+        marks |= {each.number: each for each in poll.marks}
+    exposed = [each for each in exposed_weights(poll, marks.values()) if each in weights]
+    return papers_warning(exposed, unit_of(poll)) if exposed else None
+
+
+def unit_of(poll: Poll) -> str | None:
+    """Return the unit in which a warning names weights, or None if the ballots have none."""
+    has_weights = poll.sealed.classes[1:] if poll.sealed else poll.uses_weights
+    return poll.unit.text if has_weights else None
 
 
 def already_confirmed() -> Refused:

@@ -40,12 +40,19 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
     members = [marks[number].member for number in due if number in marks]
     people = {each.member: each for each in marking.by_members(poll, members)}
     organisation = mailer.organisation
+    exposed = marking.exposed_weights(poll, poll.marks) if members else []
     for number in due:
         mail = None
         if number not in marks:
             mail = _to_officer(poll, organisation, number)
         elif (person := people.get(marks[number].member)) and person.email:
-            mail = _to_member(poll, organisation, person, marks[number].at_us)
+            mail = _to_member(
+                poll,
+                organisation,
+                person,
+                marks[number].at_us,
+                is_exposed=marks[number].weight in exposed,
+            )
         if not retrying(partial(_claim, poll, number, pending[number])):
             continue
         try:
@@ -84,16 +91,25 @@ def _claim(poll: Poll, number: int, due: float) -> bool:
         return bool(database.execute(sql, values).rowcount)
 
 
-def _to_member(poll: Poll, organisation: Organisation, person: marking.Person, at_us: int) -> Mail:
+def _to_member(
+    poll: Poll, organisation: Organisation, person: marking.Person, at_us: int, *, is_exposed: bool
+) -> Mail:
     gettext, title = translations(organisation.language).gettext, one_line(poll.title)
     values = {"title": title, "name": one_line(person.name), "when": _time(organisation, at_us)}
     values |= {"holder": one_line(person.holder), "contact": one_line(organisation.contact)}
+    exposed = gettext(
+        "So far, too few papers are like yours to hide it. Unless more arrive, the tellers can "
+        "tell how you voted."
+    )
+    if poll.sealed:
+        exposed += " " + gettext("If you spoil an answer, so can anybody who checks the count.")
     texts = [
         gettext(
             "%(name)s, your vote in “%(title)s” is cast on paper. The election officers noted "
             "that on %(when)s. You can no longer vote online in it."
         ),
         *([gettext("%(holder)s holds your proxy, and votes for you.")] if person.holder else []),
+        *([exposed] if is_exposed else []),
         gettext("If that is right, there is nothing to do. If not, tell the officers at once."),
         *([gettext("Contact: %(contact)s")] if organisation.contact else []),
     ]

@@ -3,7 +3,6 @@
 Ballots and slips are separate documents, so that no printer puts a name on the back of a vote.
 """
 
-from collections import Counter
 from collections.abc import Iterable, Sequence
 from datetime import datetime
 from functools import cache
@@ -26,11 +25,10 @@ from quorate_office.paper.marking import Person
 from quorate_office.paper.poll import Poll
 from quorate_office.qr_code import qr_svg
 from quorate_office.roll.csv_table import format_roll_number
+from quorate_record import anonymity
 
 MAX_PAGES = 2000
 """Ballots or slips in one document."""
-MIN_HOLDERS = 3
-"""The tellers can guess whose paper it is if fewer members have its weight."""
 
 
 class Mark(NamedTuple):
@@ -61,10 +59,9 @@ def list_marks(poll: Poll) -> list[Mark]:
 
 def rare_weights(poll: Poll, people: Iterable[Person]) -> list[int]:
     """Return the weights that show the tellers whose paper it is. A roll call shows that anyway."""
-    holders = Counter(each.weight for each in people)
-    if len(holders) == 1 or poll.definition.roll_call:
-        return []
-    return sorted(weight for weight, count in holders.items() if count < MIN_HOLDERS)
+    ballots = (anonymity.Ballot(each.number or each.member, each.weight) for each in people)
+    sets = {} if poll.definition.roll_call else anonymity.anonymity_sets(ballots, poll.entitled)
+    return anonymity.rare_weights({weight: each.people for weight, each in sets.items()})
 
 
 def grade_names(question: Question, gettext: Translate) -> list[str]:

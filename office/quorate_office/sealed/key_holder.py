@@ -18,7 +18,7 @@ from quorate_client import (
     SealedStage,
 )
 from quorate_client.errors import local_error
-from quorate_office.awaited_paper import require_no_paper_awaited
+from quorate_office.refusal import require_no_paper_awaited
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.sealed.key_records import record_opening

@@ -37,6 +37,7 @@ from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
 from quorate_proto.signing.encoding import to_base64
+from quorate_record.anonymity import secret_weights_warning
 from quorate_record.formats.definition import Definition, format_fingerprint
 
 DONE = ActionResult(ActionOutcome.DONE)
@@ -219,7 +220,12 @@ def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection)
     """Return warnings about the rules of an election's file, which no node has seen yet."""
     weights = count_weights(client, written.definition.groups, setup.file.parent)
     asked = state_weighting(written, weights).definition
-    return [Message(it.text, it.code, **it.params) for it in find_pitfalls(asked, weights)]
+    found = [Message(it.text, it.code, **it.params) for it in find_pitfalls(asked, weights)]
+    if asked.uses_weights and written.sealed:
+        found += filter(
+            None, [secret_weights_warning(weights, asked.weight_unit, written.sealed.min_class)]
+        )
+    return found
 
 
 def require_future_end(client: Client, setup: SetupFolder, written: WrittenElection) -> None:

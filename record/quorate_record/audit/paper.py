@@ -10,12 +10,11 @@ Before the board, a record lacks the latecomers, so rules 1 and 2 wait for it.
 from collections import Counter
 from collections.abc import Collection, Iterator
 
+from quorate_record.anonymity import FEW_ONLINE as FEW_ONLINE  # noqa: PLC0414 - a released name
+from quorate_record.anonymity import enough_online
 from quorate_record.audit.actions import ElectionHistory
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import PaperReport
-
-FEW_ONLINE = 5
-"""With fewer online ballots of a weight, those who know its papers learn much about their votes."""
 
 
 def paper_problems(
@@ -40,7 +39,7 @@ def paper_report(record: Record, history: ElectionHistory) -> PaperReport:
     """Return the numbers of marks and paper ballots."""
     papers = Counter(row.weight for row in record.rows if row.number in record.marks)
     online = (len(record.cast[each]) - papers[each] for each in record.weights() if papers[each])
-    enough = max(FEW_ONLINE, record.definition.min_cast)
+    enough = enough_online(record.definition)
     return PaperReport(
         marks=len(history.marks),
         late_marks=sum(each.late for each in history.marks.values()),

@@ -40,10 +40,10 @@ from quorate_client import (
     UsageError,
     new_request_id,
 )
-from quorate_office import awaited_paper
 from quorate_office.elections import manage
 from quorate_office.elections.closing import doubt_about_closing
 from quorate_office.elections.drafting import election_or_empty
+from quorate_office.refusal import describe_awaited_paper
 from quorate_proto.signing.actions import ID_BYTES
 
 
@@ -131,7 +131,7 @@ def close(
     if repeated is None and (yes or in_terminal()):
         with settings.client() as client:
             if doubt := doubt_about_closing(client, name):
-                console.warn(doubt.message)
+                console.warn(*doubt.messages)
     confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
         act = manage.close(client, name, despite_objection=True, act_id=repeated)
@@ -139,7 +139,7 @@ def close(
         lines = [f"closed: {name}"]
         with suppress(QuorateError):  # it is closed all the same
             if (election := client.get_election(name)).paper.awaited:
-                lines.append(f"next: {awaited_paper.describe(election)}")
+                lines.append(f"next: {describe_awaited_paper(election)}")
                 document["paper_deadline"] = format_iso(election.paper.deadline.ToDatetime(UTC))
     console.print_result(document, *lines, as_json=settings.json)
 

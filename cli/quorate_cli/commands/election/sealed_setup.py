@@ -43,8 +43,8 @@ from quorate_client import (
 )
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office import awaited_paper
 from quorate_office.page_check import installed_manifest
+from quorate_office.refusal import describe_awaited_paper
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import announcing, setups
 from quorate_office.sealed.actions import (
@@ -461,7 +461,7 @@ def _rows(
         return
     command = _next_command(election)
     to_run = command_line("quorate", *command, *with_names(settings.flags(), name))
-    yield "next", awaited_paper.describe(listed) if awaits_paper else _NEXT_STEPS.get(stage, to_run)
+    yield "next", describe_awaited_paper(listed) if awaits_paper else _NEXT_STEPS.get(stage, to_run)
     if stage == SealedStage.OPENING and command == ("record", "fetch"):
         yield "then", "quorate election hand-in FILE, with the file that the trustee sends back"
 

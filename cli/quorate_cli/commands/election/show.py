@@ -43,8 +43,8 @@ from quorate_client.files.io import write_file
 from quorate_counting.display import visible
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Publication
-from quorate_office import awaited_paper
 from quorate_office.publishing import fetch_publication, write_ballots
+from quorate_office.refusal import describe_awaited_paper
 from quorate_proto.v1.election_pb2 import MyElection, WatchElectionResponse
 
 _BAR = 40  # columns
@@ -345,7 +345,7 @@ def result(  # noqa: PLR0913 - as many ways to write it
         if wait:
             with suppress(NotFound):  # the result's outcome reports it
                 if (election := client.get_election(name)).paper.awaited:
-                    console.print_note(f"note: {awaited_paper.describe(election)}")
+                    console.print_note(f"note: {describe_awaited_paper(election)}")
         results = client.wait_results(name) if wait else client.get_results(name)
         require_available(results)
         publication = fetch_publication(client, name, results)

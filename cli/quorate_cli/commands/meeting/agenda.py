@@ -123,6 +123,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             act_id = action_id(request_id_hex)
             put = agenda.add_vote(client, meeting, draft, position=position or 0, act_id=act_id)
         _report(settings, client, name, put, "added")
+        _advise(settings, meeting, draft, put, is_default=count_every_ballot is None)
 
 
 @with_settings
@@ -182,6 +183,10 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
             draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         put = agenda.reword_vote(client, meeting, vote, draft, position=position or 0)
         _report(settings, client, name, put, "changed")
+        is_default = count_every_ballot is None and not weighting.sorts_by_weight(
+            meeting, vote.draft
+        )
+        _advise(settings, meeting, draft, put, is_default=is_default)
 
 
 @with_settings
@@ -220,21 +225,35 @@ def _with_roll_call(draft: VoteDraft, *, roll_call: bool | None) -> VoteDraft:
 def _with_rare_weights(
     meeting: Meeting, draft: VoteDraft, *, count_every_ballot: bool | None
 ) -> VoteDraft:
-    """Apply the choice for a weighted secret vote. Without one, ask, or else warn."""
+    """Apply the choice for a weighted secret vote. Without one, ask if there is a terminal."""
     if count_every_ballot is not None:
         return replace(draft, count_every_ballot=count_every_ballot and draft.secret)
     if draft.count_every_ballot or not weighting.sorts_by_weight(meeting, draft):
         return draft
     if not prompts.in_terminal():
-        console.warn(f"{weighting.WITHHOLDS}; --count-every-ballot counts them")
         return draft
     console.print_note(
         "1  Count every ballot. If nobody else of a member's weight votes, their vote can be read.",
         "2  Keep rare weights secret. Their ballots are withheld, and there may be no decision.",
+        "3  Vote by heads. Everybody has one vote, so no weight can reveal it.",
     )
-    while (answer := prompts.ask("Choose 1 or 2: ")) not in {"1", "2"}:
+    while (answer := prompts.ask("Choose 1, 2 or 3: ")) not in {"1", "2", "3"}:
         continue
+    if answer == "3":
+        return weighting.weigh(meeting, draft, weighted=False)
     return replace(draft, count_every_ballot=answer == "1")
+
+
+def _advise(
+    settings: Settings, meeting: Meeting, draft: VoteDraft, put: VoteResult, *, is_default: bool
+) -> None:
+    """Offer a vote by heads where weights would reveal votes, or else explain the default."""
+    withholds = weighting.sorts_by_weight(meeting, draft) and not draft.count_every_ballot
+    if weighting.secrecy_risk(put.warnings):
+        words = "meeting", "reword", meeting.name, put.name, "--one-vote-each", *settings.flags()
+        console.print_note(f"To vote by heads: {console.command_line('quorate', *words)}")
+    elif withholds and is_default and not prompts.in_terminal():
+        console.warn(f"{weighting.WITHHOLDS}; --count-every-ballot counts them")
 
 
 def _changes(

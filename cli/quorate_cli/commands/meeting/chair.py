@@ -158,7 +158,7 @@ def _paper_steps(settings: Settings, name: str, vote: MeetingVote) -> list[str]:
 
 
 def _accept(vote: str, doubt: Doubt, *, yes: bool) -> bool:
-    console.warn(doubt.message)
+    console.warn(*doubt.messages)
     confirm(f"Close {vote} anyway?", yes=yes or not in_terminal())
     return True
 

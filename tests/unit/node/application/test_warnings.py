@@ -6,7 +6,8 @@ import pytest
 
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
-from quorate_node.application.validation import MIN_HOLDERS, find_warnings
+from quorate_node.application.validation import find_warnings
+from quorate_record.anonymity import MIN_HOLDERS
 
 
 def define(*choices: str, weighted: bool = False) -> Definition:

@@ -27,8 +27,8 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
-from quorate_office.awaited_paper import few_online_warning
 from quorate_office.elections import manage, restores
+from quorate_office.elections.closing import closing_warnings
 from quorate_office.elections.decisions import standing
 from quorate_office.elections.runoff import default_name
 from quorate_office.jobs.turnout import history
@@ -97,7 +97,7 @@ async def _show(
         ends=written(from_microseconds(now.election.end_time.ToMicroseconds()), ctx.zone),
         error=None if isinstance(error, FieldError) else error,
         errors=[error] if isinstance(error, FieldError) else [],
-        few_online=[error_text(it) for it in [few_online_warning(now.election)] if it],
+        closing_warnings=list(map(error_text, closing_warnings(now.election))),
         filled=ctx.filled,
         is_practice=is_practice(now.election.groups),
         is_stuck=is_stuck,

@@ -228,9 +228,10 @@ async def close_vote(ctx: DeskContext) -> Response | None:
     if doubt := await ctx.desk.run(lambda client: votes.close_vote(client, vote, accepts)):
         counts.closed_by.pop(vote.name, None)
         if doubt.is_objection:
-            raise LocalError(doubt.message)
-        warning, withholds = error_text(doubt.message), "withhold" in doubt.message.code
-        return show(ctx, "close.html", meeting, vote=vote, warning=warning, withholds=withholds)
+            raise LocalError(doubt.messages[0])
+        warnings = [error_text(each) for each in doubt.messages]
+        withholds = all("withhold" in each.code for each in doubt.messages)
+        return show(ctx, "close.html", meeting, vote=vote, warnings=warnings, withholds=withholds)
     counts.start(await read_meeting(ctx))
     return None
 

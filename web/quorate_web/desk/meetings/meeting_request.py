@@ -37,12 +37,14 @@ class Notice(NamedTuple):
 
     `sheet` is the text of a key's sheet, so that the officer need not type it again.
     `letter_for` is the login id of a member whose letter the page offers.
+    `by_heads` is the name of a vote that the page offers to count by heads.
     """
 
     tone: str
     texts: Sequence[Text]
     sheet: str = ""
     letter_for: str = ""
+    by_heads: str = ""
 
 
 class _Notices(dict[str, Notice]):

@@ -30,6 +30,7 @@ from quorate_web.desk.elections.election_form import (
 from quorate_web.desk.elections.question_form import question_fields
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
 from quorate_web.desk.meetings.meeting_request import (
+    Notice,
     after_saving,
     back_to,
     letters_of,
@@ -40,12 +41,14 @@ from quorate_web.desk.meetings.meeting_request import (
     require_confirmed,
     show,
     with_members,
+    with_notice,
 )
 from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.errors import error_text
 
 _CHANGED = lazy(
     "Somebody has changed this vote since you began. If you save again, yours takes its place."
@@ -64,7 +67,8 @@ async def form(ctx: DeskContext) -> Response:
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
     names = await read_names(ctx, meeting, vote.draft.excluded)
-    return _show(ctx, meeting, _fields_of(meeting, vote, names.values()))
+    by_heads = {"weighted": ["no"], "small": [""]} if ctx.query("by") == "heads" else {}
+    return _show(ctx, meeting, {**_fields_of(meeting, vote, names.values()), **by_heads})
 
 
 def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
@@ -133,7 +137,12 @@ async def save(ctx: DeskContext) -> Response:
             filled = {**filled, "replaces": [old.draft.digest.hex()]}
             return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
         return _show(ctx, meeting, filled, [FieldError("save", refusal_text(error))])
-    if form_value(filled, "do") == "open":
+    opens = form_value(filled, "do") == "open"
+    if weighting.secrecy_risk(put.warnings):  # an open vote could not be changed any more
+        title = lazy("The vote is saved, but not open") if opens else lazy("Please check")
+        texts = [title, *map(error_text, put.warnings)]
+        return with_notice(ctx, "/meeting", Notice("warn", texts, by_heads=put.name))
+    if opens:
         try:
             await ctx.desk.run(
                 lambda it: open_vote(

@@ -159,7 +159,12 @@ async def _change(ctx: DeskContext, meeting: Meeting, terms: MeetingTerms) -> Re
         choose = lazy(
             "Edit each secret vote, and choose “Count every ballot” or “Keep rare weights secret”."
         )
-        return back_to(ctx, "/meeting", "warn", [lazy("Secret votes now count by weight"), choose])
+        texts = [
+            lazy("Secret votes now count by weight"),
+            choose,
+            *map(error_text, changed.warnings),
+        ]
+        return back_to(ctx, "/meeting", "warn", texts)
     return after_saving(ctx, changed.warnings)
 
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from starlette.responses import Response
 
-from quorate_client import LocalError, NotDone, Unknown
+from quorate_client import ActionOutcome, LocalError, NotDone, Unknown
 from quorate_office.paper import Poll, counting, marking
 from quorate_office.paper.marking import Marked, Person
 from quorate_web.desk.meetings.scanner import allow_camera
@@ -16,6 +16,7 @@ from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.state import keep_recent
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text
+from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 MAX_SEARCH_CHARS = 1000
@@ -41,13 +42,19 @@ async def page(ctx: DeskContext) -> Response:
     """Show the search, the members who match it, and the answer to the last mark."""
     wanted = ctx.query("q").strip()[:MAX_SEARCH_CHARS]
 
-    def read(poll: Poll) -> tuple[Poll, list[Person], dict[int, int], bool]:
+    answer = ctx.own.of(_Answers).get(ctx.query("answer"))
+    done = answer.marked if answer else None
+    just_marked = [done.person] if done and done.outcome == ActionOutcome.DONE else []
+
+    def read(poll: Poll) -> tuple[Poll, list[Person], dict[int, int], bool, str | None]:
         found = marking.search(poll, wanted) if wanted and poll.is_marking else []
         marked = {each.number: each.at_us for each in poll.marks} if found else {}
         is_first = poll.is_marking and not (wanted or ctx.query("answer"))
-        return poll, found, marked, is_first and counting.may_lack_marks(poll)
+        takers = just_marked or [it for it in found if len(found) == 1 and it.number not in marked]
+        warning = marking.secrecy_warning(poll, takers)
+        return poll, found, marked, is_first and counting.may_lack_marks(poll), warning
 
-    poll, found, marked, may_lack_marks = await with_poll(ctx, read)
+    poll, found, marked, may_lack_marks, warning = await with_poll(ctx, read)
     if not (poll.is_marking or poll.is_over):
         return redirect("/paper/print", name=poll.name)
     response = show(
@@ -60,6 +67,7 @@ async def page(ctx: DeskContext) -> Response:
         marked=marked,
         may_lack_marks=may_lack_marks,
         wanted=wanted,
+        warning=warning and error_text(warning),
     )
     return allow_camera(response)
 

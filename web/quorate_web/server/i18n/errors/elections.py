@@ -102,6 +102,49 @@ TEXTS = {
         "Fewer than %(least)s voters share a weight (%(weights)s). The result may reveal how they"
         " voted."
     ),
+    "paper-few-online": lazy(
+        "Only %(online)s voted online. The tellers know the papers, so the result may show them "
+        "how these members voted."
+    ),
+    "paper-few-online-of": lazy(
+        "Only %(online)s voted online with the weight %(weights)s. The tellers know the papers, "
+        "so the result may show them how these members voted."
+    ),
+    "proxies-few-people": lazy(
+        "Fewer than %(least)s people cast the ballots. A holder of proxies knows their own, so "
+        "the result can reveal the other votes."
+    ),
+    "proxies-few-people-of": lazy(
+        "Fewer than %(least)s people cast the ballots with the weight %(weights)s. A holder of "
+        "proxies knows their own, so the result can reveal the other votes."
+    ),
+    "with-weights": lazy(" with the weight %(weights)s"),
+    "paper-few-papers": lazy(
+        "Fewer than %(least)s people vote on paper%(of)s so far. Unless more do, the tellers can "
+        "tell how they voted."
+    ),
+    "paper-spoilt-identifies": lazy(
+        "Fewer than %(least)s people voted on paper%(of)s, and a spoilt answer marks a paper in "
+        "the published ballots. Anybody who checks the count can read its other answers, and tell"
+        " whose they may be."
+    ),
+    "secrecy-refused": lazy(
+        "Fewer than %(least)s voters have the weight %(weights)s, so this vote cannot open with "
+        "“Keep rare weights secret”. Vote by heads (“One vote each”), or choose “Count every "
+        "ballot”, which can reveal their votes."
+    ),
+    "secrecy-refused-for-all": lazy(
+        "All weights differ, so this vote cannot open with “Keep rare weights secret”, and hides "
+        "nothing with “Count every ballot”. Vote by heads (“One vote each”)."
+    ),
+    "secrecy-none": lazy(
+        "All weights differ, so this secret vote hides nothing: anybody who checks the count can "
+        "read each member's vote. To keep them secret, vote by heads (“One vote each”)."
+    ),
+    "secrecy-rare-weights": lazy(
+        "Fewer than %(least)s voters have the weight %(weights)s, so anybody who checks the count"
+        " can work out their votes. To keep them secret, vote by heads (“One vote each”)."
+    ),
     "would-withhold": lazy(
         "Fewer than %(least)s ballots have the weight %(weights)s. If voting ends now, these "
         "ballots (%(count)s) are withheld and not counted, and there may be no decision."

@@ -21,10 +21,6 @@ TEXTS = {
         "A member was marked at a desk that does not share its data with this one. Count the "
         "papers there."
     ),
-    "paper-few-online": lazy(
-        "Only %(online)s voted online. The tellers know the papers, so the result may show them "
-        "how these members voted."
-    ),
     "paper-too-few": lazy(
         "With fewer than %(least)s ballots, online and on paper together, none is counted, to "
         "keep them secret."

@@ -70,7 +70,8 @@ TEXTS = {
     ),
     "rare-weights": lazy(
         "Fewer than %(least)s voters have these weights: %(weights)s. A rare weight can identify "
-        "a voter. Group voters into bands of equal weight, or choose “Count every ballot”."
+        "a voter. Group voters into bands of equal weight, vote by heads (“One vote each”), or "
+        "choose “Count every ballot”, which can reveal their votes."
     ),
     "ballot-too-long": lazy(
         "The ballot is too long. Ask fewer questions, or give them fewer choices."

@@ -1,0 +1,71 @@
+"""The people among whom a ballot hides, and the warnings if they are too few."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from quorate_record.anonymity import (
+    Ballot,
+    anonymity_sets,
+    exposed_papers,
+    online_warnings,
+    secret_weights_warning,
+)
+from quorate_record.formats.definition import WeightClass
+from support.trust.stages import DEFINITION_READ
+
+TERMS = replace(
+    DEFINITION_READ, classes=(WeightClass(1, 20), WeightClass(5, 4)), min_cast=3, small="withhold"
+)
+CARDS = SimpleNamespace(proxies=[SimpleNamespace(card=it, holder=500) for it in (501, 502)])
+"""The first voter of weight 5 casts the next two ballots too."""
+
+
+def ballots(weight, online, papers=0):
+    return [Ballot(100 * weight + at, weight, at >= online) for at in range(online + papers)]
+
+
+def warned(cast, entitled=None, *, may_follow=False):
+    found = online_warnings(TERMS, anonymity_sets(cast, entitled), papers_may_follow=may_follow)
+    return [(each.code, each.params["weights"]) for each in found]
+
+
+def test_papers_of_one_weight_expose_its_online_voter_however_many_others_vote():
+    assert warned(ballots(1, 12) + ballots(5, 1, 2)) == [("paper-few-online-of", "5")]
+    assert warned(ballots(1, 4, 1) + ballots(5, 1, 2)) == [("paper-few-online-of", "1, 5")]
+
+
+def test_nobody_is_exposed_without_papers_or_in_a_withheld_weight():
+    assert warned(ballots(1, 5, 3) + ballots(5, 3)) == []
+    assert warned(ballots(1, 12) + ballots(5, 1, 1)) == []
+
+
+def test_envelopes_may_follow_only_from_those_without_a_ballot():
+    assert warned(ballots(1, 12) + ballots(5, 3), may_follow=True) == [("paper-few-online-of", "5")]
+    assert warned(ballots(1, 12) + ballots(5, 4), may_follow=True) == []
+
+
+def test_a_holder_of_proxies_counts_once():
+    assert warned(ballots(1, 12) + ballots(5, 4), CARDS) == [("proxies-few-people-of", "5")]
+    papers = ballots(1, 0, 3) + ballots(5, 0, 4)
+    assert exposed_papers(anonymity_sets(papers)) == []
+    assert exposed_papers(anonymity_sets(papers, CARDS)) == [5]
+
+
+@pytest.mark.parametrize(
+    ("people", "min_class", "code"),
+    [
+        ({1: 3, 5: 3}, 3, None),
+        ({5: 2}, 1, None),
+        ({1: 9, 5: 2}, 1, "secrecy-rare-weights"),
+        ({1: 9, 5: 2}, 3, "secrecy-refused"),
+        ({1: 30, 5: 19}, 20, "secrecy-refused"),
+        ({2: 1, 3: 1, 5: 1}, 1, "secrecy-none"),
+        ({2: 1, 3: 1, 5: 1}, 3, "secrecy-refused-for-all"),
+    ],
+)
+def test_rare_weights_get_one_warning_that_offers_a_vote_by_heads(people, min_class, code):
+    warning = secret_weights_warning(people, "", min_class)
+    assert (warning and warning.code) == code
+    assert warning is None or "vote by heads" in warning
