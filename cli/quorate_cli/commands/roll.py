@@ -1,7 +1,7 @@
 """`quorate roll`: import, export and edit the signed roll."""
 
 import sys
-from collections.abc import Generator
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -47,6 +47,7 @@ from quorate_office.roll.importing import (
 from quorate_office.roll.members import remove_members
 from quorate_office.roll.shares.reading import parse_unit
 from quorate_office.roll.shares.units import settled_unit
+from quorate_proto.v1.roll_pb2 import Voter
 
 PAGE = 1000
 
@@ -373,17 +374,19 @@ def export(
     """
     with settings.client() as client:
         roll = client.list_voters(page_size=PAGE)
+    if file is not None:  # Excel looks for the byte order mark
+        write_file(file, _as_csv(roll).encode("utf-8-sig"), mode=None, replace=False)
     if settings.json:
         console.print_json([dict(zip(COLUMNS, voter_row(voter), strict=True)) for voter in roll])
-        return
+    elif file is None:
+        sys.stdout.write(_as_csv(roll).replace("\r\n", "\n"))
+    else:
+        console.print_line(f"written: {file}, {counted(len(roll), 'voter')}")
+
+
+def _as_csv(roll: Sequence[Voter]) -> str:
     letters = codes_here()
-    text = roll_as_csv(roll, settled_unit(letters), exported_accounts(letters))
-    if file is None:
-        sys.stdout.write(text.replace("\r\n", "\n"))
-        return
-    content = text.encode("utf-8-sig")  # Excel looks for the byte order mark
-    write_file(file, content, mode=None, replace=False)
-    console.print_line(f"written: {file}, {counted(len(roll), 'voter')}")
+    return roll_as_csv(roll, settled_unit(letters), exported_accounts(letters))
 
 
 @app.command()

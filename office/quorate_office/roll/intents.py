@@ -7,6 +7,7 @@ Rule 3. It is deleted last, so settling may be interrupted and repeated.
 """
 
 import json
+import logging
 from collections.abc import Container, Generator, Iterable, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 
@@ -21,10 +22,11 @@ from quorate_office.roll.roll_copy import (
     mark_stale,
     voters_by_number,
 )
-from quorate_office.roll.stored_codes import ENTRY, NOT_SENT, Intent
+from quorate_office.roll.stored_codes import ENTRY, NOT_SENT, REWRITTEN, Intent
 from quorate_proto.signing.codes import derive_lookup
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter, VoterDetails
 
+log = logging.getLogger(__name__)
 _UNCHECKED = "FROM intents WHERE list = ?1 AND (seq IS NULL OR seq < ?2 OR seq > ?2)"
 """Those that were not compared with the roll as it is at batch ?2."""
 _IN_FORCE = frozenset({CodeState.VALID, CodeState.NOT_NEEDED})
@@ -59,8 +61,10 @@ def settle(client: Client, letters: CodeList) -> None:
     if head := _unchecked_at(client, letters):
         rows = letters.store.query(f"SELECT rowid {_UNCHECKED}", (letters.rows.name, head.seq))
         with letters.flushing_once():
-            for page in in_pages(row for (row,) in rows):
-                _settle_page(client, letters, head, page)
+            pages = in_pages(row for (row,) in rows)
+            returned = sum(_settle_page(client, letters, head, page) for page in pages)
+        if returned:
+            log.warning(REWRITTEN, letters.path, f"{returned:,} of the")
     letters.flush_soon()
 
 
@@ -144,14 +148,15 @@ def _unchecked_at(client: Client, letters: CodeList) -> GetRollHeadResponse | No
 
 def _settle_page(
     client: Client, letters: CodeList, head: GetRollHeadResponse, page: list[int]
-) -> None:
+) -> int:
+    """Return how many rows have come back that somebody had deleted from the file."""
     where = "WHERE rowid IN (SELECT value FROM json_each(?))"
     sql = f"SELECT rowid, kind, seq, {ENTRY} FROM intents {where} ORDER BY 1"  # noqa: S608
     rows = letters.store.query(sql, (json.dumps(page),))
     intents = [(row, kind, seq, Letter(*entry)) for row, kind, seq, *entry in rows]
     roll = {v.name: v for v in voters_by_number(client, {each.number for *_, each in intents})}
     arrived, renewed = dict[str, Letter](), list[Letter]()
-    waiting, dropped = list[int](), list[str]()
+    waiting, dropped, returned = list[int](), list[str](), 0
     for row, kind, seq, letter in intents:
         voter, listed = roll.get(letter.name), arrived.get(letter.name) or letters.get(letter.name)
         if voter is not None and _has_arrived(kind, letter, voter, head.cluster):
@@ -160,6 +165,7 @@ def _settle_page(
                 and listed != letter
                 and code_state(voter, listed, head.cluster) not in _IN_FORCE
             )
+            returned += listed is None and seq == NOT_SENT
             if kind == Intent.EDIT and listed is not None and listed.number == letter.number:
                 listed = letter._replace(code=listed.code)
             elif kind == Intent.EDIT or listed is None or is_outdated:
@@ -181,6 +187,7 @@ def _settle_page(
     with letters.store.transaction(sync=False) as database:
         database.execute(f"UPDATE intents SET seq = ? {where}", (head.seq, json.dumps(waiting)))  # noqa: S608
         database.execute(f"DELETE FROM intents {where}", (json.dumps([*{*page} - {*waiting}]),))  # noqa: S608
+    return returned
 
 
 def _has_arrived(kind: Intent, letter: Letter, voter: Voter, cluster: bytes) -> bool:

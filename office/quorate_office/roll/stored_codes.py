@@ -7,6 +7,7 @@ Rule 3. An older copy of the file brings back nobody who was erased, and no corr
 Rule 4. In a shared folder, a deleted file is only written again.
 """
 
+import logging
 import sqlite3
 import sys
 from collections.abc import Iterable, Iterator
@@ -24,6 +25,11 @@ from quorate_office.store.schema.members import OWN_LIST
 
 # ruff: noqa: S608 - only constants are put into statements
 
+log = logging.getLogger(__name__)
+REWRITTEN = (
+    "warning: %s: %s earlier voters' rows were deleted, and are written again from office.sqlite; "
+    "the file does not have only new voters, so take care to send no letter twice"
+)
 ENTRY = "number, login, group_name, weight, code, salt, email, shown_as, member_number"
 """The columns of a `Letter`."""
 NOT_SENT = -1
@@ -174,6 +180,8 @@ class StoredCodes:
         with self.store.transaction() as database:
             status, stamp, content = self.status, self._stamp(), self._read()
             if not stamp and self.store.is_shared and self.name == OWN_LIST:
+                if status.stamp and self.has_rows():
+                    log.warning(REWRITTEN, self.path, "the")
                 status = status._replace(revision=status.revision + 1)
             elif _hash(content) != status.hash:
                 is_whole = self._merge(database, *parse_codes(content, self.path), status.written)
