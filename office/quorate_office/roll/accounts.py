@@ -1,6 +1,6 @@
 """The member list's column of accounts: what the organisation's sign-in provider calls a member.
 
-Rule 1. An empty cell changes nothing.
+Rule 1. An empty cell changes nothing, nor does one that says there is no account.
 Rule 2. An account that was corrected by hand stays, as long as the list has the replaced one.
 """
 
@@ -27,10 +27,15 @@ HEADINGS = (
     *("github id", "google account", "microsoft account", "university account", "benutzerkonto"),
     *("benutzername", "nutzername", "anmeldename", "benutzerkennung", "nutzerkennung", "kennung"),
     *("uni kennung", "rz kennung", "uni account", "hochschulaccount", "nutzerkonto", "konto"),
+    *("handle", "user handle", "github name", "github profile", "github url"),
 )
 _MAYBE_BANK = frozenset({"account", "konto"})
 _BANK_ACCOUNT = re.compile("[0-9]{6,}|[A-Z]{2}[0-9]{2}[0-9A-Z]{11,}")
-_PREFIX = re.compile(r"^(?:@|(?:https?://)?(?:www\.)?github\.com/)")
+_HANDLE = re.compile(r"@(.*)|(?:https?://)?(?:www\.)?github\.com/@?([^?#]*?)/*(?:[?#].*)?")
+_NO_ACCOUNT = re.compile(
+    r"[\W_]*+(?:none|null|nil|n[./ ]*a|0|no|yes|true|false|unknown|tb[acd]|no account|not \w+"
+    r"|kein(?:e[rs]?)?(?: account| konto)?|k\. ?a|nein|ja|unbekannt|nicht \w+|entfällt)?[\W_]*"
+)
 _SAMPLE_ROWS = 200
 
 
@@ -42,8 +47,11 @@ class Stored(NamedTuple):
 
 
 def account_key(account: str) -> str:
-    """Return the form in which accounts are compared."""
-    return _PREFIX.sub("", unicodedata.normalize("NFKC", account).strip().casefold())
+    """Return the form in which accounts are compared. It is empty for `-`, `none` and the like."""
+    key = unicodedata.normalize("NFKC", account[: 2 * MAX_ACCOUNT_CHARS]).strip().casefold()
+    if handle := _HANDLE.fullmatch(key):
+        key = handle[1] or handle[2] or ""
+    return "" if _NO_ACCOUNT.fullmatch(key) else key
 
 
 def is_account(text: str) -> bool:
@@ -55,7 +63,8 @@ def is_account(text: str) -> bool:
 def account_of(letters: CodeList, login: str) -> str:
     """Return a member's account, or ""."""
     sql = "SELECT account FROM member_accounts WHERE login = ? AND list = ?"
-    return "".join(account for (account,) in letters.store.query(sql, (login, letters.rows.name)))
+    rows = letters.store.query(sql, (login, letters.rows.name))
+    return "".join(account for (account,) in rows if account_key(account))
 
 
 def stored_accounts(letters: CodeList) -> dict[str, Stored]:
@@ -79,15 +88,17 @@ def comparable_accounts(
 def exported_accounts(letters: CodeList | None) -> dict[str, str]:
     """Return the accounts for `roll_as_csv`."""
     stored = {} if letters is None else stored_accounts(letters)
-    return {login: each.account for login, each in stored.items() if each.account}
+    return {login: each.account for login, each in stored.items() if account_key(each.account)}
 
 
 def logins_with(letters: CodeList, *accounts: str) -> list[str]:
     """Return the login ids of the present and former members who have one of these accounts."""
-    keys = json.dumps([key for key in map(account_key, accounts) if key])
-    sql = """SELECT login FROM member_accounts INDEXED BY member_accounts_key
+    keys = {key for key in map(account_key, accounts) if key}
+    stored = json.dumps([*keys, *(f"{key}/" for key in keys)])  # older keys may end in a slash
+    sql = """SELECT login, account FROM member_accounts INDEXED BY member_accounts_key
         WHERE account_key IN (SELECT value FROM json_each(?)) AND list = ? ORDER BY +login"""
-    return [login for (login,) in letters.store.query(sql, (keys, letters.rows.name))]
+    rows = letters.store.query(sql, (stored, letters.rows.name))
+    return [login for login, account in rows if account_key(account) in keys]
 
 
 def set_account(letters: CodeList, login: str, account: str) -> None:
@@ -109,7 +120,10 @@ def save_accounts(letters: CodeList, accounts: Iterable[tuple[str, Stored]]) -> 
 def find_account_column(
     header: Row, rows: Sequence[Row], columns: Columns, named: Mapping[str, str], path: Path
 ) -> Columns:
-    """Return the column of accounts. It takes none from another field. Raises LocalError."""
+    """Return the column of accounts. Raises LocalError.
+
+    It takes none from another field, except the names in a list that has only handles.
+    """
     if ACCOUNT in named:
         place = find_column(header, named[ACCOUNT])
         if named[ACCOUNT] and place is None:
@@ -117,15 +131,25 @@ def find_account_column(
             wrong = f"there is no column {named[ACCOUNT]!r}; line {header.line} has {has}"
             raise LocalError(f"{path}: --map: {wrong}")
         return {} if place is None else {ACCOUNT: [place]}
-    used = {place for places in columns.values() for place in places}
+    name, sample = columns.get("name", []), rows[:_SAMPLE_ROWS]
+    shared = name if len(name) == 1 else []
+    used = {
+        at
+        for field, places in columns.items()
+        for at in places
+        if (field, places) != ("name", shared)
+    }
     unused = {heading_key(cell): at for at, cell in enumerate(header.cells) if at not in used}
-    for key in filter(unused.__contains__, map(heading_key, HEADINGS)):
-        cells = [cell for row in rows[:_SAMPLE_ROWS] if (cell := row.text([unused[key]]))]
+    keys = filter(unused.__contains__, map(heading_key, HEADINGS))
+    for key in sorted(keys, key=lambda each: unused[each] in shared):
+        filled = [cell for row in sample if (cell := row.text([unused[key]]))]
+        cells = list(filter(account_key, filled))
         maybe_bank = key in _MAYBE_BANK and "roll number" not in columns
         unlikely = [c for c in cells if " " in c or (maybe_bank and _BANK_ACCOUNT.fullmatch(c))]
-        if 2 * len(unlikely) <= len(cells) <= 2 * len(set(cells)):
+        if (cells or not filled) and 2 * len(unlikely) <= len(cells) <= 2 * len(set(cells)):
             return {ACCOUNT: [unused[key]]}
-    return {}
+    are_handles = sample and all(_HANDLE.fullmatch(row.text(shared).lower()) for row in sample)
+    return {ACCOUNT: shared} if are_handles else {}
 
 
 def read_accounts(rows: Iterable[Row], columns: Columns, findings: list[Finding]) -> dict[int, str]:

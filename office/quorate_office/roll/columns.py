@@ -13,7 +13,12 @@ from quorate_client import LocalError
 from quorate_common.messages import Message
 from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key, plain_digits
 from quorate_office.roll.shares.reading import is_share
+from quorate_office.roll.similarity import first_name
+from quorate_proto.signing.confusables import name_key
 
+_FURTHER_WEIGHTS = ("voting weight", "vote weight", "voter weight", "number of votes")
+_FURTHER_EMAILS = ("courriel", "adresse courriel", "adresse email")
+"""Version 0.3 ignored these headings, so reading them counts as a guess."""
 FIELDS: Mapping[str, Sequence[str]] = {
     "name": (
         *("name", "full name", "voter name", "member name", "display name", "contact name"),
@@ -33,13 +38,13 @@ FIELDS: Mapping[str, Sequence[str]] = {
     "group": ("group", "voter group", "gruppe", "wählergruppe"),
     "weight": (
         *("weight", "votes", "shares", "gewicht", "stimmgewicht", "stimmen", "anteile"),
-        *("voting weight", "vote weight", "voter weight", "number of votes"),
+        *_FURTHER_WEIGHTS,
     ),
     "email": (
         *("email", "email address", "primary email", "member email", "contact email", "mail"),
         *("email 1", "email 1 value", "email adresse", "mailadresse", "user email", "home email"),
         *("email home", "email primary", "your email", "your email address", "email privat"),
-        *("courriel", "adresse courriel", "adresse email"),
+        *_FURTHER_EMAILS,
     ),
     "member number": (
         *("member number", "member no", "member id", "membership number", "membership no"),
@@ -76,6 +81,17 @@ _OF_ANOTHER_PERSON = re.compile(
     "|billing|edby|notfall|eltern|verwalter|mieter|rechnung|mother|father|mutter|^vater|vater$"
     "|^old|mailold|former|previous|^alte?e?mail|mailalt$"  # it may have passed to a stranger
 )
+_OWN_ADDRESS = re.compile(
+    "(?:e?mails?|add?ress?(?:e[ns]?)?|addr|e?post|courriel|correo|electr[oó]nico|électronique"
+    "|indirizzo|posta|elettronica|de|[0-9]|id|value|your|my|own|ihre|deine|votre|user|name"
+    "|members?(?:hip)?|mitglieds?|voters?|owners?|eigentümer|students?|staff|employees?|contact"
+    "|kontakt|primary|main|preferred|default|current|new|neue?|registered|official|haupt|personal"
+    "|personnel(?:le)?|persönliche?|private?|home|work|business|dienstliche?|geschäftliche?"
+    "|uni(?:versity)?|campus|college|school|hochschul|institutional|login|account|konto|benutzer"
+    "|userprincipal|upn|signin|google|microsoft|for|voting|ballot|required|optional"
+    "|household|alternat(?:iv)?e|secondary){1,8}"
+)
+"""Headings whose every word leaves the addresses below them the members' own."""
 _WEIGHT = re.compile(
     "(?:(?:no|number)of|total|voting|vote|ballot|anzahl(?:der)?|nombrede)?"
     "(?:votes?|shares?|weights?|weighting|stimmen|(?:geschäfts|miteigentums)?anteile?|voix|parts)"
@@ -184,14 +200,49 @@ def find_by_content(
 ) -> Columns:
     """Return columns of addresses and weights, for fields that no known heading has given."""
     found = Columns()
+    for place in _address_columns(header, rows, columns):
+        is_own = _OWN_ADDRESS.fullmatch(heading_key(header.cells[place]))
+        if is_own or _has_own_names(rows, columns.get("name", ()), place):
+            found.setdefault("email", [place])
     for place, key, cells in _unused(header, rows, columns):
-        if 2 * sum(bool(_ADDRESS.search(cell)) for cell in cells) > len(cells):
-            is_own = 2 * len(set(cells)) > len(cells) and not _OF_ANOTHER_PERSON.search(key)
-            if is_own and ("mail" in key or _SPARSEST * len(cells) >= min(len(rows), _SAMPLE_ROWS)):
-                found.setdefault("email", [place])
-        elif _WEIGHT.fullmatch(key) and _are_weights(cells):
+        if _WEIGHT.fullmatch(key) and _are_weights(cells):
             found.setdefault("weight", [place])
     return {field: at for field, at in found.items() if field not in columns and field not in named}
+
+
+def unclear_addresses(header: Row, rows: Sequence[Row], columns: Columns) -> str:
+    """Return the heading of a list's only addresses, if they may be other people's."""
+    places = () if "email" in columns else _address_columns(header, rows, columns)
+    return next((header.cells[place] for place in places), "")
+
+
+def _address_columns(header: Row, rows: Sequence[Row], columns: Columns) -> Iterator[int]:
+    """Yield the unused columns of addresses, except those that plainly are not the members'."""
+    for place, key, cells in _unused(header, rows, columns):
+        has_addresses = 2 * sum(bool(_ADDRESS.search(cell)) for cell in cells) > len(cells)
+        may_be_own = 2 * len(set(cells)) > len(cells) and not _OF_ANOTHER_PERSON.search(key)
+        is_filled = "mail" in key or _SPARSEST * len(cells) >= min(len(rows), _SAMPLE_ROWS)
+        if has_addresses and may_be_own and is_filled:
+            yield place
+
+
+def _has_own_names(rows: Sequence[Row], name: Sequence[int], place: int) -> bool:
+    """Return whether most addresses have their row's first name. Relatives share the last one."""
+    filled = [row for row in rows[:_SAMPLE_ROWS] if row.text([place])]
+    found = sum(
+        (first_name(row.text(name)) or name_key(row.text(name)) or " ")
+        in map(name_key, re.split(r"[\W\d_]+", row.text([place]).partition("@")[0]))
+        for row in filled
+    )
+    return 2 * found > len(filled)
+
+
+def is_guess(field: str, title: str) -> bool:
+    """Return whether a heading leaves open that its column has addresses, weights or accounts."""
+    if field not in {"email", "weight"}:
+        return field == ACCOUNT
+    plain = set(FIELDS[field]).difference(_FURTHER_EMAILS, _FURTHER_WEIGHTS)
+    return heading_key(_REQUIRED.sub("", title)) not in map(heading_key, plain)
 
 
 def find_shares(header: Row, rows: Sequence[Row], columns: Columns, *, whole_too: bool) -> Columns:

@@ -8,7 +8,7 @@ import re
 import sys
 import unicodedata
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date
 from pathlib import Path
@@ -42,7 +42,9 @@ from quorate_office.roll.columns import (
     find_shares,
     former_name_columns,
     has_header,
+    is_guess,
     possible_weights,
+    unclear_addresses,
 )
 from quorate_office.roll.columns import HeaderError as HeaderError  # noqa: PLC0414
 from quorate_office.roll.csv_table import parse_tables
@@ -85,6 +87,7 @@ class ListOptions:
         picks_unit: take the unit that the shares need, if they do not fit `weight_unit`.
         decimal_mark: "." or ",", for shares such as `1,250`.
         sums_weights: add up the lines of one owner. An import does as the last one for None.
+        suggested: the fields of `named` whose columns a form has filled in by itself.
     """
 
     encoding: str | None = None
@@ -97,6 +100,7 @@ class ListOptions:
     picks_unit: bool = False
     decimal_mark: str = ""
     sums_weights: bool | None = None
+    suggested: Collection[str] = ()
 
 
 class Entry(NamedTuple):
@@ -137,6 +141,7 @@ class Entries(NamedTuple):
     """The voters of a file, in its order. `columns` has the headings that each field came from.
 
     `headings` are all of the file's. `left_out` are the lines that do not pass the filters.
+    `guessed` are the fields whose column neither the officer nor a plain heading has given.
     """
 
     voters: list[Entry]
@@ -144,6 +149,7 @@ class Entries(NamedTuple):
     columns: Mapping[str, Sequence[str]] = MappingProxyType({})
     headings: Sequence[str] = ()
     left_out: Sequence[Entry] = ()
+    guessed: Collection[str] = ()
 
 
 class WholeList(NamedTuple):
@@ -206,11 +212,11 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
     at, columns = find_columns(rows, path, options.named)
     header, findings = rows[at], list[Finding]()
     members = without_remarks(rows, at, columns, findings)
-    guessed = _guess_columns(header, members, columns, options)
-    columns |= guessed
-    findings += _column_notes(header, members, columns, guessed)
+    columns |= _guess_columns(header, members, columns, options)
     account = find_account_column(header, members, columns, options.named, path)
     titles = {name: [header.cells[p] for p in each] for name, each in (columns | account).items()}
+    guessed = _guessed(titles, members, account, options)
+    findings += _column_notes(header, members, columns | account, guessed, options)
     used = {place for places in (columns | account).values() for place in places}
     others = [place for place, title in enumerate(header.cells) if title and place not in used]
     findings += _unused_note(header, rows[at + 1 :], others, options.filters)
@@ -256,7 +262,8 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
     )
     if "weight" in columns and not options.sums_weights:
         findings = list(map(_offering_sum, findings))
-    return WholeList(Entries(voters, findings, titles, header.filled, left_out), unit, accounts)
+    entries = Entries(voters, findings, titles, header.filled, left_out, guessed)
+    return WholeList(entries, unit, accounts)
 
 
 def _unused_note(
@@ -336,13 +343,43 @@ def _left_out(rows: Sequence[Row], passed: Sequence[Row], columns: Columns) -> l
     return [_parse_entry(row, keyless, None, []) for row in rows if row.line not in lines]
 
 
+def _guessed(
+    titles: Mapping[str, Sequence[str]], rows: Sequence[Row], account: Columns, options: ListOptions
+) -> list[str]:
+    """Return the fields whose column is a guess. An export of the roll leaves nothing open."""
+    is_blank = {name for name, at in account.items() if not any(row.text(at) for row in rows)}
+    return [
+        name
+        for name, (title, *_) in titles.items()
+        if name not in options.named or name in options.suggested
+        if name not in is_blank and (name == "email" or "roll number" not in titles)
+        if is_guess(name, title)
+    ]
+
+
+def _guess(name: str, title: str) -> Message:
+    text = (
+        f"{title!r} is read as {name}, which is a guess; confirm it with --map "
+        f"{quote(f'{name}={title}')}, or ignore the column with --map {name}="
+    )
+    if name == "email":
+        return Message(text, code="email-guessed", column=title)
+    if name == "weight":
+        return Message(text, code="weight-guessed", column=title)
+    return Message(text, code="account-guessed", column=title)
+
+
 def _column_notes(
-    header: Row, rows: Sequence[Row], columns: Columns, guessed: Columns
+    header: Row, rows: Sequence[Row], columns: Columns, guessed: Sequence[str], options: ListOptions
 ) -> Iterator[Finding]:
-    for name, places in guessed.items():
-        title = header.text(places)
-        text = f"{title!r} is read as {name}, judging by its cells; if not, add --map {name}="
-        yield note(header.line, Message(text, code="column-guessed", column=title))
+    yield from (note(header.line, _guess(name, header.text(columns[name]))) for name in guessed)
+    if "email" not in options.named and (title := unclear_addresses(header, rows, columns)):
+        text = (
+            f"the addresses under {title!r} may be other people's, who would get the codes; add "
+            f"--map email= to ignore them, or --map {quote(f'email={title}')} if they are the "
+            "members' own"
+        )
+        yield Finding(header.line, Message(text, code="email-column-unclear", column=title))
     for title in () if "weight" in columns else possible_weights(header, rows, columns):
         text = (
             f"{title!r} may have weights, but is not read, so new voters get one vote each; to "

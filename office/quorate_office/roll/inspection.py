@@ -76,7 +76,7 @@ class ListOverview:
         sheets: the names of all sheets that are not empty.
         rows: the number of rows, without titles and totals.
         columns: in the file's order.
-        fields: the headings that each field would be read from. Empty if no names were recognised.
+        fields: the headings that each field would be read from. It lacks unrecognised names.
     """
 
     sheet: str
@@ -118,7 +118,7 @@ def inspect_member_list(
     fields |= find_shares(header, rows, fields, whole_too=False)
     if are_row_numbers(header, rows, fields.get("member number", ())):
         del fields["member number"]
-    fields |= find_account_column(header, rows, fields, {}, path) if fields else {}
+    fields |= find_account_column(header, rows, fields, {}, path)
     personal = {at for f in ("name", "email", "member number", ACCOUNT) for at in fields.get(f, ())}
     columns = [
         Column(

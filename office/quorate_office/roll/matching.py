@@ -4,8 +4,8 @@ A line that is wrongly taken for a new person gives somebody a second ballot. A 
 with the wrong person sends a code to the wrong address. So:
 
 Rule 1. A changed name matches by roll number, by member number and address, or by member number or
-        account if it is similar. Less is not enough: clubs reuse numbers, user names change hands,
-        and families share addresses.
+        a chosen column's account if it is similar. Less is not enough: clubs reuse numbers, user
+        names change hands, and families share addresses.
 Rule 2. A value matches only if one line and one person have it, among those still unmatched.
 Rule 3. A line that agrees with somebody only in part is a doubt, which the officer can answer.
         Unanswered, the name decides, with a warning. Between namesakes it is an error.
@@ -352,6 +352,7 @@ class Matcher:
 
     `answers` settles doubts: by line number, a candidate's login id, or "" for another person.
     `accounts` has the comparable accounts, of lines by line number and of people by login id.
+    If their column is a guess, they only raise doubts and tell namesakes apart.
     """
 
     def __init__(
@@ -360,6 +361,8 @@ class Matcher:
         people: Sequence[Person],
         answers: Mapping[int, str] | None = None,
         accounts: Mapping[int | str, str] | None = None,
+        *,
+        are_accounts_guessed: bool = False,
     ) -> None:
         self._entries, self._people, accounts = entries, people, accounts or {}
         self._accounts, self._answered = accounts, set[int]()
@@ -382,14 +385,14 @@ class Matcher:
             if people and entry.name
         }
         self.unanswered: dict[int, Doubt] = {}
-        self._match()
+        self._match(are_accounts_guessed=are_accounts_guessed)
         self._settle(answers or {})
 
     @cached_property
     def _on_roll(self) -> set[str]:
         return {person.login_id for person in self._people if person.voter}
 
-    def _match(self) -> None:
+    def _match(self, *, are_accounts_guessed: bool) -> None:
         self._pair(("roll_number",), self._has_no_other_login_id)
         self._pair(("number", "name"))
         self._pair(("email", "name"))
@@ -399,7 +402,8 @@ class Matcher:
         self._pair(("number", "email"), self._unless_names_disagree())
         names_allow = self._unless_names_disagree()
         self._pair(("number",), lambda *at: names_allow(*at) and self._has_similar_name(*at))
-        self._pair(("account",), lambda *at: names_allow(*at) and self._is_respelled(*at))
+        if not are_accounts_guessed:
+            self._pair(("account",), lambda *at: names_allow(*at) and self._is_respelled(*at))
         names_allow = self._unless_line_is_another()
         for field in ("name", "login_id", "name", "loose_name"):
             self._pair((field,), self._by_name(field, names_allow))

@@ -174,7 +174,7 @@ def compare(  # noqa: PLR0913 - the officer's choices
     group = DEFAULT_GROUP if uses_default else group
     people = known_people(roll, _sharing_texts(letters, entries.voters))
     replaced = replaced or {}
-    matcher = _match(entries.voters, people, replaced, answers, accounts)
+    matcher = _match(entries, people, replaced, answers, accounts)
     doubts = dict(matcher.doubts())
     known = {person.login_id: person.voter for person in people if person.voter}
     owners = _key_owners(roll) if any(entry.keys for entry in entries.voters) else {}
@@ -269,14 +269,15 @@ def _sharing_texts(letters: Iterable[Letter], entries: Sequence[Entry]) -> Itera
 
 
 def _match(
-    entries: Sequence[Entry],
+    entries: Entries,
     people: Sequence[Person],
     replaced: Replaced,
     answers: Mapping[int, str] | None = None,
     accounts: Mapping[int | str, str] | None = None,
 ) -> Matcher:
     """Match lines with people, also by the values that were corrected by hand."""
-    matcher = Matcher(entries, list(as_listed(people, entries, replaced)), answers, accounts)
+    listed, is_guess = list(as_listed(people, entries.voters, replaced)), ACCOUNT in entries.guessed
+    matcher = Matcher(entries.voters, listed, answers, accounts, are_accounts_guessed=is_guess)
     corrected = {each.login_id: each for each in people if each.login_id in replaced}
     for at, person in matcher.found.items() if corrected else ():
         matcher.found[at] = corrected.get(person.login_id, person)
@@ -301,7 +302,8 @@ def _left_out(
 ) -> list[Voter]:
     """Return the absent voters who are on these lines beyond doubt."""
     logins = {voter.name for voter in absent if lines}
-    matcher = _match(lines, [each for each in people if each.login_id in logins], replaced)
+    among = [each for each in people if each.login_id in logins]
+    matcher = _match(Entries(list(lines), []), among, replaced)
     found = (each for at, each in sorted(matcher.found.items()) if at not in matcher.unanswered)
     return [each.voter for each in found if each.voter]
 

@@ -344,16 +344,20 @@ def test_accounts_are_imported_corrected_and_exported(desk):
 
 
 def test_accounts_tell_namesakes_apart_and_recognise_a_respelled_name(desk, tmp_path):
-    def imported(*lines):
+    def imported(*lines, answer=None):
         listed = "\n".join(("Name,Account", *lines))
         plan = desk.post("/roll/look", files={"file": ("members.csv", listed)})
+        if answer:  # the column is a guess
+            assert "Is this the same person?" in plan.text
+            plan = desk.post("/roll/look", data=form(plan, "/roll/look") | answer)
         apply(desk, plan)
         return text(plan), exported_accounts(CodeList(tmp_path / "letters.csv"))
 
     plan, accounts = imported("Ann Lee,al1", "Ann Lee,al2", "Bob Birch,bb")
     assert "is also on line 2, with another account" in plan
     assert accounts == {"Ann Lee": "al1", "Ann Lee (2)": "al2", "Bob Birch": "bb"}
-    _, later = imported("Ann Lee,al3", "Ann Lee,AL2", "Ann Lee,al1", "Bob Birch-Cole,bb")
+    lines = "Ann Lee,al3", "Ann Lee,AL2", "Ann Lee,al1", "Bob Birch-Cole,bb"
+    _, later = imported(*lines, answer={"line-5": "is:Bob Birch"})
     assert later == accounts | {"Ann Lee (3)": "al3"}
 
 

@@ -385,6 +385,31 @@ def test_a_script_cannot_import_a_new_surname_during_an_election(terminal, answe
     )
 
 
+def test_only_a_chosen_column_of_accounts_renames_a_member(terminal):
+    put("Name,Username\nJohn Smith,jsmith\n")
+    imported(terminal)
+    put("Name,Username\nJoan Smith,jsmith\n")
+    assert "1 new" in imported(terminal, "--dry-run")
+    assert "1 renamed" in imported(terminal, "--dry-run", "--map", "account=Username")
+
+
+def test_an_export_as_json_writes_its_file_too(terminal):
+    put(MEMBERS)
+    imported(terminal)
+    assert len(json.loads(terminal.ask("roll", "export", "roll.csv", "--json")[0])) == 2
+    assert "Ada,staff" in Path("roll.csv").read_text(encoding="utf-8-sig")
+
+
+def test_rows_that_return_to_a_deleted_codes_file_get_a_warning(terminal, caplog):
+    put(MEMBERS)
+    imported(terminal)
+    put("name,group\nCy,staff\n")
+    assert not caplog.text
+    Path("letters.csv").unlink()
+    imported(terminal)
+    assert "letters.csv: 2 of the earlier voters' rows were deleted" in caplog.text
+
+
 def test_a_list_whose_numbers_were_once_read_as_names_needs_no_codes_file(terminal):
     put("name\n1001\n")
     imported(terminal)

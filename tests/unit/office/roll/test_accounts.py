@@ -5,8 +5,10 @@ from pathlib import Path
 import pytest
 
 from quorate_client import LocalError
-from quorate_office.roll.accounts import account_key
+from quorate_office.roll.accounts import account_key, account_of, logins_with
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions, read_whole_list
+from quorate_office.roll.inspection import inspect_member_list
 
 
 def read(text, **named):
@@ -18,7 +20,9 @@ def test_a_usual_heading_gives_accounts_and_changes_nothing_else(heading):
     found = read(f"Name,{heading},Email\nAda Ash,s1234567,a@x.org\nBob Birch,,b@x.org\n")
     assert found.accounts == {2: "s1234567"}
     plain = read("Name,Email\nAda Ash,a@x.org\nBob Birch,b@x.org\n").entries
-    assert (found.entries.voters, found.entries.findings) == (plain.voters, [])
+    assert found.entries.voters == plain.voters
+    (warning,) = found.entries.findings
+    assert f"--map account={heading}" in warning.text
 
 
 @pytest.mark.parametrize(
@@ -44,7 +48,7 @@ def test_a_chosen_column_keeps_its_other_use():
 
 
 def test_an_impossible_account_gets_a_note():
-    found = read(f"Name,Account\nAda Ash,{'a' * 256}\nBob Birch,bob\n")
+    found = read(f"Name,Account\nAda Ash,{'a' * 256}\nBob Birch,bob\n", account="Account")
     assert found.accounts == {3: "bob"}
     assert [(each.code, each.wrong) for each in found.entries.findings] == [
         ("account-invalid", False)
@@ -65,4 +69,32 @@ def test_lines_that_may_be_one_person_are_refused_despite_accounts(text):
 
 
 def test_spellings_of_one_account_compare_equal():
-    assert set(map(account_key, ["Ada", " @ada", "https://github.com/ADA"])) == {"ada"}
+    profiles = ["https://github.com/ADA", "github.com/ada/", "https://github.com/ada?tab=stars"]
+    assert set(map(account_key, ["Ada", " @ada", *profiles])) == {"ada"}
+
+
+def test_a_cell_that_says_there_is_no_account_is_none():
+    cells = ["-", "-", "-", "\u2014", "none", "None", "(none)", "n/a", "?", "keine", "nora"]
+    lines = (f"Member {at},{cell}" for at, cell in enumerate(cells, 2))
+    assert read("\n".join(["Name,GitHub", *lines])).accounts == {12: "nora"}
+
+
+@pytest.mark.parametrize(
+    ("text", "name"),
+    [("GitHub\nada\n", "GitHub"), ("Handle\nada\n", "Handle"), ("Name\n@ada", "Name")],
+)
+def test_a_list_of_handles_alone_has_accounts(text, name):
+    assert [*map(account_key, read(text, name=name).accounts.values())] == ["ada"]
+    assert inspect_member_list(text.encode(), Path("list.csv")).fields["account"] == [name]
+
+
+def test_accounts_that_an_earlier_release_stored_are_read_as_meant(tmp_path):
+    letters = CodeList(tmp_path / "letters.csv")
+    rows = [("Ada", "github.com/ada/", "ada/"), ("Bob", "none", "none")]
+    with letters.saving():
+        for row in rows:
+            letters.store.query(
+                "INSERT INTO member_accounts VALUES ('letters.csv', ?, ?, '', ?)", row
+            )
+    assert logins_with(letters, "ada", "none") == ["Ada"]
+    assert account_of(letters, "Bob") == ""

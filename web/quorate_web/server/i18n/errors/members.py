@@ -138,7 +138,22 @@ TEXTS = {
         "Keep one line, with the right group and votes. For two people, make the names differ."
     ),
     "cell-empty": lazy("%(name)s has nothing under %(column)s, so %(value)s applies."),
-    "column-guessed": lazy("The column %(column)s was recognised by its contents."),
+    "email-guessed": lazy(
+        "The codes go to the addresses under %(column)s. If they are not the members' own, go "
+        "back and choose another column."
+    ),
+    "weight-guessed": lazy(
+        "The column %(column)s decides how much each ballot counts. For one vote each, go back "
+        "and change that."
+    ),
+    "account-guessed": lazy(
+        "Whoever signs in with an account under %(column)s gets that member's ballot. If these "
+        "are not their accounts, go back and change that."
+    ),
+    "email-column-unclear": lazy(
+        "The addresses under %(column)s may be other people's, who would get the codes. Go back, "
+        "and choose the column with the members' own addresses, or none."
+    ),
     "weights-unused": lazy(
         "The column %(column)s is not used, so new members get one vote each. If it has their "
         "numbers of votes, go back and choose it."
