@@ -118,7 +118,8 @@ def change_off_site(workspace: Workspace, value: str) -> list[str]:
     if value:
         target, key = Target.parse(value), workspace.cluster / BACKUP_KEY
         try:
-            check_target(target, workspace.backups)
+            if caveat := check_target(target, workspace.backups):
+                notes.append(f"{caveat}.")
         except LocalError as error:
             if former:
                 return [f"The new off-site target does not work, so the former stays: {error}"]

@@ -334,12 +334,14 @@ def check(
 def check_target_command(*, as_json: JsonOption = False) -> None:
     """Test an off-site target: write a small file, read it back, and delete it.
 
-    Takes the target from QUORATE_BACKUP_OFF_SITE, or asks for it. Needs no cluster.
+    Takes the target from QUORATE_BACKUP_OFF_SITE, or asks for it. Needs no cluster. Also fails
+    for a bucket that keeps old versions of the deleted file.
 
     Example: quorate backups check-target
     """
     target = ask_target()
-    check_target(target)
+    if caveat := check_target(target):
+        raise LocalError(caveat)
     line = f"{target} works: a file was written, read back and deleted"
     console.print_result({"ok": True, "target": str(target)}, line, as_json=as_json)
 

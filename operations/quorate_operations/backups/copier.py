@@ -14,7 +14,7 @@ plain election then goes as soon as that cluster has stopped copying.
 
 import asyncio
 import hashlib
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -24,7 +24,7 @@ from quorate_office.troubles.backup_status import max_age
 from quorate_operations.backups.folder import StoredBackup, list_backups
 from quorate_operations.backups.off_site import (
     DESK_PREFIX,
-    PART_SUFFIX,
+    PART_SUFFIXES,
     STATE,
     Listing,
     prepare_folder,
@@ -40,6 +40,9 @@ INTERIM = timedelta(minutes=2)
 """With one missed, and a minute for the upload, the copy is five minutes old."""
 ABANDONED = timedelta(minutes=10)
 """Another scheduler's unfinished upload is deleted once it is this much older than the newest."""
+
+_Files = dict[str, int]
+"""The sizes of the target's files, by name."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,27 +94,24 @@ class Copier:
 
     async def run_round(self, view: ClusterView, sources: Sources) -> CopyMade | None:
         """Apply rule 1. Return the last backup that was added, if any. Raises QuorateError."""
-        listing, added = await self._look(view), None
-        torn = [each for each in listing.parts if self._is_own_part(each)]
-        await self._delete([each for each in torn if each.is_of(view.own_ids)])
-        await self._give_way(listing, view)
-        if regular := self._next_regular(view):
-            added = await self._add(regular, await self._read(regular))
-        if self._needs_interim(view):
-            added = await self._add(*await sources.interim())
-        if added:
-            listing = await self._look(view)
-            if self.newest is None or _rank(self.newest) < _rank(added):
-                raise LocalError(f"{self._rclone.target}: a backup vanished after its upload")
-        deleted = await self._delete(list(self._unneeded(listing, view)))
-        if sources.desk is not None and await self._add_desk(listing, sources.desk):
-            deleted += await self._delete(list(self._unneeded(await self._look(view), view)))
-        return CopyMade(added, self._rclone.target, deleted) if added else None
-
-    async def _look(self, view: ClusterView) -> Listing:
-        listing = await prepare_folder(self._rclone)
+        listing, added = await prepare_folder(self._rclone), None
+        files = dict(listing.sizes)  # each step keeps it current, since another list costs a login
         self.newest = _newest(listing.backups, view)
-        return listing
+        torn = [each for each in listing.parts if self._is_own_part(each)]
+        await self._delete(files, (each for each in torn if each.is_of(view.own_ids)))
+        await self._give_way(files, view)
+        if regular := self._next_regular(view):
+            added = await self._add(files, view, regular, await self._read(regular))
+        if self._needs_interim(view):
+            added = await self._add(files, view, *await sources.interim())
+        try:
+            if sources.desk is not None:
+                await self._add_desk(files, sources.desk)
+        except Exception:  # the former copy of an open election must go all the same
+            await self._delete(files, self._unneeded(Listing(files), view))
+            raise
+        deleted = await self._delete(files, self._unneeded(Listing(files), view))
+        return CopyMade(added, self._rclone.target, deleted) if added else None
 
     def _next_regular(self, view: ClusterView) -> StoredBackup | None:
         local = _newest(self._local(), view)
@@ -145,34 +145,39 @@ class Copier:
             raise LocalError(f"{backup.path} is damaged; check the disk, and delete the file")
         return content
 
-    async def _add(self, backup: StoredBackup, content: bytes) -> StoredBackup:
+    async def _add(
+        self, files: _Files, view: ClusterView, backup: StoredBackup, content: bytes
+    ) -> StoredBackup:
         await upload(self._rclone, backup.path.name, content, self._name)
-        self.newest = backup
+        files[backup.path.name] = len(content)
+        self.newest = _newest(Listing(files).backups, view)
+        if self.newest is None or _rank(self.newest) < _rank(backup):
+            raise LocalError(f"{backup.path.name} is dated in the future; check the clock")
         return backup
 
-    async def _add_desk(self, listing: Listing, pack: Callable[[], bytes]) -> bool:
+    async def _add_desk(self, files: _Files, pack: Callable[[], bytes]) -> None:
         """Add the desk's files under the newest backup's name, unless they are as new as that."""
         newest = self.newest
         if newest is None or any(
-            each.cluster == newest.cluster and each.made >= newest.made for each in listing.desks
+            it.cluster == newest.cluster and it.made >= newest.made for it in Listing(files).desks
         ):
-            return False
-        files = await asyncio.to_thread(pack)
-        checksum = hashlib.sha256(files).hexdigest()[: len(newest.checksum)]
+            return
+        content = await asyncio.to_thread(pack)
+        checksum = hashlib.sha256(content).hexdigest()[: len(newest.checksum)]
         name = newest.path.name.replace(newest.checksum, checksum).replace("-open", "")
-        await upload(self._rclone, DESK_PREFIX + name, files, self._name)
-        return True
+        await upload(self._rclone, DESK_PREFIX + name, content, self._name)
+        files[DESK_PREFIX + name] = len(content)
 
-    async def _give_way(self, listing: Listing, view: ClusterView) -> None:
+    async def _give_way(self, files: _Files, view: ClusterView) -> None:
         """Apply rule 4. Raises LocalError if it applies."""
-        local = _newest(self._local(), view)
+        local, listing = _newest(self._local(), view), Listing(files)
         if local is None or not local.plain_election_open:
             return
         recent = max(self._since(listing, view), datetime.now(UTC) - max_age(INTERIM))
         theirs = (each for each in listing.backups if each.is_of(view.restored_from))
         if any(each.plain_election_open and each.made > recent for each in theirs):
             own = (each for each in listing.backups if each.is_of(view.own_ids))
-            await self._delete([each for each in own if each.plain_election_open])
+            await self._delete(files, (each for each in own if each.plain_election_open))
             raise LocalError(
                 f"{self._rclone.target}: the cluster that this one was restored from still copies"
                 " its open election there; stop it, or run a trial without the off-site setting"
@@ -201,12 +206,14 @@ class Copier:
         yield from (it for it in listing.parts if it in ours and newest.made - it.made > ABANDONED)
 
     def _is_own_part(self, part: StoredBackup) -> bool:
-        return part.path.name.endswith(f".{self._name}{PART_SUFFIX}")
+        return part.path.name.endswith(tuple(f".{self._name}{it}" for it in PART_SUFFIXES))
 
-    async def _delete(self, files: Sequence[StoredBackup]) -> int:
-        for each in sorted(files, key=lambda each: not each.plain_election_open):
-            await self._rclone.delete(each.path.name)
-        return len(files)
+    async def _delete(self, files: _Files, unneeded: Iterable[StoredBackup]) -> int:
+        names = {each.path.name for each in unneeded}
+        await self._rclone.delete(*names)
+        for name in names:
+            del files[name]
+        return len(names)
 
 
 def _left_open(former: Sequence[StoredBackup], now: datetime) -> list[StoredBackup]:

@@ -4,7 +4,7 @@ It has the names and rules of the local folder, and two more kinds of file:
 
 | Name | Content |
 |---|---|
-| `.NAME.ID.part` | An upload by the scheduler ID that has not been read back yet |
+| `.NAME.ID.upload` | An upload by the scheduler ID that has not been read back yet |
 | `desk-NAME` | Only the desk's files, for when the newest backup is from a server without them |
 """
 
@@ -32,7 +32,9 @@ LABEL = Path("off-site")
 STATE = ".off-site"
 """In the local folder of backups: pinned host keys, and the last problem."""
 _PROBLEM = f"{STATE}/problem"
-DESK_PREFIX, PART_SUFFIX = "desk-", ".part"
+DESK_PREFIX, PART_SUFFIX = "desk-", ".upload"
+PART_SUFFIXES = (PART_SUFFIX, ".part")
+"""Earlier releases wrote the second, which Nextcloud forbids."""
 
 
 class Listing:
@@ -47,7 +49,7 @@ class Listing:
             if name.startswith(DESK_PREFIX) and NAME.fullmatch(name, len(DESK_PREFIX))
         )
         self.parts = _described(
-            name for name in sizes if name.startswith(".") and name.endswith(PART_SUFFIX)
+            name for name in sizes if name.startswith(".") and name.endswith(PART_SUFFIXES)
         )
 
 
@@ -77,19 +79,29 @@ async def upload(rclone: Rclone, name: str, content: bytes, uploader: str) -> No
     await rclone.rename(part, name, len(content))
 
 
-def check_target(target: Target, backups: Path | None = None) -> None:
-    """Write, read, rename and delete a file at a target. Raises LocalError.
+def check_target(target: Target, backups: Path | None = None) -> str:
+    """Write, read, rename and delete a file at a target. Raises LocalError if that fails.
 
+    Returns what to do if the target keeps the deleted file, and otherwise "".
     A host key is pinned for the scheduler of the folder `backups`, or else for this user.
     """
 
-    async def check(rclone: Rclone) -> None:
+    async def check(rclone: Rclone) -> bool:
         name = f"quorate-check-{secrets.token_hex(8)}"
         await prepare_folder(rclone)
         await upload(rclone, name, secrets.token_bytes(1024), "check")
         await rclone.delete(name)
+        return await rclone.keeps_deleted(name)
 
-    asyncio.run(check(Rclone(target, backups / STATE if backups else _users_pins())))
+    if not asyncio.run(check(Rclone(target, backups / STATE if backups else _users_pins()))):
+        return ""
+    return (
+        f"{target} takes backups, but keeps old versions of deleted files. Erased members stay"
+        " there, and two backups of an open ordinary ballot can reveal a vote. Turn off the"
+        " bucket's versioning, and delete the old versions. Backblaze B2 cannot turn it off: use"
+        " another provider, or set the lifecycle to 'Keep only the last version', which still"
+        " keeps them for a day"
+    )
 
 
 def note_problem(backups: Path, problem: str) -> None:

@@ -5,6 +5,7 @@ Rule 2: for a URL, rclone reads no configuration and looks for no credentials of
 Rule 3: every call ends: when the target is silent for IDLE_S, or at a deadline that grows with the
 file's size.
 Rule 4: an SFTP server must show the host key that it had at first use.
+Rule 5: every run is a login, and SFTP servers ban addresses that log in often. So runs are few.
 """
 
 import asyncio
@@ -35,11 +36,14 @@ _FLAGS = (
     "--log-level=ERROR",
     "--ask-password=false",
     "--stats=0",
+    "--checkers=1",  # each further one would log in
+    "--transfers=1",
+    "--s3-no-head",  # 1.60 asks for the upload's version, which R2 refuses; we read it back anyway
 )
 _INHERITED = re.compile(r"PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY", re.IGNORECASE)
 _REGION = re.compile(r"s3[.-]([a-z]+(?:-[a-z]+)+-\d+)\.")
 _NOISE = re.compile(
-    r"(?i)Attempt 1/1 failed with \d+ errors and:|(request|host) ?id: [^\s,]*,?|\S+\.part\b\S*"
+    r"(?i)Attempt 1/1 failed with \d+ errors and:|(request|host) ?id: [^\s,]*,?|\S+\.upload\b\S*"
 )
 """Parts of rclone's messages that say nothing, or differ at each attempt."""
 _NOT_FOUND = (3, 4)  # rclone's exit statuses for a folder and a file
@@ -82,9 +86,9 @@ class Rclone:
         self._known_hosts = Path(os.path.expanduser(named)) if named else pinned  # noqa: PTH111 - never raises
         self._obscured = ""
 
-    async def list(self) -> dict[str, int]:
+    async def list(self, *more_flags: str) -> dict[str, int]:
         """Return the files' sizes by their names."""
-        flags = ("--files-only", "--no-modtime", "--no-mimetype")
+        flags = ("--files-only", "--no-modtime", "--no-mimetype", *more_flags)
         output = await self._rclone("lsjson", *flags, self._path())
         try:
             return {str(each["Name"]): int(each["Size"]) for each in json.loads(output)}
@@ -106,17 +110,33 @@ class Rclone:
 
     async def rename(self, name: str, new_name: str, size: int) -> None:
         """Rename a file. S3 copies it, which takes longer with its `size`."""
+        folder = self._path()
         await self._rclone(
-            "moveto", "--ignore-times", self._path(name), self._path(new_name), size=size
+            *("rc", "--loopback", "--ignore-times", "operations/movefile"),  # moveto logs in twice
+            *(f"srcFs={folder}", f"srcRemote={name}", f"dstFs={folder}", f"dstRemote={new_name}"),
+            size=size,
         )
 
-    async def delete(self, name: str) -> None:
-        """Delete a file, unless it is gone already."""
+    async def delete(self, *names: str) -> None:
+        """Delete files, unless they are gone already."""
+        if not names:
+            return
         try:
-            await self._rclone("deletefile", self._path(name))
+            lines = "".join(f"{name}\n" for name in names).encode()
+            await self._rclone("delete", "--files-from-raw=-", self._path(), stdin=lines)
         except LocalError:
-            if name in await self.list():  # the exit status for a missing file varies
+            if (await self.list()).keys() & names:  # or else another scheduler was quicker
                 raise
+
+    async def keeps_deleted(self, name: str) -> bool:
+        """Return whether a bucket is seen to keep old versions, such as of this deleted file."""
+        if self.target.kind not in {"s3", OWN_REMOTE}:
+            return False
+        with suppress(LocalError):  # the provider may lack either call, or deny it to this key
+            return any(name in each for each in await self.list("--s3-versions", "--b2-versions"))
+        with suppress(LocalError):
+            return b"Enabled" in await self._rclone("backend", "versioning", self._path())
+        return False
 
     def _path(self, name: str = "") -> str:
         folder = self.target.path

@@ -200,8 +200,9 @@ class _Move:
 
     def run(self, server: Server, machine: Machine, moved: Moved | None) -> Arrival:
         """Do what is left to do."""
-        if self._request.off_site and not self._request.restore and shutil.which("rclone"):
-            check_target(self._request.off_site)
+        target = None if self._request.restore else self._request.off_site
+        if target and shutil.which("rclone") and (caveat := check_target(target)):
+            self._report(f"Warning: {caveat}")
         with file_errors(self._folder):
             self._folder.mkdir(PRIVATE_FOLDER, exist_ok=True)
         self._tools.install_missing()

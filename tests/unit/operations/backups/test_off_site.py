@@ -2,14 +2,17 @@
 
 import asyncio
 import hashlib
+import re
 import shutil
 import socket
 from datetime import UTC, datetime, timedelta
+from types import SimpleNamespace
 
 import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from quorate_cli.main import main
 from quorate_client import LocalError
 from quorate_common import age
 from quorate_operations.backups import rclone
@@ -19,9 +22,11 @@ from quorate_operations.backups.folder import StoredBackup
 from quorate_operations.backups.off_site import OffSiteFolder, check_target
 from quorate_operations.backups.schedule import Schedule
 from quorate_operations.backups.source import open_backup, with_desk
-from quorate_operations.backups.target import Target
+from quorate_operations.backups.target import ENVIRONMENT, Target
+from quorate_operations.start import change_off_site
 from quorate_proto.v1.backup_pb2 import BackupHeader
 from support.off_site import sftp_server, webdav_server
+from support.storage_stand_in import Bucket
 
 pytestmark = pytest.mark.long
 
@@ -69,6 +74,7 @@ def names(*paths):
 def test_pruning_takes_own_old_and_torn_files_and_nothing_of_others(server, tmp_path):
     old, new = store(server.root, 40 * DAY), store(tmp_path)
     (server.root / f".{old.name}.me.part").write_text("torn")
+    (server.root / f".{old.name}.me.upload").write_text("torn")
     (server.root / "notes.txt").write_text("the operator's")
     foreign = [store(server.root, 50 * DAY, each) for each in (OTHER, FORMER)]
     old.rename(old.with_name(f".{old.name}.dead.part"))
@@ -171,3 +177,51 @@ def test_a_silent_target_and_a_missing_rclone_are_named(server, tmp_path, monkey
 def test_the_check_of_a_target_makes_missing_folders_and_leaves_no_file(server, tmp_path):
     check_target(Target.parse(f"{server.url}/my club/votes"), tmp_path)
     assert not list((server.root / "my club/votes").iterdir())
+
+
+def test_no_name_has_an_ending_that_nextcloud_forbids(tmp_path):
+    with webdav_server(tmp_path / "webdav", "-v") as server:
+        store(tmp_path / "backups")
+        copy(server, tmp_path / "backups")
+    log = (tmp_path / "webdav/log").read_text()
+    assert "PUT" in log
+    assert not re.search(r"\.(file)?part\b", log)
+
+
+def test_r2_takes_backups_although_it_serves_no_versions(tmp_path):
+    with Bucket(unknown=("versionId", "versions", "versioning")) as r2:
+        assert not check_target(Target.parse(r2.url), tmp_path)
+        store(tmp_path, 2, is_open=True)
+        copy(r2, tmp_path)
+        newest = store(tmp_path, is_open=True)
+        copy(r2, tmp_path)
+    assert r2.files == {newest.name: newest.read_bytes()}
+
+
+@pytest.mark.parametrize("unknown", ["versions", "versioning"])
+def test_the_check_finds_a_bucket_that_keeps_what_is_deleted(unknown, monkeypatch, capsys):
+    for keeps in (False, True):
+        with Bucket(keeps_versions=keeps, unknown=[unknown]) as bucket:
+            monkeypatch.setenv(ENVIRONMENT, bucket.url)
+            assert main(["backups", "check-target"]) == (LocalError.exit_code if keeps else 0)
+        assert ("Turn off" in capsys.readouterr().err) == keeps
+
+
+def test_start_copies_to_a_versioned_bucket_and_says_what_it_keeps(tmp_path):
+    remembered = []
+    workspace = SimpleNamespace(
+        cluster=tmp_path, backups=tmp_path, off_site=str, set_off_site=remembered.append
+    )
+    with Bucket(keeps_versions=True) as bucket:
+        assert "old versions" in change_off_site(workspace, bucket.url)[0]
+    assert remembered == [bucket.url]
+
+
+def test_a_round_logs_in_eight_times_however_much_it_prunes(tmp_path):
+    with sftp_server(tmp_path / "sftp", "-v") as server:
+        for minutes in range(2, 8):
+            store(server.root, minutes, is_open=True)
+        store(tmp_path / "backups", is_open=True)
+        assert copy(server, tmp_path / "backups", lambda: b"the desk's files").deleted == 6
+    assert len(list(server.root.iterdir())) == 2
+    assert (tmp_path / "sftp/log").read_text().count("SSH login from") == 8
