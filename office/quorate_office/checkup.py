@@ -20,7 +20,6 @@ from quorate_office import sharing
 from quorate_office.mail.mailer import QUEUE_FOLDER
 from quorate_office.mail.queue import sender_lock
 from quorate_office.roll import intents
-from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import open_electorates
@@ -29,16 +28,16 @@ from quorate_office.roll.electorates.upkeep import (
     delete_spent_secrets,
     drop_unannounced,
     find_misdirected,
-    follow_roll,
+    replace_lasting,
     replace_misdirected,
     spent_electorates,
 )
 from quorate_office.roll.members import RollRefused
-from quorate_office.roll.roll_copy import voters_by_number
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store import salvage
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.replication import errors
+from quorate_proto.v1.roll_pb2 import Voter
 
 
 @dataclass(slots=True)
@@ -124,12 +123,9 @@ def _replace_store(folder: Path) -> None:
 
 
 def _give_codes(client: Client, letters: CodeList, members: list[Member]) -> None:
-    seen = {(each.number, each.key_pairs) for each in members}
+    seen = [Voter(name=it.login_id, number=it.number, key_pairs=it.key_pairs) for it in members]
     with intents.changing(client, letters):  # another officer may have been quicker
-        voters = voters_by_number(client, (each.number for each in members))
-        unchanged = [each for each in voters if (each.number, each.key_pairs) in seen]
-        result = RollUpdater(client, letters).replace_codes(unchanged)
-        follow_roll(client, letters)
+        result = replace_lasting(client, letters, seen).lasting
     if result.outcome != PutRollBatchOutcome.DONE:
         raise RollRefused(result)
 

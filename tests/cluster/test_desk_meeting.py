@@ -159,7 +159,8 @@ def test_a_holders_new_code_takes_over_their_proxies(client, letters) -> None:
     lost = letters[NAMES[38]]
     numbers = letters[NAMES[39]].number, lost.number
     card = client.give_proxy("winter", *numbers, holder_code=lost.code).card
-    new = reissue_code(client, letters, lost.name)
+    reissue_code(client, letters, lost.name)
+    new = letters[lost.name]
     code, cluster = derive_card_code(new.code, card), client.get_roll_head().cluster
     keys = VoterKey.from_code(card_name(card), code, cluster)
     assert client.get_voter(keys.name).public_key == keys.public_bytes

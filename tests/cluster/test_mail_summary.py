@@ -168,7 +168,8 @@ def test_pages_letters_and_a_resend_do_not_cost_the_whole_roll(client, server, m
     with little_work(client, monkeypatch):
         assert mailer.summary(client, INVITE).to_send == MEMBERS
     batch = mailer.send(client, INVITE).batch
-    code = reissue_code(client, open_codes(CODES), "M007").code
+    reissue_code(client, open_codes(CODES), "M007")
+    code = open_codes(CODES)["M007"].code
     with little_work(client, monkeypatch):
         page = mailer.listing(batch, Search(limit=3), mailer.summary(client, INVITE))
         assert [each.voter for each in page.rows] == ["M007", "Paper", "M000"]

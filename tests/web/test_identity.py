@@ -46,7 +46,8 @@ def test_a_code_finds_its_voter_under_any_name_and_votes_once(council, client, l
     with pytest.raises(Unauthenticated):
         client.get_my_entry(by=client.voter_by_code("Somebody Else", code))
 
-    new = members.reissue_code(client, letters, added.login_id).code
+    members.reissue_code(client, letters, added.login_id)
+    new = letters[added.login_id].code
     assert client.voter_by_code(code=new).display_name == "Jürgen Roth"
     members.remove_member(client, added.login_id)
     for unknown in (code, new, make_code(bytes(16))):

@@ -11,19 +11,18 @@ from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.codes import load_codes
 from quorate_cli.options.common import Settings, file_option, name_option, with_settings
 from quorate_cli.output import console
+from quorate_cli.output.codes import print_renewals
 from quorate_cli.output.outcomes import Rejected, outcome_message
 from quorate_cli.output.roll import (
     describe_weight,
     exposed_codes_warning,
     group_change_warning,
     latecomers_warning,
-    renewal_note,
 )
 from quorate_client import LocalError
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.shares.reading import is_share
 from quorate_office.roll.shares.units import weight_unit
@@ -136,10 +135,7 @@ def edit(  # noqa: PLR0913 - a member has that many properties
             keeps_codes=keep_codes,
         )
         member = edited.member
-        for election, outcome in edited.replaced.items():
-            console.print_note(renewal_note(Renewal(election, member.login_id, outcome)))
-        for election, problem in edited.unreplaced.items():
-            console.print_note(renewal_note(Renewal(election, member.login_id, None, problem)))
+        print_renewals(edited.renewed)
         for late in find_latecomers(client, [member.login_id] * (group is not None)):
             console.print_note(latecomers_warning(late))
         if edited.is_code_exposed:

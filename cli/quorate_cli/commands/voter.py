@@ -16,8 +16,9 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.output import console
+from quorate_cli.output.codes import print_renewals
 from quorate_cli.output.outcomes import Rejected, outcome_message, require_outcome
-from quorate_cli.output.roll import group_change_warning, renewal_note
+from quorate_cli.output.roll import group_change_warning
 from quorate_client import (
     Client,
     NotFound,
@@ -26,10 +27,9 @@ from quorate_client import (
     UnregisterVoterOutcome,
 )
 from quorate_client.keys import PUBLIC_SUFFIX, read_public_keys
-from quorate_office.roll.apply import RollUpdater, open_elections
+from quorate_office.roll.apply import open_elections
 from quorate_office.roll.credentials import open_codes
-from quorate_office.roll.electorates.announced import Replaced
-from quorate_office.roll.electorates.upkeep import Renewal, follow_roll
+from quorate_office.roll.members import RollRefused, reissue_code
 from quorate_proto.signing.confusables import spellings
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -179,20 +179,26 @@ def reissue(
         ),
     ],
 ) -> None:
-    """Give a voter a new code. The old code stops working.
+    """Give a voter new codes: the lasting one, and each unused one of an election or a meeting.
 
-    For the registrar. This does not work for voters who have made their own keys: nobody else can
+    For the registrar. The old codes stop working, and a warning names each that could not be
+    replaced. This does not work for voters who have made their own keys: nobody else can
     replace those.
 
     Example: quorate code reissue "Ada Lovelace" --codes letters.csv
     """
     with settings.client() as client:
         letters, name = open_codes(codes), client.get_voter(name).name
-        with interrupt_hint(["roll", "export", *settings.flags()]):
-            result = RollUpdater(client, letters, lambda _: None).reissue(name)
-        is_done = result.outcome == PutRollBatchOutcome.DONE
-        for election in follow_roll(client, letters, [name]) if is_done else ():
-            console.print_note(renewal_note(Renewal(election, name, Replaced.HAS_VOTED)))
+        try:
+            with interrupt_hint(["roll", "export", *settings.flags()]):
+                done = reissue_code(client, letters, name)
+        except RollRefused as refusal:
+            result = refusal.result
+        else:
+            print_renewals(each for each in done if each.name)
+            if done.error:
+                raise done.error
+            result = done.lasting
     require_outcome(result.outcome, PutRollBatchOutcome.DONE, reason=result.refused_because)
     letter = letters.get(name)
     number = letter.number if letter else 0

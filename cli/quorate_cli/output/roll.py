@@ -3,14 +3,13 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from quorate_cli.output import console
+from quorate_cli.output.codes import print_renewals
 from quorate_cli.output.console import command_line, with_names
 from quorate_client import PutRollBatchOutcome
 from quorate_common.system import quote_word
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_counting.shares import WeightUnit
-from quorate_office.roll.electorates.announced import Replaced
-from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered
 from quorate_office.roll.importing import Imported, Preview
@@ -100,8 +99,7 @@ def print_afterwards(imported: Imported, recoded: Sequence[Voter]) -> None:
             f"warning: the list is imported, but not all codes are replaced "
             f"({_voter_names(recoded)}); try each with `quorate code reissue`"
         )
-    for renewal in imported.renewed:
-        console.print_note(renewal_note(renewal))
+    print_renewals(imported.renewed)
     for late in imported.latecomers:
         console.print_note(latecomers_warning(late))
 
@@ -226,20 +224,6 @@ def latecomers_warning(late: Latecomers) -> str:
         f"warning: {listing(late.logins)} cannot vote in {quoted(late.election.name)}: its roll "
         "was frozen before they were added"
     )
-
-
-def renewal_note(renewal: Renewal) -> str:
-    """Say what became of a member's code in one election."""
-    name, login, outcome, problem = renewal
-    whose = f"the code of {login} for {quoted(name)}"
-    if outcome is None:
-        again = command_line("quorate", "election", "replace-code", *with_names([], name, login))
-        return f"warning: {whose} still works: {problem}. To try again: {again}"
-    if outcome == Replaced.HAS_VOTED:
-        dispute = command_line("quorate", "election", "dispute", *with_names([], name, login))
-        return f"warning: {whose} has voted, and that ballot stays. If they did not: {dispute}"
-    invite = command_line("quorate", "mail", "invite", *with_names([], name))
-    return f"note: {whose} is replaced; to send the new one: {invite}"
 
 
 def left_out_warning(voters: Sequence[Voter]) -> str:

@@ -6,20 +6,32 @@ caller offers the mail that should follow: an invitation, or the news of more ti
 
 from typing import NamedTuple
 
-from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, NotFound, UsageError
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    ElectionState,
+    LocalError,
+    NotFound,
+    PutRollBatchOutcome,
+    QuorateError,
+    UsageError,
+)
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_office.elections.manage import extend as extend  # noqa: PLC0414
-from quorate_office.roll import members
+from quorate_office.roll import intents, members
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import MAX_WEIGHT
 from quorate_office.roll.directory import Directory, Member
-from quorate_office.roll.electorates.announced import Electorate, Replaced
-from quorate_office.roll.electorates.writing import no_more_latecomers, voting_is_over
+from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
+from quorate_office.roll.electorates.upkeep import Renewal, Renewals, replacing_codes
+from quorate_office.roll.electorates.writing import no_more_latecomers, refusal, voting_is_over
+from quorate_office.roll.matching import leaves_address
 from quorate_proto.signing.confusables import name_key, tidy
-from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
+from quorate_proto.signing.electorate import MAX_NOTICE_BYTES, OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter
 
 _DONE = ActionResult(ActionOutcome.DONE)
@@ -44,6 +56,21 @@ class Admitted(NamedTuple):
 
     member: Member
     is_new: bool
+
+
+class NewCode(NamedTuple):
+    """What became of a voter's code `here` and of their `others`, and where one is `kept`."""
+
+    here: Renewal
+    others: Renewals
+    kept: list[str]
+
+    @property
+    def failure(self) -> QuorateError:
+        """The error to raise if the code `here` has no outcome."""
+        if self.others.lasting.outcome != PutRollBatchOutcome.DONE:
+            return refusal(self.others.lasting)
+        return self.others.error or LocalError(self.here.problem)
 
 
 def require_electorate(client: Client, codes: CodeList, name: str) -> Electorate:
@@ -121,11 +148,53 @@ def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
     return members.add_member(client, codes, name, **new._asdict())
 
 
-def replace_code(
-    client: Client, codes: CodeList, election: str, login: str, *, replaces: int = 0
-) -> Replaced:
-    """Give a member a new code for an election or a meeting, as `Electorate.replace_code` does."""
-    return require_electorate(client, codes, election).replace_code(login, replaces=replaces)
+def replace_code(  # noqa: PLR0913 - the officer's choices
+    client: Client,
+    codes: CodeList,
+    election: str,
+    login: str,
+    *,
+    email: str | None = None,
+    replaces: int = 0,
+    everywhere: bool = False,
+) -> NewCode:
+    """Give a voter of an election or a meeting a new code. Raises MemberError for a wrong `email`.
+
+    Their other codes are replaced too with `everywhere`, or if `email` corrects their address.
+    With `replaces`, the entry's `key_pairs` as last seen, a repeat changes nothing.
+    """
+    electorate = require_electorate(client, codes, election)
+    with intents.changing(client, codes):
+        entry, among = electorate.entry(login), open_electorates(client, codes)
+        if all(each.id != electorate.id for each in among):
+            raise voting_is_over()
+        before = None if email is None else members.get_member(client, codes, login).email
+        has_left = leaves_address(before or "", (email or "").strip())
+        logins = [login] if has_left or replaces in {0, entry.key_pairs} else []
+        is_all = everywhere or has_left
+        is_lasting = entry.group != OWN_KEYS and not electorate.has_derived_code(entry)
+        with replacing_codes(
+            client,
+            codes,
+            logins,
+            lasting_too=logins * (is_all or is_lasting),
+            among=among if is_all else [electorate],
+        ) as done:
+            if email is not None and email.strip() != before:
+                members.edit_member(client, codes, login, email=email)
+    done[:] = (each for each in done if each.login == login)
+    here = Renewal(electorate.name, login, Replaced.REPLACED)
+    if entry.group == OWN_KEYS:
+        here = here._replace(outcome=Replaced.OWN_KEYS)
+    for each in done:
+        if each.name == here.name or (is_lasting and not each.name and not each.outcome):
+            here = each._replace(name=here.name)
+    done[:] = (each for each in done if each.name != here.name)
+    tried = {here.name, *(each.name for each in done)}
+    kept = [
+        it.name for it in among if not is_all and it.name not in tried if any(it.entries(logins))
+    ]
+    return NewCode(here, done, kept)
 
 
 def record_dispute(client: Client, codes: CodeList, election: str, login: str) -> ActionResult:

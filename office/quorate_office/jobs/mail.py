@@ -111,12 +111,13 @@ class BackgroundSender:
         """
         return self._invite(lambda client: [election_or_meeting(client, election)], logins)
 
-    def send_new_codes(self, logins: Collection[str]) -> bool:
+    def send_new_codes(self, logins: Collection[str], without: str = "") -> bool:
         """Start to resend the current invitations that are out. Returns whether there are any.
 
+        `without` is an election that the caller invites to.
         A failure is only logged: the codes are in force, and the invitations show as unsent.
         """
-        return self._invite(under_way, logins)
+        return self._invite(lambda it: [e for e in under_way(it) if e.name != without], logins)
 
     def _invite(self, find: Callable[[Client], list[Election]], logins: Collection[str]) -> bool:
         try:

@@ -11,7 +11,6 @@ import os
 from collections.abc import Generator, Iterable
 from contextlib import contextmanager
 from pathlib import Path
-from typing import NamedTuple
 
 from quorate_client import (
     ActionOutcome,
@@ -25,25 +24,18 @@ from quorate_client import (
     VoteState,
 )
 from quorate_client.errors import local_error
-from quorate_office.elections.corrections import require_electorate
+from quorate_common.messages import Message
+from quorate_office.elections import corrections
+from quorate_office.elections.corrections import NewCode
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.electorates.secret import delete_secrets, make_secret
-from quorate_office.roll.electorates.upkeep import used_in_open_vote
-from quorate_office.roll.members import correct_member
 from quorate_office.roll.shares.units import with_unit_of
 from quorate_record.meetings import MeetingTerms
 
 log = logging.getLogger(__name__)
-
-
-class Replacement(NamedTuple):
-    """The `version` that was replaced. A corrected address also replaces the codes of `others`."""
-
-    version: int
-    others: list[str]
 
 
 @contextmanager
@@ -109,27 +101,20 @@ def replace_code(
     member: Member,
     *,
     email: str = "",
-    replaces: int = 0,
-) -> Replacement:
-    """Give a member and their voting cards new keys, after correcting their address if given.
-
-    A repeat that `replaces` the same version changes nothing. Raises LocalError.
-    """
+    everywhere: bool = False,
+) -> NewCode:
+    """Give a member and their voting cards new keys, as `corrections.replace_code` does."""
     client, letters, name = directory.client, directory.letters, member.display_name
-    electorate = require_electorate(client, letters, meeting.name)
     require_entry(directory, meeting, member)
-    replaces = replaces or electorate.entry(member.login_id).key_pairs
-    others = list[str]()
-    if email and email != member.email:
-        done = correct_member(client, letters, member.login_id, email=email).replaced
-        others = [it for it in done if it != meeting.name and done[it] == Replaced.REPLACED]
-    outcome = electorate.replace_code(member.login_id, replaces=replaces)
-    if outcome == Replaced.OWN_KEYS:
-        text = f"{name} has keys of their own, and no code"
-        raise local_error(text, code="meeting-own-keys", name=name)
-    if outcome == Replaced.HAS_VOTED:
-        raise used_in_open_vote(name)
-    return Replacement(replaces, others)
+    done = corrections.replace_code(
+        client, letters, meeting.name, member.login_id, email=email or None, everywhere=everywhere
+    )
+    if done.here.outcome == Replaced.OWN_KEYS:
+        problem = Message(
+            f"{name} has keys of their own, and no code", code="meeting-own-keys", name=name
+        )
+        return done._replace(here=done.here._replace(outcome=None, problem=problem))
+    return done
 
 
 def who_has_voted(client: Client, meeting: Meeting, members: Iterable[Member]) -> set[int]:

@@ -24,7 +24,14 @@ from quorate_office.roll.apply import RollUpdater, open_elections, voting_groups
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import Entry, ListOptions, read_whole_list
-from quorate_office.roll.electorates.upkeep import Renewal, follow_roll, replacing_codes
+from quorate_office.roll.electorates.announced import Replaced as Replacement
+from quorate_office.roll.electorates.upkeep import (
+    Renewal,
+    Renewals,
+    follow_roll,
+    replace_lasting,
+    replacing_codes,
+)
 from quorate_office.roll.findings import Finding
 from quorate_office.roll.import_settings import (
     ImportSettings,
@@ -35,6 +42,7 @@ from quorate_office.roll.import_settings import (
 from quorate_office.roll.inspection import inspect_member_list
 from quorate_office.roll.latecomers import Latecomers, find_latecomers
 from quorate_office.roll.matching import HalfMatch, leaves_address
+from quorate_office.roll.members import changing_accounts
 from quorate_office.roll.plan import Plan, compare, compare_accounts
 from quorate_office.roll.shares import units
 from quorate_office.roll.shares.reading import as_message
@@ -161,7 +169,7 @@ class Imported(NamedTuple):
         new_codes: the replacement of the codes that the officer chose.
         latecomers: new and moved members who cannot vote in an election that is under way.
         needs_sync: the nodes are too old to take display names, and codes without a name.
-        renewed: what became of the election codes of those whose address has changed.
+        renewed: what became of the codes of those whose address or account has changed.
     """
 
     changes: RollChanged
@@ -304,12 +312,18 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
         with _replacing(client, letters, plan) as renewed:
             changes = updater.apply(replace(plan, absent=list(preview.removed)), remove=True)
         new_codes = RollChanged(PutRollBatchOutcome.DONE, 0)
-        if recoded:  # also after a refusal, since the addresses have changed all the same
-            new_codes = RollUpdater(client, letters).replace_after(plan, recoded)
+        if letters is not None and recoded:  # also after a refusal: the addresses have changed
+            lasting = replace_lasting(client, letters, recoded, plan)
+            new_codes = lasting.lasting
+            renewed += (it for it in lasting if it.name and it.outcome != Replacement.REPLACED)
         if letters is not None and plan.ended_corrections:
             end_corrections(letters, plan.ended_corrections)
         if letters is not None:
-            _save_accounts(letters, plan, is_refused=changes.outcome != PutRollBatchOutcome.DONE)
+            with changing_accounts(client, letters, plan.accounts) as unlinked:
+                _save_accounts(
+                    letters, plan, is_refused=changes.outcome != PutRollBatchOutcome.DONE
+                )
+            renewed += unlinked
             follow_roll(client, letters)  # everybody: an earlier attempt may have been killed
             _settle_unit(client, letters, preview, changes)
     return Imported(
@@ -339,12 +353,12 @@ def _settle_unit(client: Client, letters: CodeList, preview: Preview, changes: R
 
 def _replacing(
     client: Client, letters: CodeList | None, plan: Plan
-) -> AbstractContextManager[list[Renewal]]:
+) -> AbstractContextManager[Renewals]:
     """Replace election codes after new addresses. Lasting ones are the officer's choice."""
     if letters is None:
-        return nullcontext([])
+        return nullcontext(Renewals())
     moved = [new.name for old, new in plan.readdressed if leaves_address(old, new.email)]
-    return replacing_codes(client, letters, moved, lasting_too=False)
+    return replacing_codes(client, letters, moved)
 
 
 def _without_reread_names(plan: Plan) -> Plan:

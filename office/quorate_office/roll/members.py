@@ -7,7 +7,9 @@ refuses. Nothing is changed then.
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Generator, Iterable, Mapping
+from contextlib import contextmanager
+from functools import partial
 from typing import NamedTuple, TypedDict, Unpack
 
 from quorate_client import (
@@ -21,9 +23,16 @@ from quorate_client import (
 )
 from quorate_common import sample_members
 from quorate_common.messages import Message, message_of
+from quorate_counting.definition import LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.roll import intents
-from quorate_office.roll.accounts import MAX_ACCOUNT_CHARS, account_of, is_account, logins_with
+from quorate_office.roll.accounts import (
+    MAX_ACCOUNT_CHARS,
+    account_key,
+    account_of,
+    is_account,
+    logins_with,
+)
 from quorate_office.roll.apply import RollUpdater, open_elections
 from quorate_office.roll.corrections import record_corrections
 from quorate_office.roll.credentials import CodeList, Letter
@@ -36,17 +45,20 @@ from quorate_office.roll.csv_import import (
 )
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.directory import Member as Member  # noqa: PLC0414
-from quorate_office.roll.electorates.announced import Replaced
-from quorate_office.roll.electorates.upkeep import follow_roll, replacing_codes
+from quorate_office.roll.electorates.announced import open_electorates
+from quorate_office.roll.electorates.upkeep import Renewals, follow_roll, replacing_codes
 from quorate_office.roll.matching import Matcher, Person, leaves_address, person_of, typo_variants
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan
 from quorate_office.roll.roll_copy import search_text
 from quorate_office.roll.shares.reading import parse_share
 from quorate_office.roll.shares.units import settled_unit
 from quorate_office.roll.stored_codes import Intent
+from quorate_office.store.locks import retrying
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter
+
+_UNPIN = "DELETE FROM sign_in_pins WHERE login = ?"
 
 
 class Changes(TypedDict, total=False):
@@ -64,17 +76,15 @@ class Edited(NamedTuple):
 
     Attributes:
         member: as they are now.
-        is_code_exposed: their code may have gone to an address that is no longer theirs.
+        is_code_exposed: their lasting code stays, though it went to an address that is not theirs.
         elections: the open ones in which their new group gives or takes a vote.
-        replaced: by open election or meeting, what became of their code after a new address.
-        unreplaced: those in which that failed, each with the reason.
+        renewed: what became of their codes after a new address.
     """
 
     member: Member
     is_code_exposed: bool
     elections: list[str]
-    replaced: Mapping[str, Replaced] = {}
-    unreplaced: Mapping[str, str] = {}
+    renewed: Renewals
 
 
 class MemberError(LocalError):
@@ -247,29 +257,64 @@ def correct_member(
     login: str,
     *,
     keeps_codes: bool = False,
+    lasting_too: bool = False,
     **changes: Unpack[Changes],
 ) -> Edited:
     """Like `edit_member`, with its warnings.
 
     Unless it `keeps_codes`, a corrected address replaces the member's codes in open electorates.
+    A lasting code that none of them uses is replaced only with `lasting_too`.
     """
     with intents.changing(client, letters):
         before = get_member(client, letters, login)
         email = changes.get("email")
         has_left = email is not None and leaves_address(before.email, email.strip())
-        misdirected = [before.login_id] if has_left and not keeps_codes else []
-        with replacing_codes(client, letters, misdirected) as done:
+        logins = [before.login_id] if has_left and not keeps_codes else []
+        among = open_electorates(client, letters) if logins else []
+        is_lasting = (lasting_too and before.has_code) or any(
+            each.kind == LASTING_CODES and any(each.entries(logins)) for each in among
+        )
+        lasting = logins * is_lasting
+        with replacing_codes(client, letters, logins, lasting_too=lasting, among=among) as done:
             member = edit_member(client, letters, login, **changes)
-        renewed = [each for each in done if each.login == member.login_id]
-        if renewed:
+        done[:] = (each for each in done if each.login == member.login_id)
+        if done:
             member = get_member(client, letters, member.login_id)
     return Edited(
         member,
         before.has_code and has_left and member.key_pairs == before.key_pairs,
         [*open_elections(client, {before.group} ^ {member.group})],
-        {each.name: each.outcome for each in renewed if each.outcome},
-        {each.name: each.problem for each in renewed if not each.outcome},
+        done,
     )
+
+
+@contextmanager
+def changing_accounts(
+    client: Client, letters: CodeList, accounts: Mapping[str, str], *, by_hand: bool = False
+) -> Generator[Renewals]:
+    """Around a block that saves these members' accounts: shut out whoever signed in with another.
+
+    A link that an officer has chosen gives way only to a change `by_hand`.
+    """
+    sql = "SELECT login, account, listed, got_lasting FROM sign_in_pins"
+    with intents.changing(client, letters):
+        former = (
+            {
+                login: got_lasting
+                for login, account, listed, got_lasting in letters.store.query(sql)
+                if login in accounts
+                if by_hand or listed is not None
+                if account_key(accounts[login])
+                not in map(account_key, (account, account_of(letters, login)))
+            }
+            if accounts
+            else {}
+        )
+        lasting = {login for login, got_lasting in former.items() if got_lasting}
+        with replacing_codes(client, letters, former, lasting_too=lasting) as done:
+            yield done
+            for login in former:
+                retrying(partial(letters.store.query, _UNPIN, (login,)))
 
 
 def check_account(client: Client, letters: CodeList, login: str, account: str) -> None:
@@ -307,16 +352,24 @@ def remove_members(client: Client, names: Iterable[str]) -> tuple[list[str], Rol
     return list(voters), RollUpdater(client, None).remove(list(voters.values()))
 
 
-def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int = 0) -> Letter:
-    """Give a member a new code, and return their letter. The old code stops working.
+def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int = 0) -> Renewals:
+    """Replace every unused code of a member. Raises NotFound, and RollRefused if none could be.
 
-    With `replaces`, the member's `key_pairs` as last seen, a repeated call makes no third code.
-    Open electorates with lasting codes follow; `follow_roll` says where the member had voted.
+    With `replaces`, the member's `key_pairs` as last seen, a repeated call makes no further codes.
     """
-    name = client.get_voter(login).name
-    _require_done(RollUpdater(client, letters).reissue(name, replaces=replaces))
-    follow_roll(client, letters, [name])
-    return letters[name]
+    with intents.changing(client, letters):
+        voter = client.get_voter(login)
+        logins = [voter.name] if replaces in {0, voter.key_pairs} else []
+        with replacing_codes(client, letters, logins, lasting_too=logins) as done:
+            pass
+        if not logins or voter.own_keys or not voter.number:  # this says why, and replaces nothing
+            done.lasting = RollUpdater(client, letters).reissue(voter.name, replaces=replaces)
+    done[:] = (each for each in done if each.login == voter.name)
+    if not any(each.name for each in done):
+        if done.error:
+            raise done.error
+        _require_done(done.lasting)
+    return done
 
 
 def _member(voter: Voter, letters: CodeList | None) -> Member:

@@ -11,12 +11,11 @@ from quorate_client import Client, ElectionState, LocalError, MeetingState, PutR
 from quorate_client.errors import local_error
 from quorate_common.sample_members import is_practice
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Electorate, open_electorates
 from quorate_office.roll.electorates.secret import find_secret
-from quorate_office.roll.electorates.upkeep import follow_roll
+from quorate_office.roll.electorates.upkeep import replace_lasting
 from quorate_office.roll.intents import changing
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -103,8 +102,7 @@ def _replace(client: Client, letters: CodeList, is_due: Callable[[Voter], bool])
             for voter in client.list_voters(page_size=_PAGE_SIZE)
             if is_due(voter) and voter.number in listed and not voter.own_keys
         ]
-        result = RollUpdater(client, letters).replace_codes(voters)
-        follow_roll(client, letters)
+        result = replace_lasting(client, letters, voters).lasting
     if result.outcome != PutRollBatchOutcome.DONE:
         reason = result.refused_because or result.outcome.name
         problem = f"only {result.done} of {len(voters)} codes were replaced: {reason}"

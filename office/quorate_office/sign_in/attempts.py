@@ -15,7 +15,7 @@ from quorate_counting.display import quoted
 from quorate_office.roll.accounts import logins_with
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
-from quorate_office.roll.electorates.upkeep import Renewal
+from quorate_office.roll.electorates.upkeep import Renewals
 from quorate_office.sign_in import pins
 from quorate_office.sign_in.identity import Identity
 from quorate_office.sign_in.pins import Match, Reason
@@ -140,7 +140,7 @@ def suggestions(directory: Directory, attempt: Attempt) -> list[Member]:
     return [*found.values()][:MAX_SUGGESTIONS]
 
 
-def link_attempt(client: Client, codes: CodeList, attempt_id: str, login: str) -> list[Renewal]:
+def link_attempt(client: Client, codes: CodeList, attempt_id: str, login: str) -> Renewals:
     """Pin an attempt's account to a member, in place of any other pin of either.
 
     Returns what became of the codes that those pins had access to. Raises NotFound.
@@ -152,7 +152,9 @@ def link_attempt(client: Client, codes: CodeList, attempt_id: str, login: str) -
     own = pins.pin_of_subject(codes, attempt.issuer, attempt.subject)
     other = pins.pin_of_login(codes, attempt.issuer, login)
     outdated = [each for each in (own, other) if each and own != other]
-    renewals = [each for pin in outdated for each in pins.remove_pin(client, codes, pin)]
+    renewals = Renewals()
+    for pin in outdated:
+        renewals.merge(pins.remove_pin(client, codes, pin))
 
     def link() -> None:
         with codes.store.transaction() as database:

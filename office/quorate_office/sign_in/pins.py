@@ -17,13 +17,11 @@ from enum import StrEnum, auto
 from secrets import token_bytes
 from typing import NamedTuple
 
-from quorate_client import Client, NotFound, QuorateError
-from quorate_common.messages import message_of
+from quorate_client import Client
 from quorate_office.roll import intents
 from quorate_office.roll.accounts import account_key, account_of, logins_with
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.electorates.upkeep import Renewal, replacing_codes
-from quorate_office.roll.members import reissue_code
+from quorate_office.roll.electorates.upkeep import Renewals, replacing_codes
 from quorate_office.sign_in.identity import Identity
 from quorate_office.sign_in.settings import read_settings
 from quorate_office.store.locks import retrying
@@ -154,32 +152,16 @@ def put_pin(
     return True
 
 
-def remove_pin(client: Client, codes: CodeList, pin: StoredPin) -> list[Renewal]:
-    """Apply rule 6. A renewal without a name is about the lasting code on the roll."""
+def remove_pin(client: Client, codes: CodeList, pin: StoredPin) -> Renewals:
+    """Apply rule 6."""
     login, sql = pin.login, "DELETE FROM sign_in_pins WHERE (login, issuer, subject) = (?, ?, ?)"
     with intents.changing(client, codes):
         now = pin_of_login(codes, pin.issuer, login)
         if now is None or now.subject != pin.subject:
-            return []
-        version = _code_version(client, login) if now.got_lasting else 0
-        with replacing_codes(client, codes, [login], lasting_too=bool(now.got_lasting)) as done:
+            return Renewals()
+        with replacing_codes(client, codes, [login], lasting_too=[login] * now.got_lasting) as done:
             retrying(lambda: codes.store.query(sql, pin[:3]))
-        renewals = [each for each in done if each.login == login]
-        try:
-            if version and version == _code_version(client, login):
-                reissue_code(client, codes, login, replaces=version)
-        except QuorateError as error:
-            renewals.append(Renewal("", login, None, message_of(error)))
-    return renewals
-
-
-def _code_version(client: Client, login: str) -> int:
-    """Return the version of a member's lasting code, or 0 if they have none."""
-    try:
-        voter = client.get_voter(login)
-    except NotFound:
-        return 0
-    return 0 if voter.own_keys else voter.key_pairs
+    return done
 
 
 def current_issuer(codes: CodeList) -> str:
@@ -199,8 +181,8 @@ def count_pins(codes: CodeList) -> int:
     return int(codes.store.query(sql, (current_issuer(codes),))[0][0])
 
 
-def unpin(client: Client, codes: CodeList, login: str) -> list[Renewal]:
+def unpin(client: Client, codes: CodeList, login: str) -> Renewals:
     """Part a member from their account, and replace their codes. The list then decides again."""
     codes.store.catch_up()
     pin = pin_of_login(codes, current_issuer(codes), login)
-    return remove_pin(client, codes, pin) if pin else []
+    return remove_pin(client, codes, pin) if pin else Renewals()

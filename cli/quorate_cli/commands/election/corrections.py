@@ -16,6 +16,7 @@ from quorate_cli.options.codes import CodesOption, load_codes
 from quorate_cli.options.common import RequestIdOption, Settings, name_argument, with_settings
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
+from quorate_cli.output.codes import print_other_codes
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_client import NotFound
@@ -107,7 +108,7 @@ def replace_code(
 
     For the registrar, if a code went to the wrong person. A lost one is just sent again, with
     `quorate mail resend`. The result states how many were replaced. A lasting code is replaced for
-    all elections.
+    all elections. `quorate code reissue` replaces every code of a member.
 
     Example: quorate election replace-code board "Ada Lovelace"
     """
@@ -116,7 +117,10 @@ def replace_code(
         electorate = corrections.require_electorate(client, letters, election)
         login = corrections.find_login(electorate, name)
         with interrupt_hint(settings.election_command("show", election)):
-            replaced = electorate.replace_code(login)
+            done = corrections.replace_code(client, letters, election, login)
+    print_other_codes(done)
+    if (replaced := done.here.outcome) is None:
+        raise done.failure
     if replaced == Replaced.OWN_KEYS:
         raise rejected("KEYS_ARE_HERS")
     if replaced == Replaced.HAS_VOTED:

@@ -14,6 +14,7 @@ from quorate_cli.options.meeting import (
 )
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
+from quorate_cli.output.codes import print_other_codes
 from quorate_cli.output.meetings import member_json
 from quorate_office.meetings import codes as steps
 from quorate_office.meetings.members import is_guest
@@ -45,8 +46,9 @@ def replace_code(  # noqa: PLR0913 - one argument per option
             raise typer.BadParameter("a guest has no e-mail address here; leave out --email")
         confirm(f"Replace the code of {member.display_name}?", yes=yes)
         done = steps.replace_code(directory, client.get_meeting(name), member, email=email or "")
-    for other in done.others:
-        console.print_note(f"their code for {other} is replaced too; invite them again")
+    print_other_codes(done)
+    if done.here.outcome is None:
+        raise done.failure
     flags = [*settings.flags(), *(["--codes", str(codes)] if codes else [])]
     words = ["mail", "invite", *console.with_names(flags, name)]
     if is_guest(member):

@@ -24,7 +24,6 @@ from quorate_client.errors import local_error
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
-from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.cards import end_proxies_in
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory, Member
@@ -172,6 +171,10 @@ class Electorate:
             return entry
         raise NotFound(f"{quoted(login)} is not among the voters of {self.name}")
 
+    def has_derived_code(self, entry: Voter) -> bool:
+        """Return whether an entry's code is valid here alone."""
+        return entry.group == GUEST or (self.kind == ELECTION_CODES and entry.group != OWN_KEYS)
+
     def letters(self, only: Iterable[str] | None = None) -> list[Letter]:
         """Return each entry with its current code, and with the member's details from the list.
 
@@ -186,7 +189,7 @@ class Electorate:
             letter = listed or Letter(0, entry.name, "", 1, "", "", shown_as=entry.display_name)
             if entry.group == OWN_KEYS:
                 code = ""
-            elif self._has_derived_code(entry):
+            elif self.has_derived_code(entry):
                 code = current_code(secret or self._require_secret(), entry)
             else:
                 code = letter.code if _is_code_of(entry, letter, cluster) else ""
@@ -273,32 +276,24 @@ class Electorate:
             )
 
     def replace_code(self, login: str, *, replaces: int = 0) -> Replaced:
-        """Give a member a new code. The old one stops working. Raises NotFound.
+        """Give an entry its next election code, as one step of `replacing_codes`. Raises NotFound.
 
-        A lasting code is replaced on the roll and in every open electorate, even if the member has
-        voted here. With `replaces`, the entry's `key_pairs` as last seen, a repeat changes nothing.
+        With `replaces`, the entry's `key_pairs` as last seen, a repeat changes nothing.
         """
         entry = self.entry(login)
         if entry.group == OWN_KEYS:
             return Replaced.OWN_KEYS
         if replaces not in {0, entry.key_pairs}:
             return Replaced.REPLACED
-        if self._has_derived_code(entry):
-            cluster = self.client.get_roll_head().cluster
-            outcome = self._next_code(entry, self._require_secret(), cluster)
-            if outcome == Replaced.REPLACED:
-                with suppress(LocalError):  # it is done, and only a restore needs the note
-                    self.codes.store.query(NOTE_MISDIRECTED, (self.id, login, entry.key_pairs))
-            return outcome
-        result = RollUpdater(self.client, self.codes).reissue(login)
-        if result.outcome == PutRollBatchOutcome.HAS_OWN_KEYS:
-            return Replaced.OWN_KEYS
-        if result.outcome != _DONE:
-            raise refusal(result)
-        for other in open_electorates(self.client, self.codes):
-            if other.id != self.id:  # this one goes last, so that a repeat finds work to do
-                other.follow_keys([login])
-        return Replaced.HAS_VOTED if self.follow_keys([login]) else Replaced.REPLACED
+        if not self.has_derived_code(entry):
+            raise ValueError("a lasting code is replaced on the roll")
+        outcome = self._next_code(
+            entry, self._require_secret(), self.client.get_roll_head().cluster
+        )
+        if outcome == Replaced.REPLACED:
+            with suppress(LocalError):  # it is done, and only a restore needs the note
+                self.codes.store.query(NOTE_MISDIRECTED, (self.id, login, entry.key_pairs))
+        return outcome
 
     def replace_unused_codes(self) -> list[str]:
         """Give those who have not voted election codes from a new secret. Returns who got one.
@@ -314,7 +309,7 @@ class Electorate:
         return [
             entry.name
             for entry in list(self.entries())
-            if self._has_derived_code(entry) and entry.salt and entry.name not in voted
+            if self.has_derived_code(entry) and entry.salt and entry.name not in voted
             if self._next_code(entry, secret, cluster) == Replaced.REPLACED
         ]
 
@@ -403,9 +398,6 @@ class Electorate:
 
     def _require_secret(self) -> bytes:
         return require_secret(self.codes, self.id, self.name)
-
-    def _has_derived_code(self, entry: Voter) -> bool:
-        return entry.group == GUEST or (self.kind == ELECTION_CODES and entry.group != OWN_KEYS)
 
     def _candidate(self, voter: Voter) -> Candidate:
         letter, cluster = self.codes.get(voter.name), self.client.get_roll_head().cluster

@@ -1,24 +1,36 @@
-"""Keeps electorates in step with the member list, and clears away those that are of no more use.
+"""Replaces members' codes, keeps electorates in step with the member list, and deletes spent ones.
 
-A change of a member is made first, and is never refused or undone because of an electorate.
+Rule 1. `replacing_codes` is the one workflow for a code that somebody else may have. It reports
+        each code that it could not replace. Only trying tells that, so no preview shows who voted.
+Rule 2. A change of a member is made first, and is never refused or undone because of an electorate.
 """
 
 import logging
 from collections import defaultdict
-from collections.abc import Collection, Generator
-from contextlib import contextmanager
+from collections.abc import Collection, Generator, Iterable, Iterator
+from contextlib import contextmanager, suppress
 from typing import NamedTuple
 
-from quorate_client import Client, LocalError, NotFound, QuorateError
-from quorate_client.errors import local_error
-from quorate_common.messages import message_of
+from quorate_client import (
+    Client,
+    LocalError,
+    NotDone,
+    NotFound,
+    PutRollBatchOutcome,
+    QuorateError,
+    RollChanged,
+)
+from quorate_common.messages import Message, message_of
 from quorate_counting.definition import ELECTION_CODES
+from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
 from quorate_office.roll.electorates.secret import delete_secrets, note_announced, stored_ids
-from quorate_office.roll.electorates.writing import abandon
+from quorate_office.roll.electorates.writing import abandon, refusal
+from quorate_office.roll.plan import Plan
 from quorate_office.store.schema.electorates import NOTE_MISDIRECTED
 from quorate_proto.signing.electorate import OWN_KEYS
+from quorate_proto.v1.roll_pb2 import Voter
 
 log = logging.getLogger(__name__)
 LOCK_WAIT_S = 10.0
@@ -27,7 +39,7 @@ _NOTED = "SELECT electorate, login, key_pairs FROM misdirected"
 
 
 class Renewal(NamedTuple):
-    """What became of a member's code in one election or meeting.
+    """What became of a member's code in one election or meeting, or without a `name` on the roll.
 
     `outcome` is None if it could not be replaced, and `problem` then says why.
     """
@@ -38,6 +50,34 @@ class Renewal(NamedTuple):
     problem: str = ""
 
 
+class Renewals(list[Renewal]):
+    """What a replacement has done.
+
+    Attributes:
+        lasting: the roll's answer to the new lasting codes.
+        error: why they did not reach the roll, if so.
+    """
+
+    lasting = RollChanged(PutRollBatchOutcome.DONE, 0)
+    error: NotDone | None = None
+
+    def merge(self, other: "Renewals") -> None:
+        """Add what a further replacement has done."""
+        self.extend(other)
+        self.error = self.error or other.error
+        if self.lasting.outcome == PutRollBatchOutcome.DONE:
+            self.lasting = other.lasting
+
+    def names(self, outcome: Replaced) -> list[str]:
+        """Return the elections and meetings in which replacing a code had this outcome."""
+        return [each.name for each in self if each.name and each.outcome == outcome]
+
+    @property
+    def logins(self) -> set[str]:
+        """The members who have a new code."""
+        return {each.login for each in self if each.outcome == Replaced.REPLACED}
+
+
 class Misdirected(NamedTuple):
     """An entry, and the versions of its code that are still to be replaced."""
 
@@ -46,52 +86,81 @@ class Misdirected(NamedTuple):
     versions: range
 
 
-def follow_roll(
-    client: Client, codes: CodeList, logins: Collection[str] | None = None
-) -> list[str]:
-    """Bring meetings in step with the roll, and give these members' lasting entries their keys.
-
-    Returns the elections and meetings in which one of them keeps a former code, having voted.
-    """
-    kept = list[str]()
+def follow_roll(client: Client, codes: CodeList, logins: Collection[str] | None = None) -> None:
+    """Bring meetings in step with the roll, and give these members' lasting entries their keys."""
     for each in _open(client, codes):
         try:
-            kept += [each.name] if each.follow_keys(logins) else []
+            each.follow_keys(logins)
             if each.is_meeting and (waiting := each.sync().waiting):
                 log.warning(
                     "changes of members that %s does not have yet: %d", each.name, len(waiting)
                 )
         except QuorateError as error:
             log.warning("the voters of %s do not follow this change yet: %s", each.name, error)
-    return kept
 
 
 @contextmanager
 def replacing_codes(
-    client: Client, codes: CodeList, logins: Collection[str], *, lasting_too: bool = True
-) -> Generator[list[Renewal]]:
-    """Replace these members' codes in every open electorate, after a block saves their addresses.
+    client: Client,
+    codes: CodeList,
+    logins: Collection[str],
+    *,
+    lasting_too: Collection[str] = (),
+    among: Collection[Electorate] | None = None,
+) -> Generator[Renewals]:
+    """Replace every unused code of these members, after a block saves their corrected details.
 
     The codes are noted first. So the next call finishes after a kill, though it finds the addresses
     changed already, and no new code can be mailed to a former address. Hold the list's lock.
+
+    Args:
+        client: with the registrar's profile.
+        codes: the code list.
+        logins: the members whose election codes go.
+        lasting_too: those of them whose lasting code goes as well, wherever it is valid.
+        among: the electorates whose election codes go, if not all that are open.
     """
+    if among is None:
+        among = open_electorates(client, codes) if logins else ()
     noted = [
         (each.id, entry.name, entry.key_pairs)
-        for each in (_open(client, codes) if logins else ())
-        if lasting_too or each.kind == ELECTION_CODES
+        for each in among
         for entry in each.entries(logins)
+        if each.has_derived_code(entry) or entry.name in lasting_too
     ]
+    voters = list(_with_lasting_code(client, lasting_too))
     if noted:
         with codes.saving(), codes.store.transaction() as database:
             database.executemany(NOTE_MISDIRECTED, noted)
     before = {login: codes.get(login) for _, login, _ in noted}
-    done = list[Renewal]()
+    done = Renewals()
     try:
         yield done
     except QuorateError:
         _forget(codes, [row for row in noted if _has_address(codes, row[1], before[row[1]])])
         raise
-    done += _finish(client, codes)
+    _finish(client, codes, voters, done)
+
+
+def replace_lasting(
+    client: Client, codes: CodeList, voters: Collection[Voter], plan: Plan | None = None
+) -> Renewals:
+    """Replace lasting codes on the roll and in the open electorates. Hold the list's lock.
+
+    This is the part of `replacing_codes` for codes that are lost or old, and not misdirected. One
+    that was replaced since `voters` were read stays. `plan` has details that the list may lack.
+    """
+    done, logins = Renewals(), {each.name for each in voters}
+    done.lasting = RollUpdater(client, codes).replace_after(plan or Plan(), voters)
+    if done.lasting.outcome != PutRollBatchOutcome.DONE:
+        problem = message_of(refusal(done.lasting))
+        left = sorted(voters, key=lambda each: each.number)[done.lasting.done :]
+        done += [Renewal("", each.name, None, problem) for each in left]
+        logins -= {each.name for each in left}
+    done += [Renewal("", login, Replaced.REPLACED) for login in sorted(logins)]
+    for each in open_electorates(client, codes):
+        done += _follow(each, logins)
+    return done
 
 
 def find_misdirected(
@@ -123,51 +192,105 @@ def replace_misdirected(
     if not find_misdirected(client, codes, among):
         return
     with codes.locked(timeout_s=LOCK_WAIT_S):
-        for each in _finish(client, codes):
-            if each.outcome != Replaced.REPLACED:
-                log.warning("a misdirected code of %s has voted, or still works", each.name)
+        _finish(client, codes, [], done := Renewals())
+    if done.error:
+        raise done.error
+    for each in done:
+        if each.outcome != Replaced.REPLACED:
+            log.warning(
+                "a misdirected code of %s has voted, or still works", each.name or "the roll"
+            )
 
 
-def _finish(client: Client, codes: CodeList) -> list[Renewal]:
-    """Replace the noted codes. The notes of election codes stay, for after a restore."""
-    if not (rows := codes.store.query(_NOTED)):
-        return []
-    electorates, reissued = open_electorates(client, codes), set[str]()
-    due = find_misdirected(client, codes, electorates)
-    done = [renewal for each in due for renewal in _renew(each, reissued)]
+def _finish(client: Client, codes: CodeList, voters: list[Voter], done: Renewals) -> None:
+    """Replace the noted codes, and the lasting ones of `voters`.
+
+    The notes of election codes stay, for after a restore.
+    """
+    rows = codes.store.query(_NOTED)
+    electorates = open_electorates(client, codes) if rows else []
+    lasting = {each.name: each for each in voters}
+    for due in find_misdirected(client, codes, electorates):
+        entry = due.electorate.entry(due.login)
+        if due.electorate.has_derived_code(entry):
+            done += _renew(due)
+        elif due.login not in lasting:  # the call that noted it was killed, or they have left
+            if not (found := list(_with_lasting_code(client, [due.login]))):
+                done.append(Renewal(due.electorate.name, due.login, None, _left_roll(due.login)))
+            elif found[0].public_key == entry.public_key:
+                lasting[due.login] = found[0]
+            else:
+                done += _follow(due.electorate, [due.login])
+    try:
+        if lasting:
+            done.merge(replace_lasting(client, codes, lasting.values()))
+    except NotDone as error:
+        done.error = error
+        done += [Renewal("", login, None, message_of(error)) for login in lasting]
+        return
     failed = {(each.name, each.login) for each in done if each.outcome != Replaced.REPLACED}
     kept = {each.id: each.name for each in electorates if each.kind == ELECTION_CODES}
     _forget(codes, [it for it in rows if it[0] not in kept or (kept[it[0]], it[1]) in failed])
-    return done
+
+
+def _with_lasting_code(client: Client, logins: Iterable[str]) -> Iterator[Voter]:
+    for login in logins:
+        with suppress(NotFound):
+            voter = client.get_voter(login)
+            if voter.name == login and voter.number and not voter.own_keys:
+                yield voter
 
 
 def _has_address(codes: CodeList, login: str, former: Letter | None) -> bool:
     return (now := codes.get(login)) is None or former is None or now.email == former.email
 
 
-def _renew(due: Misdirected, reissued: set[str]) -> list[Renewal]:
-    """Replace one code. A lasting one is replaced only once, and noted in `reissued`."""
+def _renew(due: Misdirected) -> list[Renewal]:
+    """Replace one election code."""
     electorate, login, versions = due
-    is_lasting, outcome = electorate.kind != ELECTION_CODES, Replaced.REPLACED
+    outcome = Replaced.REPLACED
     try:
-        if is_lasting and login in reissued:
-            outcome = Replaced.HAS_VOTED if electorate.follow_keys([login]) else Replaced.REPLACED
-        else:
-            for version in versions:
-                outcome = electorate.replace_code(login, replaces=version)
-                if outcome != Replaced.REPLACED:
-                    break
-            reissued.update([login] * is_lasting)
-        if outcome == Replaced.HAS_VOTED and electorate.is_meeting and not is_lasting:
-            raise used_in_open_vote(login)  # it could cast the next vote too
+        for version in versions:
+            outcome = electorate.replace_code(login, replaces=version)
+            if outcome != Replaced.REPLACED:
+                break
     except (LocalError, NotFound) as error:
         return [Renewal(electorate.name, login, None, message_of(error))]
-    return [] if outcome == Replaced.OWN_KEYS else [Renewal(electorate.name, login, outcome)]
+    return [_renewal(electorate, login, outcome)]
 
 
-def used_in_open_vote(name: str) -> LocalError:
-    """Return the error for a meeting's code that cannot be replaced yet."""
-    return local_error(
+def _follow(electorate: Electorate, logins: Collection[str]) -> list[Renewal]:
+    """Give an electorate these members' new lasting codes, if it uses them."""
+    if electorate.kind == ELECTION_CODES:
+        return []
+    entered = [each.name for each in electorate.entries(logins) if each.group != OWN_KEYS]
+    try:
+        voted = set(electorate.follow_keys(entered))
+    except (LocalError, NotFound) as error:
+        return [Renewal(electorate.name, login, None, message_of(error)) for login in entered]
+    return [
+        _renewal(electorate, login, Replaced.HAS_VOTED if login in voted else Replaced.REPLACED)
+        for login in entered
+    ]
+
+
+def _renewal(electorate: Electorate, login: str, outcome: Replaced) -> Renewal:
+    if outcome == Replaced.HAS_VOTED and electorate.is_meeting:  # it could cast the next vote too
+        name = electorate.entry(login).display_name or login
+        return Renewal(electorate.name, login, None, _used_in_open_vote(name))
+    return Renewal(electorate.name, login, outcome)
+
+
+def _left_roll(name: str) -> str:
+    return Message(
+        f"{name} has no lasting code on the member list any more; add them to it again first",
+        code="code-of-former-member",
+        name=name,
+    )
+
+
+def _used_in_open_vote(name: str) -> str:
+    return Message(
         f"the code of {name} has voted in the open vote, and that ballot stays; replace the "
         "code after the vote. If they did not cast the ballot, record a dispute",
         code="meeting-code-used",

@@ -14,6 +14,7 @@ from starlette.responses import Response
 from quorate_client import Client, LocalError, NotFound
 from quorate_office.elections import corrections
 from quorate_office.roll import members
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.members import MemberError, RollRefused
@@ -23,7 +24,7 @@ from quorate_web.desk.elections.elections import ask_to_confirm, show_error, sub
 from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import sender_of
-from quorate_web.desk.mail.new_codes import elections_with, unreplaced_texts
+from quorate_web.desk.mail.new_codes import once, send_new_codes, show_unreplaced
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -160,26 +161,30 @@ async def _show_member(
         it=status,
         person=found[0],
         problem=problem,
+        renewed_in=ctx.query("renewed").splitlines(),
         used_in=ctx.query("used").splitlines(),
     )
 
 
 async def _invite(
-    ctx: DeskContext, login: str, done: str, used_in: Collection[str] = ()
+    ctx: DeskContext,
+    login: str,
+    done: str,
+    used_in: Collection[str] = (),
+    renewed: Collection[str] = (),
 ) -> Response:
     """Send a member their invitation if that is possible, and show their page."""
     name = form_value(ctx.filled, "name")
     is_mailed = await asyncio.to_thread(sender_of(ctx.desk).invite, name, [login])
-    return _member_page(name, login, done, is_mailed=is_mailed, used_in=used_in)
+    return _member_page(name, login, done, is_mailed=is_mailed, used=used_in, renewed=renewed)
 
 
 def _member_page(
-    name: str, login: str, done: str, *, is_mailed: bool = False, used_in: Collection[str] = ()
+    name: str, login: str, done: str, *, is_mailed: bool = False, **lists: Collection[str]
 ) -> Response:
-    mailed, used = "yes" if is_mailed else "", "\n".join(used_in)
-    return redirect(
-        "/election/member", name=name, member=login, done=done, mailed=mailed, used=used
-    )
+    names = {key: "\n".join(each) for key, each in lists.items()}
+    mailed = "yes" if is_mailed else ""
+    return redirect("/election/member", name=name, member=login, done=done, mailed=mailed, **names)
 
 
 def _typed_weight(ctx: DeskContext) -> int:
@@ -225,47 +230,37 @@ async def resend(ctx: DeskContext) -> Response:
 
 @desk_page
 async def replace(ctx: DeskContext) -> Response:
-    """Replace a member's code and send the new one, to a corrected address if one is given."""
+    """Replace a member's codes and send the new ones, to a corrected address if one is given."""
     name, login = form_value(ctx.filled, "name"), form_value(ctx.filled, "member")
 
+    def work(client: Client, codes: CodeList) -> corrections.NewCode:
+        return corrections.replace_code(
+            client,
+            codes,
+            name,
+            login,
+            email=form_value(ctx.filled, "email") if "email" in ctx.filled else None,
+            replaces=read_number("email", form_value(ctx.filled, "replaces") or "0"),
+            everywhere=True,
+        )
+
     try:
-        replaced, problems = await ctx.desk.run(partial(_replace, ctx))
+        here, others, _ = await once(ctx, work)
     except FormError as invalid:
         return await _show_member(ctx, name, login, invalid.errors)
     except MemberError as error:
         return await _show_member(ctx, name, login, [FieldError("email", describe_error(error))])
     except LocalError as error:
         return await _show_member(ctx, name, login, problem=describe_error(error))
-    for other in elections_with(replaced, Replaced.REPLACED):
-        if other != name:
-            await asyncio.to_thread(sender_of(ctx.desk).invite, other, [login])
-    outcome, used_in = replaced.pop(name), elections_with(replaced, Replaced.HAS_VOTED)
-    if outcome == Replaced.REPLACED:
-        page = await _invite(ctx, login, "replaced", used_in)
+    used_in = others.names(Replaced.HAS_VOTED)
+    if here.outcome == Replaced.REPLACED:
+        page = await _invite(ctx, login, "replaced", used_in, others.names(Replaced.REPLACED))
     else:
-        done = "used" if outcome == Replaced.HAS_VOTED else ""
-        page = _member_page(name, login, done, used_in=used_in)
-    title = lazy("The address is saved, but a link for another election still works")
-    return ctx.show_message(title, *problems, status=409) if problems else page
-
-
-def _replace(ctx: DeskContext, client: Client) -> tuple[dict[str, Replaced], list[Text]]:
-    """Return what became of the member's code in each election, and why others stay valid."""
-    name, login = form_value(ctx.filled, "name"), form_value(ctx.filled, "member")
-    codes, replaced, problems = ctx.desk.codes(), dict[str, Replaced](), list[Text]()
-    seen = read_number("email", form_value(ctx.filled, "replaces") or "0")
-    if "email" in ctx.filled:  # the member's other codes went to the same wrong address
-        email = form_value(ctx.filled, "email").strip()
-        edited = members.correct_member(client, codes, login, email=email)
-        replaced, problems = dict(edited.replaced), unreplaced_texts(edited)
-        try:
-            if edited.is_code_exposed:
-                members.reissue_code(client, codes, login)
-        except RollRefused as refusal:
-            problems += roll_error(refusal.result)[1:]
-    if name not in replaced:
-        replaced[name] = corrections.replace_code(client, codes, name, login, replaces=seen)
-    return replaced, problems
+        done = "used" if here.outcome == Replaced.HAS_VOTED else ""
+        page = _member_page(name, login, done, used=used_in)
+    if others.logins:
+        await send_new_codes(ctx.desk, [login], without=name)
+    return show_unreplaced(ctx, lazy("Not every code could be replaced"), others, here) or page
 
 
 @desk_page

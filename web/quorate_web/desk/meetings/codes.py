@@ -5,15 +5,19 @@ from collections.abc import Sequence
 
 from starlette.responses import Response
 
-from quorate_client import LocalError, Meeting, MeetingState, VoteState
+from quorate_client import Client, LocalError, Meeting, MeetingState, VoteState
+from quorate_office.elections.corrections import NewCode
 from quorate_office.meetings import codes as steps
 from quorate_office.meetings.members import MeetingMembers, is_guest
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import opened_vote
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.members import MemberError
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.mail.mail_state import sender_of
+from quorate_web.desk.mail.new_codes import once, send_new_codes, unreplaced_texts, used_texts
 from quorate_web.desk.meetings.meeting_request import (
     Notice,
     read_meeting,
@@ -23,16 +27,11 @@ from quorate_web.desk.meetings.meeting_request import (
 )
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.desk.state import keep_recent
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 
 PATH = "/meeting/codes"
 _DISPUTABLE = {VoteState.OPEN, VoteState.CLOSED, VoteState.PUBLISHED}
-
-
-class _Replaced(dict[str, int]):
-    """The version that each recent form has replaced, so that sending it again changes nothing."""
 
 
 @desk_page
@@ -67,54 +66,59 @@ def _find(ctx: DeskContext, directory: Directory, meeting: Meeting, field: str) 
         raise FormError(FieldError(field, describe_error(error))) from None
 
 
+async def _send_others(ctx: DeskContext, done: NewCode) -> list[Text]:
+    """Mail the codes that were replaced outside the meeting, and say so."""
+    if done.others.logins:
+        await send_new_codes(ctx.desk, done.others.logins, without=done.here.name)
+    if done.others.names(Replaced.REPLACED):
+        return [lazy("Their codes for other elections and meetings were replaced too.")]
+    return []
+
+
 @desk_page
 async def act(ctx: DeskContext) -> Response:
-    """Send a member their invitation, with a new code if the officer asks."""
+    """Send a member their invitation, with new codes if the officer asks."""
     meeting = await read_meeting(ctx, numbers=True)
     is_replacing = form_value(ctx.filled, "do") == "replace"
     field = "misdirected" if is_replacing else "member"
 
-    invitations = [meeting.name]
-
-    def prepare(directory: Directory) -> Member:
-        member = _find(ctx, directory, meeting, field)
-        if is_replacing:
-            email = "" if is_guest(member) else form_value(ctx.filled, "email").strip()
-            known, key = ctx.desk.state.of(_Replaced), f"{ctx.action_id.hex()} {member.number}"
-            old, others = steps.replace_code(
-                directory, meeting, member, email=email, replaces=known.get(key, 0)
-            )
-            keep_recent(known, key, old)
-            invitations.extend(others)
-        else:
-            steps.require_entry(directory, meeting, member)
-        return member
+    def replace(client: Client, letters: CodeList) -> NewCode:
+        email = "" if is_guest(member) else form_value(ctx.filled, "email").strip()
+        directory = Directory(client, letters)
+        return steps.replace_code(directory, meeting, member, email=email, everywhere=True)
 
     try:
-        member = await ctx.desk.members(prepare)
+        member = await ctx.desk.members(lambda it: _find(ctx, it, meeting, field))
+        await ctx.desk.members(lambda it: steps.require_entry(it, meeting, member))
+        done = await once(ctx, replace) if is_replacing else None
     except FormError as invalid:
         return _show(ctx, meeting, invalid.errors)
     except LocalError as error:
         at = "email" if isinstance(error, MemberError) else field
         return _show(ctx, meeting, [FieldError(at, describe_error(error))])
-    name, texts = member.display_name, list[Text]()
-    if is_replacing:
-        texts += [lazy("%(name)s has a new code", name=name), lazy("The old code no longer works.")]
+    name, texts, warnings = member.display_name, list[Text](), list[Text]()
+    if done:
+        texts = await _send_others(ctx, done)
+        warnings = [*unreplaced_texts(done.others), *used_texts(done.others)]
+        if not done.here.outcome:
+            problems = describe_error(done.failure), *texts, *warnings
+            return _show(ctx, meeting, [FieldError(field, each) for each in problems])
+        texts[:0] = [
+            lazy("%(name)s has a new code", name=name),
+            lazy("The old code no longer works."),
+        ]
     if is_guest(member):
         texts.append(lazy("A guest gets no invitation. They get their code at the door."))
         return with_notice(ctx, PATH, Notice("good" if is_replacing else "warn", texts))
-    invite = sender_of(ctx.desk).invite
-    is_sent, *_ = [await asyncio.to_thread(invite, each, [member.login_id]) for each in invitations]
-    if invitations[1:]:
-        texts.append(lazy("Their codes for other elections and meetings were replaced too."))
+    is_sent = await asyncio.to_thread(sender_of(ctx.desk).invite, meeting.name, [member.login_id])
     if is_sent:
         texts.append(lazy("The invitation is on its way to %(name)s.", name=name))
     else:
         texts.append(lazy("No e-mail was sent. Print a letter for %(name)s.", name=name))
     if is_replacing and member.number in meeting.present and meeting.state == MeetingState.OPEN:
         texts.append(lazy("They are checked in. If that was somebody else, check them out."))
-    tone = "good" if is_sent or is_replacing else "warn"
-    return with_notice(ctx, PATH, Notice(tone, texts, letter_for=member.login_id))
+    tone = "good" if (is_sent or is_replacing) and not warnings else "warn"
+    return with_notice(ctx, PATH, Notice(tone, [*texts, *warnings], letter_for=member.login_id))
 
 
 @desk_page

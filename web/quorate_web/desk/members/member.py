@@ -2,33 +2,32 @@
 
 import re
 from collections.abc import Callable
+from functools import partial
 from typing import Any, TypeVar
 
 from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
-from quorate_client import Client, NotDone
+from quorate_client import Client
 from quorate_office import sign_in
 from quorate_office.elections import practice
 from quorate_office.roll import members
-from quorate_office.roll.accounts import account_key, account_of, set_account
+from quorate_office.roll.accounts import account_of, set_account
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.electorates.announced import Replaced
-from quorate_office.roll.electorates.upkeep import Renewal
+from quorate_office.roll.electorates.upkeep import Renewals
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_office.roll.shares.units import weight_unit
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.fields import FieldError, FormError, read_number
-from quorate_web.desk.mail.new_codes import elections_with, send_new_codes, unreplaced_texts
+from quorate_web.desk.mail.new_codes import once, report_on_member
 from quorate_web.desk.members.roll import frozen_until
 from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.desk.sign_in.attempts import after_renewals, link_to, record_link, time_of
+from quorate_web.desk.sign_in.attempts import link_to, record_link, time_of
 from quorate_web.server.forms import form_value
-from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
 
 T = TypeVar("T")
@@ -83,6 +82,7 @@ async def _form(
         filled=ctx.filled,
         frozen_until=await frozen_until(ctx),
         groups=list(groups),
+        is_mailed=bool(ctx.query("mailed")),
         kept_in=await _kept_votes(ctx, member.login_id) if member else [],
         latecomers=late,
         linked_at=pin and time_of(pin.at),
@@ -123,60 +123,41 @@ async def save(ctx: DeskContext) -> Response:
         is_namesake = getattr(failure.args[0], "code", "") == "namesake"
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
-        renewals = await _save_account(ctx, edited.member)
-        if not login and (attempt := form_value(ctx.filled, "attempt")):
+        login, affected = edited.member.login_id, "\n".join(edited.elections)
+        is_new, unlinked = (
+            not form_value(ctx.filled, "name"),
+            await _save_account(ctx, edited.member),
+        )
+        if is_new and (attempt := form_value(ctx.filled, "attempt")):
             return await link_to(ctx, attempt, edited.member)
-        is_exposed = edited.is_code_exposed and form_value(ctx.filled, "replace-code")
-        if is_exposed or edited.replaced or edited.unreplaced:
-            return await _replace_and_send(ctx, edited)
-        if renewals:
-            return await after_renewals(ctx, login, renewals, "unlinked")
-        done, affected = "saved" if login else "added", "\n".join(edited.elections)
-        return redirect("/voter", name=edited.member.login_id, done=done, affected=affected)
+        if edited.renewed:
+            return await report_on_member(
+                ctx, login, edited.renewed, "readdressed", affected=affected
+            )
+        if unlinked:
+            return await report_on_member(ctx, login, unlinked, "unlinked", affected=affected)
+        return redirect(
+            "/voter", name=login, done="added" if is_new else "saved", affected=affected
+        )
     known = await _get(ctx, login) if login else None
     return await _form(ctx, known, *errors, asks_namesake=is_namesake)
 
 
-async def _save_account(ctx: DeskContext, member: Member) -> list[Renewal]:
+async def _save_account(ctx: DeskContext, member: Member) -> Renewals:
     """Store a changed account. The former one loses its link to the member, and their codes."""
     account, login = form_value(ctx.filled, "account").strip(), member.login_id
     former = await _with_codes(ctx, lambda _, codes: account_of(codes, login))
     if "account" not in ctx.filled or account == former:
-        return []
+        return Renewals()
     if ctx.desk.organisation.sign_in:
         await record_link(ctx, member)
 
-    def change(client: Client, codes: CodeList) -> list[Renewal]:
-        pin = sign_in.pin_of(codes, login)
-        is_other = pin and account_key(account) not in map(account_key, (former, pin.account))
-        set_account(codes, login, account)
-        return sign_in.unpin(client, codes, login) if is_other else []
+    def change(client: Client, codes: CodeList) -> Renewals:
+        with members.changing_accounts(client, codes, {login: account}, by_hand=True) as done:
+            set_account(codes, login, account)
+        return done
 
     return await _with_codes(ctx, change)
-
-
-async def _replace_and_send(ctx: DeskContext, edited: members.Edited) -> Response:
-    """After a corrected address, replace the lasting code too, and send the new codes."""
-    login, reasons = edited.member.login_id, tuple[Text, ...]()
-    try:
-        if edited.is_code_exposed:
-            await _with_codes(ctx, lambda client, codes: members.reissue_code(client, codes, login))
-    except RollRefused as refusal:
-        reasons = roll_error(refusal.result)[1:]
-    except NotDone as error:
-        reasons = (describe_error(error),)
-    resends = (not reasons or edited.replaced) and await send_new_codes(ctx.desk, {login})
-    if reasons := (*reasons, *unreplaced_texts(edited)):
-        title = lazy("The address is saved, but the old link still works")
-        return ctx.show_message(title, *reasons, status=409)
-    return redirect(
-        "/voter",
-        name=login,
-        done="resent" if resends else "reissued",
-        affected="\n".join(edited.elections),
-        renewed="\n".join(elections_with(edited.replaced, Replaced.REPLACED)),
-        used="\n".join(elections_with(edited.replaced, Replaced.HAS_VOTED)),
-    )
 
 
 def typed_weight(ctx: DeskContext, letters: CodeList) -> int:
@@ -202,24 +183,29 @@ def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited
     }
     if login := form_value(ctx.filled, "name"):
         details["keeps_codes"] = not form_value(ctx.filled, "replace-code")
-        return members.correct_member(client, letters, login, display_name=name, **details)
+        return members.correct_member(
+            client, letters, login, lasting_too=True, display_name=name, **details
+        )
     namesake = bool(form_value(ctx.filled, "namesake"))
     added = members.add_member(client, letters, name, namesake=namesake, **details)
-    return members.Edited(added, is_code_exposed=False, elections=[], replaced={}, unreplaced={})
+    return members.Edited(added, is_code_exposed=False, elections=[], renewed=Renewals())
 
 
 @desk_page
 async def reissue(ctx: DeskContext) -> Response:
-    """Give a member a new code. Submitting the form again makes no other."""
+    """Replace every unused code of a member. Submitting the form again makes no others."""
     login, seen = form_value(ctx.filled, "name"), form_value(ctx.filled, "replaces")
     replaces = int(seen) if _NUMBER.fullmatch(seen) else 0
+    work = partial(members.reissue_code, login=login, replaces=replaces)
     try:
-        await _with_codes(
-            ctx, lambda client, codes: members.reissue_code(client, codes, login, replaces=replaces)
-        )
+        done = await once(ctx, work)
+        if (
+            replaces and done.lasting.done
+        ):  # refused if the list lacks the code that the member has by now
+            await _with_codes(ctx, work)
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
-    return redirect("/voter", name=login, done="reissued")
+    return await report_on_member(ctx, login, done, "reissued")
 
 
 @desk_page

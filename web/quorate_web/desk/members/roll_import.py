@@ -36,6 +36,7 @@ from quorate_office.roll.inspection import (
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import sender_of
+from quorate_web.desk.mail.new_codes import problem_text
 from quorate_web.desk.members.roll import frozen_until
 from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
@@ -71,6 +72,7 @@ _LOST = FieldError(
     "file",
     lazy("This desk no longer has your list, and nothing was imported. Choose the file again."),
 )
+_MAX_FAILED = 20
 _AGAIN = lazy(
     "Choose the same file again. The import continues where it stopped, with the same codes."
 )
@@ -410,8 +412,8 @@ def _messages(job: ImportJob) -> tuple[Text, ...]:
     kept = lazy("Not all codes were replaced, so old links still work. Try each member's page.")
     if new_codes.outcome != PutRollBatchOutcome.DONE:
         problems = [kept, *roll_error(new_codes)[1:]]
-    elif failed := [each.problem for each in job.outcome.renewed if each.outcome is None]:
-        problems = [kept, error_text(failed[0])]
+    elif failed := [each for each in job.outcome.renewed if each.outcome is None]:
+        problems = [kept, *(problem_text(each, each.login) for each in failed[:_MAX_FAILED])]
     if changes.outcome != PutRollBatchOutcome.DONE:
         return *roll_error(changes), *problems, _AGAIN
     return lazy("Your members are imported"), *problems

@@ -1,7 +1,6 @@
 """Desk views of people who signed in and could not vote, and of linking accounts to members."""
 
 import asyncio
-from collections.abc import Sequence
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any
@@ -14,16 +13,12 @@ from quorate_office.accounts.model import EventKind
 from quorate_office.elections import practice
 from quorate_office.roll.accounts import account_of
 from quorate_office.roll.directory import Directory, Member
-from quorate_office.roll.electorates.announced import Replaced
-from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_office.sign_in.pins import pin_of_subject
 from quorate_web.desk.account_log import record
-from quorate_web.desk.mail.new_codes import send_new_codes
+from quorate_web.desk.mail.new_codes import report_on_member
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
-from quorate_web.server.i18n import Text, lazy
-from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 MAX_FOUND = 20
@@ -81,7 +76,7 @@ async def link_to(ctx: DeskContext, attempt: str, member: Member) -> Response:
     await asyncio.to_thread(lambda: sign_in.get_attempt(desk.codes(), attempt))  # may be gone
     await record_link(ctx, member)
     renewals = await desk.run(lambda it: sign_in.link_attempt(it, desk.codes(), attempt, login))
-    return await after_renewals(ctx, login, renewals, "linked")
+    return await report_on_member(ctx, login, renewals, "linked")
 
 
 async def record_link(ctx: DeskContext, member: Member) -> None:
@@ -98,29 +93,7 @@ async def unpin(ctx: DeskContext) -> Response:
         return redirect("/voter", name=login)
     await record(ctx, EventKind.ACCOUNT_UNLINKED, str(member.number))
     renewals = await desk.run(lambda client: sign_in.unpin(client, desk.codes(), login))
-    return await after_renewals(ctx, login, renewals, "unlinked")
-
-
-async def after_renewals(
-    ctx: DeskContext, login: str, renewals: Sequence[Renewal], done: str
-) -> Response:
-    """Mail a member's replaced codes if invitations are out, and show what became of each."""
-    replaced, used = (
-        [each.name for each in renewals if (each.login, each.outcome) == (login, outcome)]
-        for outcome in (Replaced.REPLACED, Replaced.HAS_VOTED)
-    )
-    if renewed := {each.login for each in renewals if each.outcome == Replaced.REPLACED}:
-        await send_new_codes(ctx.desk, renewed)
-    if reasons := [
-        Text("%(text)s: %(error)s", {"text": each.name, "error": error_text(each.problem)})
-        for each in renewals
-        if not each.outcome
-    ]:
-        title = lazy("The change is saved, but the former account may still have a working link")
-        return ctx.show_message(title, *reasons, status=409)
-    return redirect(
-        "/voter", name=login, done=done, renewed="\n".join(replaced), used="\n".join(used)
-    )
+    return await report_on_member(ctx, login, renewals, "unlinked")
 
 
 @desk_page

@@ -10,6 +10,9 @@ TEXTS = {
     "electorate-empty": lazy(
         "Nobody on the member list is in this election's groups. Add members first."
     ),
+    "code-of-former-member": lazy(
+        "%(name)s is no longer on the member list. Add them again to replace their lasting code."
+    ),
     "electorate-over": lazy("Voting has ended, so the list of voters cannot change."),
     "electorate-refused": lazy(
         "The list of voters was not changed (%(reason)s). Open “Check and repair” in the settings."
