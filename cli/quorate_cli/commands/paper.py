@@ -1,6 +1,7 @@
 """`quorate paper mark`, `marks`, `enter` and `finish`."""
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated
 
@@ -97,6 +98,10 @@ def mark(
                     raise Unknown(f"hand out no paper yet: {error}", attempt) from error
                 raise
         _print_answers(settings, poll, answers)
+        marked = [each.person for each in answers if each.outcome == ActionOutcome.DONE]
+        with suppress(QuorateError):  # the marks stand all the same
+            if warning := marking.secrecy_warning(poll, marked):
+                console.warn(warning)
         _mail_notices(poll)
     if any(each.outcome != ActionOutcome.DONE for each in answers):
         raise typer.Exit(Rejected.exit_code)

@@ -23,7 +23,7 @@ from quorate_common.messages import Message
 from quorate_counting.answers import SPOILT
 from quorate_counting.paper import named_choices
 from quorate_counting.questions import Question
-from quorate_office import awaited_paper
+from quorate_office.elections.closing import warnings_of
 from quorate_office.paper import marking
 from quorate_office.paper.poll import Poll, unexpected
 from quorate_office.paper.typed import Given, merged
@@ -34,6 +34,7 @@ from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
+from quorate_record.anonymity import ONLINE_CODES, papers_warning
 from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
 from quorate_record.formats import signed_messages
 from quorate_record.formats.definition import Definition as SealedDefinition
@@ -286,8 +287,8 @@ def totals_of(at: int, question: Question, stack: Sequence[Papers]) -> Totals:
 
 
 def _warnings(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:
-    if poll.marks and (warning := awaited_paper.few_online_warning(poll.election)):
-        yield warning
+    yield from warnings_of(poll.election, ONLINE_CODES)
+    yield from _spoilt_papers(poll, stack)
     ballots = poll.election.turnout.voted + sum(each.ballots for each in stack)
     if poll.sealed and poll.sealed.withheld({1: ballots}):
         yield Message(
@@ -296,6 +297,19 @@ def _warnings(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:
             code="paper-too-few",
             least=poll.sealed.min_cast,
         )
+
+
+def _spoilt_papers(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:
+    """Warn of spoilt answers that would let the record's readers tell whose paper it is."""
+    spoilt = {each.weight for each in stack if poll.sealed and SPOILT in answers_of(each)}
+    arrived = [
+        mark
+        for line in _lines(poll, stack)
+        if line.weight in spoilt
+        for mark in [it for it in poll.marks if it.weight == line.weight][: line.papers]
+    ]
+    if exposed := marking.exposed_weights(poll, arrived):
+        yield papers_warning(exposed, marking.unit_of(poll), spoilt=True)
 
 
 def _last_tellers(poll: Poll) -> str:
