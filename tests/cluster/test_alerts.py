@@ -3,16 +3,20 @@
 The tests take the looks themselves, instead of waiting for the jobs.
 """
 
-from contextlib import ExitStack, suppress
+import time
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from datetime import timedelta
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from threading import Thread
 
 import pytest
 from starlette.testclient import TestClient
 
 from quorate_client import Client, LocalError, Profile
 from quorate_client.pool import POOL
+from quorate_node.cluster import peers
 from quorate_office import sharing
 from quorate_office.jobs import troubles
 from quorate_office.organisation.mail_account import MailAccount
@@ -133,6 +137,64 @@ def test_a_dead_node_is_mailed_once_across_restarts(cluster, server, outage, bea
     watch(desk_at(folder, cluster))
     watch(desk_at(folder, cluster))
     assert (subjects(server), len(beats)) == ([STOPPED, WORKS], 3)
+
+
+def test_a_dead_site_is_shown_and_mailed_and_stops_the_heartbeat(cluster, server, beats, tmp_path):
+    folder, port = set_up(tmp_path, server.url), free_ports(1)
+    replace(Organisation.load(folder), site=f"{HERE}:{port}").save(folder)
+    down, back = "The voting site does not answer", "The voting site answers again"
+    watch(desk := desk_at(folder, cluster), looks=1)
+    assert watch_of(desk).troubles(nodes_of(cluster)) == [], "it may be starting"
+    watch(desk, looks=1)
+    assert down in first_page(desk)
+    assert (subjects(server), len(beats)) == ([], 2)
+    with site_that_answers(502, port):  # a proxy without its web server
+        watch(desk)
+    assert (subjects(server), len(beats)) == ([f"Club: {down}"], 2)
+    with site_that_answers(200, port):
+        watch(desk)
+    assert (subjects(server)[1:], len(beats)) == ([f"Club: {back}"], 3)
+
+
+def nodes_of(cluster: LocalCluster):
+    with Client(cluster.folder) as client:
+        return client.cluster_status().nodes
+
+
+@contextmanager
+def site_that_answers(status: int, port: int):
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.send_response_only(status)
+            self.end_headers()
+
+    with HTTPServer(("127.0.0.1", port), Handler) as site:
+        Thread(target=site.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield
+        finally:
+            site.shutdown()
+
+
+@pytest.mark.extended
+def test_the_full_disk_of_a_node_that_has_stopped_is_named(server, monkeypatch, tmp_path):
+    monkeypatch.setattr(troubles, "STATUS_TIMEOUT_S", 10)
+    made = LocalCluster(tmp_path / "cluster")
+    newborn = {path.name: path.read_bytes() for path in made.data("n3").iterdir()}
+    with small_disk(made.data("n3"), "32m") as disk:
+        for name, content in newborn.items():
+            (disk / name).write_bytes(content)
+        with made as cluster:
+            with suppress(OSError), (disk / "filler").open("wb", buffering=0) as filler:
+                while True:
+                    filler.write(bytes(1 << 12))
+            time.sleep(2 * peers.INTERVAL_S)  # no call shows what a node has polled, without a poll
+            cluster.kill("n3")
+            cluster.wait_ready("n1", "n2")
+            watch(desk_at(set_up(tmp_path / "desk", server.url), cluster))
+    [mail] = server.to(SENDER)
+    assert "Server n3 has 0 MB free." in text_of(mail)
+    assert "Server n3 does not answer. Its disk was full when it last did." in text_of(mail)
 
 
 def test_a_full_disk_reaches_the_inbox_and_the_first_page(cluster, server, tmp_path):

@@ -26,6 +26,7 @@ log = logging.getLogger(__name__)
 INTERVAL_S = 1.0
 STARTUP_INTERVAL_S = 0.1  # until a majority has reported its time
 TIMEOUT_S = 0.8
+LOW_DISK_BYTES = 1_000_000_000  # as in the officers' warnings
 JITTER_US = 1000  # between reading two clocks; far below any limit
 DISPUTE_US = 3_000_000  # how long startup waits for more clocks if the first ones disagree
 Ask = Callable[[str, bytes, float], Awaitable[bytes | None]]
@@ -179,8 +180,7 @@ class PeerMonitor:
             member = next(
                 (member for member in self._others() if member.name == name), ClusterMember(name)
             )
-            key = peer.status.receipt_key or peer.status.last_receipt_key
-            peer.status = _unreachable(member, key)
+            peer.status = _unreachable(member, peer.status)
             return peer.status
         if digest_within_s is None:  # computing a digest takes time, which would look like skew
             theirs_us = reported.clock.ToMicroseconds()
@@ -232,13 +232,17 @@ def _decoded(answer: bytes) -> pb.NodeStatus | None:
         return None
 
 
-def _unreachable(member: ClusterMember, last_receipt_key: bytes = b"") -> pb.NodeStatus:
+def _unreachable(member: ClusterMember, last: pb.NodeStatus | None = None) -> pb.NodeStatus:
+    """Return a silent member's status. It keeps a disk that was filling up: a likely cause."""
+    last = last or pb.NodeStatus()
+    is_low = last.HasField("disk") and last.disk.free_bytes < LOW_DISK_BYTES
     return pb.NodeStatus(
         name=member.name,
         client_endpoint=member.client,
         officer_endpoint=member.officer,
         learner=not member.votes,
-        last_receipt_key=last_receipt_key,
+        last_receipt_key=last.receipt_key or last.last_receipt_key,
+        disk=last.disk if is_low else None,
         reachable=False,
     )
 

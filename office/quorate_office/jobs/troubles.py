@@ -6,7 +6,7 @@ Rule 2. While the cluster works, desks take turns under the lease "alerts", and 
         have mailed. Otherwise each mails by itself: a second mail is better than none.
 Rule 3. A mail that fails is tried again. A trouble that has ended by then is reported afterwards.
         For failing mail itself, that report is the retry.
-Rule 4. The heartbeat is called only while voting works and every trouble could be mailed.
+Rule 4. The heartbeat is called only while voting and its site work, and every trouble was mailed.
 Rule 5. A restored office that is not in service sends nothing. It may be a trial.
 """
 
@@ -28,6 +28,7 @@ from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Mail, Mailer, describe_reason
 from quorate_office.mail.health import MailHealth
 from quorate_office.mail.replies import Outcome
+from quorate_office.preflight.checks import site_problem
 from quorate_office.troubles import probes
 from quorate_office.troubles.debounce import LOOK_S, Sightings
 from quorate_office.troubles.disk_space import space_of
@@ -53,6 +54,7 @@ PROBE_S = 300.0
 RETRY_S = 25.0
 """After a failed mail. A refused login or address waits PROBE_S, so that no account gets locked."""
 _MAIL = Key(Kind.MAIL)
+_STOP_VOTING = {Key(Kind.NO_VOTING), Key(Kind.SITE_DOWN)}
 _TAKEN = {Outcome.SENT, Outcome.UNKNOWN}
 
 
@@ -88,6 +90,7 @@ class Watch:
         self._history, self._sightings, self._lock = History(self._folder), Sightings(), Lock()
         self._machine = socket.gethostname()
         self._site: Validity | None = None
+        self._site_problem, self._has_site_failed = "", False
         self._probed_at = time.monotonic()
         self._refused_at = 0.0
         self.refusal = self.heartbeat_problem = ""
@@ -103,7 +106,8 @@ class Watch:
         return find_troubles(self._facts(nodes), self._sightings.seen)
 
     def look(self) -> None:
-        """Ask the nodes, and note what is wrong."""
+        """Ask the voting site and the nodes, and note what is wrong."""
+        self._ask_site()
         facts, begun = self._facts(self._ask_nodes()), self._history.ongoing
         found = find_troubles(facts, {*self._sightings.seen, *begun})
         with self._lock:
@@ -132,7 +136,7 @@ class Watch:
         """Call the heartbeat's URL, if there is one (rule 4). Raises LocalError."""
         ongoing, lasting = self._history.ongoing, self._sightings.lasting
         mailed = {key for key, entry in ongoing.items() if entry.stage == Stage.MAILED}
-        is_well = Key(Kind.NO_VOTING) not in lasting and lasting <= mailed
+        is_well = lasting.isdisjoint(_STOP_VOTING) and lasting <= mailed
         if is_well and not self._is_restored:
             self._call_heartbeat()
 
@@ -152,6 +156,13 @@ class Watch:
         addresses = load_alerts(self._folder).recipients(mailer.organisation)
         return addresses if _can_send(mailer) else ()
 
+    def _ask_site(self) -> None:
+        """The first failure does not count: the site may start after its desk."""
+        with suppress(LocalError):  # `alert` reports damaged settings
+            problem = site_problem(self._of.mailer().organisation.site)
+            self._site_problem = problem if self._has_site_failed else ""
+            self._has_site_failed = bool(problem)
+
     def _ask_nodes(self) -> Sequence[NodeStatus] | None:
         try:
             profile = Profile.load(self._of.cluster)  # again, for renewed certificates
@@ -170,6 +181,7 @@ class Watch:
             disk=space_of(self._folder),
             expects_backups=self._of.expects_backups,
             site=self._site,
+            site_problem=self._site_problem,
             mail_problem=describe_reason(failure.reason) if failure else "",
         )
         try:

@@ -6,7 +6,7 @@ import ssl
 from collections.abc import Callable
 from contextlib import closing
 from http import HTTPStatus
-from http.client import HTTPException, HTTPResponse
+from http.client import HTTPConnection, HTTPException, HTTPResponse
 from ipaddress import ip_address
 from urllib.parse import urlsplit
 
@@ -15,15 +15,18 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.replies import clean_reply
-from quorate_office.page_check import connection_to
+from quorate_office.page_check import connection_to, deadline
 from quorate_office.preflight.findings import CLUSTER_HEADER, Finding, Verdict, failed
 from quorate_office.sign_in import Provider, check_provider, redirect_address
 from quorate_office.troubles.backup_status import BackupStatus
+from quorate_office.troubles.probes import unverified_connection
 
 UNCHECKED_DOMAINS = "QUORATE_UNCHECKED_DOMAINS"
 """The environment variable with the domains that no test contacts, separated by commas."""
 TIMEOUT_S = 8.0
 """Of one step. Mail servers take some seconds on purpose to refuse a password."""
+_WATCH_TIMEOUT_S = 4.0
+_ABSENT = {HTTPStatus.NOT_FOUND, HTTPStatus.MISDIRECTED_REQUEST}
 _LAN_DOMAINS = (".local", ".lan", ".home.arpa", ".fritz.box")
 _EXPIRED, _OTHER_NAME = {10}, {62, 64}  # OpenSSL's X509_V_ERR_*
 
@@ -47,7 +50,7 @@ def check_site(
     if skipped := _skip(parts.hostname or ""):
         return skipped
     try:
-        answer = _ask_ready(url)
+        answer = _ask_ready(url, connection_to(url, TIMEOUT_S))
     except (OSError, UnicodeError) as error:
         return failed(_describe_failure(parts.netloc, error))
     except HTTPException:  # its text would quote whatever program listens there
@@ -62,9 +65,30 @@ def check_site(
     return Finding(Verdict.PASSED, Message(f"{url} answers", code="check-site-ok", address=url))
 
 
-def _ask_ready(url: str) -> HTTPResponse:
+def site_problem(url: str) -> str:
+    """Return why the voting site does not answer, or "". It needs no node, and never raises.
+
+    A bad certificate has its own trouble. A proxy that redirects or refuses the desk is none.
+    """
+    url, parts = url.rstrip("/"), urlsplit(url)
+    if not url or _skip(parts.hostname or ""):
+        return ""
+    try:
+        connection = unverified_connection(url, _WATCH_TIMEOUT_S)
+        with deadline(connection, 3 * _WATCH_TIMEOUT_S):  # a name may also lead to dead servers
+            answer = _ask_ready(url, connection)
+    except (OSError, UnicodeError) as error:
+        return _describe_failure(parts.netloc, error)
+    except HTTPException:
+        answer = None
+    if answer and answer.status < HTTPStatus.INTERNAL_SERVER_ERROR and answer.status not in _ABSENT:
+        return ""
+    return _describe_wrong_site(url, answer, b"") or ""
+
+
+def _ask_ready(url: str, connection: HTTPConnection) -> HTTPResponse:
     """Return the status and the headers of `/ready`. A redirect is not followed."""
-    with closing(connection_to(url, TIMEOUT_S)) as connection:
+    with closing(connection):
         connection.request("GET", f"{urlsplit(url).path}/ready", headers={"User-Agent": "Quorate"})
         with connection.getresponse() as answer:
             return answer

@@ -3,7 +3,7 @@
 import ssl
 from contextlib import suppress
 from datetime import UTC, datetime
-from http.client import HTTPException, HTTPSConnection
+from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from urllib.parse import urlsplit
 
 from cryptography import x509
@@ -37,14 +37,22 @@ def _ends(pem: bytes) -> list[datetime]:
     return []
 
 
+def unverified_connection(url: str, timeout_s: float) -> HTTPConnection:
+    """Return a connection that takes any certificate. Send no secret through it."""
+    if (parts := urlsplit(url)).scheme != "https":
+        return connection_to(url, timeout_s)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return HTTPSConnection(
+        parts.hostname or "", parts.port or 443, timeout=timeout_s, context=context
+    )
+
+
 def site_validity(site: str) -> Validity | None:
     """Return the lifetime of a site's certificate, or None if it does not answer."""
-    if (parts := urlsplit(site)).scheme != "https":
+    if urlsplit(site).scheme != "https":
         return _ENDLESS
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # an expired certificate must be read too
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # so nothing is sent
-    host = parts.hostname or ""
-    connection = HTTPSConnection(host, parts.port, timeout=TIMEOUT_S, context=context)
+    connection = unverified_connection(site, TIMEOUT_S)  # an expired certificate must be read too
     try:
         with deadline(connection, TIMEOUT_S):
             connection.connect()

@@ -28,6 +28,7 @@ class Kind(StrEnum):
     NO_VOTING = auto()
     DESK_DISK = auto()
     NODE_DISK = auto()
+    SITE_DOWN = auto()
     NODE_DOWN = auto()
     NODE_NOT_READY = auto()
     MAIL = auto()
@@ -41,7 +42,7 @@ class Kind(StrEnum):
     SITE_CERTIFICATE = auto()
 
 
-OF_ONE_DESK = frozenset({Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.MAIL})
+OF_ONE_DESK = frozenset({Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.MAIL, Kind.SITE_DOWN})
 """Other desks may not see these."""
 _OF_ONE_NODE = frozenset({Kind.NODE_DISK, Kind.NODE_NOT_READY, Kind.NODE_CERTIFICATE})
 _OF_BACKUPS = frozenset({Kind.BACKUP_DISK, Kind.BACKUPS, Kind.NO_BACKUP, Kind.OFF_SITE})
@@ -64,6 +65,7 @@ class Trouble:
         time: that of the last backup, or when a certificate expires.
         free_bytes: on a disk.
         reason: another program's explanation, without secrets.
+        has_full_disk: a node that does not answer had one when it last did.
     """
 
     key: Key
@@ -71,6 +73,7 @@ class Trouble:
     time: datetime | None = None
     free_bytes: int = 0
     reason: str = ""
+    has_full_disk: bool = False
 
 
 class Validity(NamedTuple):
@@ -93,6 +96,7 @@ class Facts:
         ca_end: when the cluster's newest CA expires.
         desk_end: when the registrar's certificate expires.
         site: the voting site's HTTPS certificate.
+        site_problem: why the voting site does not answer.
         mail_problem: why the last attempt to send mail has failed.
     """
 
@@ -104,6 +108,7 @@ class Facts:
     ca_end: datetime | None = None
     desk_end: datetime | None = None
     site: Validity | None = None
+    site_problem: str = ""
     mail_problem: str = ""
 
     @property
@@ -121,6 +126,8 @@ def find_troubles(facts: Facts, ongoing: Collection[Key] = ()) -> list[Trouble]:
         *_of_backups(facts),
         *_of_certificates(facts),
     ]
+    if facts.site_problem and facts.has_majority:  # without one, the site only reports that
+        found.append(Trouble(Key(Kind.SITE_DOWN), reason=facts.site_problem))
     if facts.mail_problem:
         found.append(Trouble(Key(Kind.MAIL), reason=facts.mail_problem))
     return sorted(found, key=lambda each: (list(Kind).index(each.key.kind), each.key.subject))
@@ -130,7 +137,7 @@ def is_visible(key: Key, facts: Facts) -> bool:
     """Return whether `find_troubles` would find a trouble, if it were still there (rule 2)."""
     if key.kind is Kind.SITE_CERTIFICATE:
         return facts.site is not None
-    if key.kind in _OF_BACKUPS:
+    if key.kind in {*_OF_BACKUPS, Kind.SITE_DOWN}:
         return facts.has_majority
     if key.kind in _OF_ONE_NODE and facts.nodes is not None:
         return all(node.reachable for node in facts.nodes if node.name == key.subject)
@@ -143,7 +150,8 @@ def _of_nodes(facts: Facts) -> Iterator[Trouble]:
         yield Trouble(Key(Kind.NO_VOTING))
     for node in facts.nodes or ():
         if not node.reachable:
-            yield Trouble(Key(Kind.NODE_DOWN, node.name), not facts.has_majority)
+            key, is_full = Key(Kind.NODE_DOWN, node.name), node.disk.free_bytes < FULL_DISK_BYTES
+            yield Trouble(key, not facts.has_majority, has_full_disk=is_full and is_low(node.disk))
         elif facts.has_majority and not node.ready and not node.learner:
             key = Key(Kind.NODE_NOT_READY, node.name)
             yield Trouble(key, is_urgent=False, reason=node.not_ready_reason)

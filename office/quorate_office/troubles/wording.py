@@ -39,6 +39,18 @@ _NO_VOTING = _Words(
     ),
     _DIAGNOSE,
 )
+_SITE_DOWN = _Words(
+    _("The voting site does not answer"),
+    _("The voting site answers again"),
+    _(
+        "Unless only this desk is cut off from it, members cannot open their ballots. Ballots that "
+        "were accepted are safe."
+    ),
+    _(
+        "Open the site on your phone. If that fails too, check its address in the settings, and "
+        "tell the person who runs your server: its web server or proxy may have stopped."
+    ),
+)
 _NODE = _Words(
     _("A server is out of service"),
     _("A server is back in service"),
@@ -104,10 +116,12 @@ _SITE_CERTIFICATE = _Words(
     _("Tell the person who runs your server. Its automatic renewal may be failing."),
 )
 _LAST_BACKUP = _("The last backup is from %(when)s.")
+_FULL_DISK = _("Server %(name)s does not answer. Its disk was full when it last did.")
 _KINDS: Mapping[Kind, tuple[_Words, str]] = {
     Kind.NO_VOTING: (_NO_VOTING, ""),
     Kind.DESK_DISK: (_DISK, _("The desk's computer, %(name)s, has %(free)s MB free.")),
     Kind.NODE_DISK: (_DISK, _("Server %(name)s has %(free)s MB free.")),
+    Kind.SITE_DOWN: (_SITE_DOWN, ""),
     Kind.NODE_DOWN: (_NODE, _("Server %(name)s does not answer.")),
     Kind.NODE_NOT_READY: (_NODE, _("Server %(name)s runs, but takes no ballots.")),
     Kind.MAIL: (_MAIL, ""),
@@ -223,7 +237,7 @@ def _mail(organisation: Organisation, subject: str, title: str, paragraphs: list
 
 
 def _fact(trouble: Trouble, language: str, zone: tzinfo | None) -> str:
-    text = _KINDS[trouble.key.kind][1]
+    text = _FULL_DISK if trouble.has_full_disk else _KINDS[trouble.key.kind][1]
     if not text or (trouble.time is None and "%(when)s" in text):
         return ""
     return translations(language).gettext(text) % {

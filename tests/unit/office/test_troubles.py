@@ -69,6 +69,9 @@ CASES = [
         [Kind.NO_VOTING, Kind.NODE_DOWN],
     ),
     (three(node("n3", disk=disk(0.9 * GB))), [Kind.NODE_DISK]),
+    (three(NodeStatus(name="n3", disk=disk(0))), [Kind.NODE_DISK, Kind.NODE_DOWN]),
+    (replace(WELL, site_problem="refused"), [Kind.SITE_DOWN]),
+    (Facts(now=NOW, site_problem="503"), [Kind.NO_VOTING]),
     (replace(WELL, disk=disk(1.1 * GB)), []),
     (replace(WELL, disk=disk(0)), [Kind.DESK_DISK]),
     (replace(WELL, disk=disk(0.2 * GB, 0.3 * GB)), []),
@@ -100,6 +103,12 @@ def test_the_thresholds_are_those_of_the_prometheus_rules():
     assert float(rules.partition("quorate_disk_free_bytes < ")[2].split()[0]) == LOW_DISK_BYTES
     for left in (CERTIFICATE_WARNING, CERTIFICATE_ALARM):
         assert f"time() < {left.days} * 86400" in rules
+
+
+def test_a_node_that_stopped_on_a_full_disk_says_so():
+    for free, is_named in ((0, True), (0.5 * GB, False)):
+        found = notices(find_troubles(three(NodeStatus(name="n3", disk=disk(free)))), "en", UTC)
+        assert ("Its disk was full" in found[-1].facts[0]) == is_named
 
 
 def test_every_kind_has_words_and_a_name_stays_text():

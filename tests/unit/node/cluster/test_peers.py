@@ -91,6 +91,21 @@ async def test_a_malformed_response_counts_as_none() -> None:
     assert [status.reachable for status in await peers.poll()] == [False] * 2
 
 
+@pytest.mark.parametrize(("free_bytes", "is_kept"), [(0, True), (50 * 10**9, False)])
+async def test_a_member_that_falls_silent_keeps_its_full_disk(free_bytes, is_kept) -> None:
+    disk, is_up = {"free_bytes": free_bytes, "total_bytes": 10**11}, True
+
+    async def ask(peer: str, _question: bytes, _timeout_s: float) -> bytes | None:
+        status = NodeStatus(name=peer, reachable=True, disk=disk)
+        return status.SerializeToString() if is_up else None
+
+    peers = PeerMonitor(lambda: OTHERS, ask, lambda: 0, limit_us=2_000_000)
+    await peers.poll()
+    is_up = False
+    await peers.poll()
+    assert [status.HasField("disk") for status in await peers.poll()] == [is_kept] * 2
+
+
 class Clocks:
     """Members that tell the time, and nothing else, while they can be reached."""
 
