@@ -87,6 +87,9 @@ def test_a_script_marks_members_and_enters_totals_of_each_weight(client, officer
     assert answers == ["ALREADY_MARKED", "HAS_CAST", "DONE", "DONE"]
     assert not club.vote_online(client, "roof", ADA, [[1]])
     assert subjects(server, "ada@example.org") == [f"{ADA} votes on paper: roof"]
+    assert "the tellers can tell how you voted" in " ".join(
+        text_of(server.to("ada@example.org")[0]).split()
+    )
     reminder = Mailer(HERE).plan(client, Request("roof", Kind.REMINDER))
     assert {each.voter for each in reminder.pending} == {CYN, ELI}
     assert Mailer(HERE).summary(client, Request("roof", Kind.REMINDER)).to_send == 2

@@ -137,8 +137,9 @@ async def save(ctx: DeskContext) -> Response:
             filled = {**filled, "replaces": [old.draft.digest.hex()]}
             return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
         return _show(ctx, meeting, filled, [FieldError("save", refusal_text(error))])
-    opens = form_value(filled, "do") == "open"
-    if weighting.secrecy_risk(put.warnings):  # an open vote could not be changed any more
+    opens, risk = form_value(filled, "do") == "open", weighting.secrecy_risk(put.warnings)
+    is_chosen = opens and risk == "secrecy-rare-weights"  # "Count every ballot" has said so
+    if risk and not is_chosen:
         title = lazy("The vote is saved, but not open") if opens else lazy("Please check")
         texts = [title, *map(error_text, put.warnings)]
         return with_notice(ctx, "/meeting", Notice("warn", texts, by_heads=put.name))
