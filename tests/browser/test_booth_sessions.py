@@ -162,6 +162,8 @@ def test_two_tabs_take_turns_and_keep_their_links_fingerprint_through_reloads(
     tabs = [Visitor(browser, club.site, **letter) for letter in letters]
     for tab in tabs:
         vote_until("review", tab, tmp_path / "ballot")
+        if tab is tabs[0]:
+            add_person(club, browser, letters[0])
     for tab, letter in zip(tabs, letters, strict=True):
         tab.sees("Somebody else is using this browser now")
         assert "Ann Archer" not in tab.page.content()
@@ -202,7 +204,14 @@ def test_a_reload_does_not_bring_back_a_login_that_has_ended(club, browser, tmp_
     tab.page.reload()
     tab.sees("Ann Archer" if end == "another login" else "who are you?")
     assert mia["name"] not in " ".join(tab.page.locator(".who").all_inner_texts())
-    assert (mia["name"] in tab.page.content()) == (end == "another login")  # as a switch
+    assert mia["name"] not in tab.page.content()
+
+
+def add_person(club, browser, letter):
+    plain = plain_login(club, browser, letter)
+    plain.get_by_role("button", name="Add another person").click()
+    plain.wait_for_url("**/?adding=1")
+    plain.close()
 
 
 def plain_login(club, browser, letter):
@@ -223,15 +232,17 @@ def test_her_log_out_on_the_plain_pages_ends_her_booth_in_another_tab(club, brow
     shows_nothing_of(tab, mia)
 
 
-def test_his_link_suspends_her_login_to_the_plain_pages(club, browser):
+@pytest.mark.parametrize("is_added", [False, True])
+def test_his_link_ends_or_suspends_her_login_to_the_plain_pages(club, browser, is_added):
     mia, tom = club.letter(), club.letter()
-    plain_login(club, browser, mia)
-    with browser.expect_event("response", lambda response: response.url.endswith("/switch")):
+    (add_person if is_added else plain_login)(club, browser, mia)
+    path = "/switch" if is_added else "/logout"
+    with browser.expect_event("response", lambda response: response.url.endswith(path)):
         tab = Visitor(browser, club.site, **tom)
     tab.sees("who are you?")
     tab.page.get_by_role("link", name="My elections").click()
     expect(tab.page.locator("[name=code]")).to_be_visible()
-    shows_nothing_of(tab, mia, is_offered=True)
+    shows_nothing_of(tab, mia, is_offered=is_added)
 
 
 def test_her_file_in_the_downloads_is_neither_shown_nor_sent_for_him(club, browser, tmp_path):
@@ -290,7 +301,7 @@ def test_her_kept_ballot_is_neither_shown_nor_sent_for_him(club, browser, tmp_pa
     vote_until("cast", tab, tmp_path / "mia")
     tab.follow_personal_link(**tom)
     tab.choose("Ben Bold")
-    shows_nothing_of(tab, mia, is_offered=True)
+    shows_nothing_of(tab, mia)
     tab.press("Cast my ballot")
     tab.sees("Your ballot is cast")
     assert len(tab.stored()) == 2

@@ -20,6 +20,7 @@ from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import CODES_FILE, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.sign_in.delivery import ALONE
+from quorate_proto.signing.codes import make_code
 from support import electorates, programs
 from support.cluster import eventually
 from support.pages import Council
@@ -112,6 +113,11 @@ def press(page: Page, button: str) -> None:
     page.get_by_role("button", name=button, exact=True).click()
 
 
+def add_person(page: Page) -> None:
+    press(page, "Add another person")
+    expect(page.locator("main")).to_contain_text("The other person can now open their link")
+
+
 def switch(page: Page, member: str) -> None:
     press(page, f"Switch to {member}")
     expect(page.locator(".who")).to_contain_text(f"You are {member}")
@@ -122,6 +128,7 @@ def test_a_couple_follows_the_agenda_and_takes_turns(club: Club, window: Window)
     club.admit("Mia", "Tom", "Hal")
     page, main = window.page, window.page.locator("main")
     club.link(page, "Mia")
+    add_person(page)
     club.link(page, "Tom")
     both = replace(motion(LONG), heads_majority=Majority())
     roof = club.prepare(replace(draft_of(both, weighted=True), roll_call=True))
@@ -270,6 +277,7 @@ def test_a_couple_takes_turns_in_the_booth_and_neither_sees_the_other_vote(
     first = window.open(f"/booth/?link=1#code={codes['Mia']}")
     first.get_by_label("Ben").check()
     window.page = window.context.new_page()
+    add_person(window.open(f"/booth/?link=1#code={codes['Mia']}"))
     page = window.open(f"/booth/?link=1#code={codes['Tom']}")
     expect(first.locator("h1")).to_have_text("Somebody else is using this browser now")
     assert not barriers(first, "one-phone-paused", "phone")
@@ -344,17 +352,28 @@ def test_a_mark_for_paper_wins_the_race_and_then_replaces_the_ballot(
     assert not window.complaints
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("kind", [electorates.PLAIN, electorates.HELD], ids=["plain", "secret"])
-def test_a_link_from_signing_in_ends_the_other_logins(
+def test_a_link_ends_the_other_logins_unless_the_person_was_added(
     club: Club, window: Window, kind: str
 ) -> None:
     path = "/booth/" if kind == electorates.HELD else "/"
     name = f"library{len(path)}"
     codes = club.office(lambda it: electorates.announce(it, club.folder, name, kind))
-    for voter, start in (("Mia", "/"), ("Hal", path), ("Tom", path)):
-        link = f"{start}?link=1&next={name}#name={voter}&code={codes[voter]}"
-        page = window.open(link + ALONE * (voter == "Tom"))
+
+    def arrive(voter: str, start: str, more: str = "") -> list[str]:
+        page = window.open(f"{start}?link=1&next={name}#code={codes[voter]}{more}")
         expect(page.locator(".who")).to_contain_text(f"You are {voter}")
-        expect(page.get_by_role("button", name="Switch to")).to_have_count(int(voter == "Hal"))
+        return page.get_by_role("button", name="Switch to").all_inner_texts()
+
+    assert arrive("Mia", "/") == []
+    add_person(window.page)
+    assert arrive("Hal", path) == ["Switch to Mia"]
+    assert arrive("Tom", path, f"&name=Tom{ALONE}") == []
     assert "Mia" not in window.open("/").inner_text("main")
+    for voter, start in (("Mia", path), ("Hal", "/"), ("Hal", path), ("Tom", path)):
+        assert arrive(voter, start) == []
+    for start in ("/", path):
+        arrive("Tom", "/")
+        page = window.open(f"{start}?link=1#name=Eve&code={make_code(bytes(16))}")
+        expect(page.locator(".problem:visible")).to_have_count(1)
+        assert "Tom" not in page.inner_text("main") + window.open("/").inner_text("main")

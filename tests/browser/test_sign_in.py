@@ -10,6 +10,7 @@ from playwright.sync_api import expect
 
 from quorate_office.sign_in import Kind, Provider, save_provider
 from quorate_office.sign_in.delivery import ALONE
+from quorate_office.sign_in.flow import CALLBACK_PATH, Flow
 from support.cluster import eventually
 from support.electorates import HELD, PLAIN, USUAL, write_election
 from support.glewlwyd import ADDRESSES, CLIENT_ID, USER_NAMES, log_in
@@ -221,6 +222,11 @@ def test_the_officer_links_somebody_whom_the_list_has_under_an_old_address(campu
     phone.goto(campus.sign_in("eve", "budget"))
     sees(phone, "You have voted")
     assert campus.sign_in("zed", "budget") == "unlisted"
+
+    with phone.expect_response("**/refused-sign-in"):  # the next member on this phone is refused
+        phone.goto(f"{campus.portal}{CALLBACK_PATH}?state={Flow.begin('budget', 'en').state}")
+    phone.goto(f"{campus.site}/elections")
+    assert "Eve" not in phone.inner_text("main")
 
 
 @pytest.mark.extended

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from starlette.testclient import TestClient
 
-from quorate_client import CheckBallotOutcome, NotDone
+from quorate_client import CheckBallotOutcome, NotDone, Unauthenticated
 from quorate_proto.signing.codes import make_code
 from quorate_proto.v1.election_pb2 import ElectionState
 from quorate_web.server.session import MAX_COOKIE_CHARS, MAX_LOGINS, encode_value
@@ -136,6 +136,7 @@ def test_two_logins_take_turns_and_keep_their_own_forms_receipts_and_keys(
 ) -> None:
     keys = {"Mia": "M" * 43, "Tom": "Q" * 43}
     for voter in (MIA, TOM):
+        browser.post("/add-person")
         browser.post("/login", data=voter | {"storage_key": keys[voter["name"]]})
     assert (browser.post("/cast", data=her_ballot).status_code, cluster.votes) == (409, [])
     hers = browser.post("/switch", data=form_of(browser.get("/ballot?name=Board").text, "/switch"))
@@ -154,6 +155,7 @@ def test_two_logins_take_turns_and_keep_their_own_forms_receipts_and_keys(
 def test_the_oldest_logins_make_room(browser: TestClient, name: str) -> None:
     names = [f"{name}{number}" for number in range(MAX_LOGINS + 2)]
     for each in names:
+        browser.post("/add-person")
         page = browser.post("/login", data=MIA | {"name": each}).text
     assert offered(page) == names[::-1][1:MAX_LOGINS]
     assert len(browser.cookies["others"]) <= MAX_COOKIE_CHARS
@@ -168,6 +170,41 @@ def test_malformed_and_ended_logins_are_not_offered(browser: TestClient, others:
 
 def test_logins_that_a_script_has_voided_do_not_come_back(browser: TestClient) -> None:
     for voter in (MIA, TOM):
+        browser.post("/add-person")
         browser.post("/login", data=voter)
+    browser.post("/add-person")
     browser.cookies.set("left", "1", "localhost.local")
     assert offered(browser.post("/login", data=MIA | {"name": "Eve"}).text) == []
+
+
+def test_a_second_login_ends_the_first_unless_its_voter_has_added_the_person(
+    browser: TestClient,
+) -> None:
+    browser.post("/add-person")  # nobody is there to agree
+    browser.post("/login", data=MIA)
+    assert offered(browser.post("/login", data=TOM).text) == []
+    assert browser.post("/switch", data={"voter": "Mia"}).url.path == "/"
+    browser.post("/login", data=TOM)
+    browser.post("/add-person")
+    assert offered(browser.post("/login", data=MIA).text) == ["Tom"]
+    assert offered(browser.post("/login", data=TOM).text) == ["Mia"]
+    assert offered(browser.post("/login", data=MIA | {"name": "Eve"}).text) == []
+
+
+@pytest.mark.parametrize("is_added", [False, True])
+@pytest.mark.parametrize("way", ["code", "sign-in"])
+def test_a_refused_voter_does_not_find_the_last_one_logged_in(
+    cluster: StandIn, browser: TestClient, way: str, is_added: bool
+) -> None:
+    browser.post("/login", data=MIA)
+    browser.get("/refused-sign-in", headers={"Sec-Fetch-Dest": "document"})  # a stranger's link
+    assert offered(browser.get("/").text) == ["Mia"]
+    if is_added:
+        browser.post("/add-person")
+    if way == "code":
+        cluster.error = Unauthenticated("?")
+        assert browser.post("/login", data=TOM).status_code == 403
+        cluster.error = None
+    else:
+        browser.get("/refused-sign-in", headers={"Sec-Fetch-Dest": "image"})
+    assert offered(browser.get("/").text) == ["Mia"] * is_added

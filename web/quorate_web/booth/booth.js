@@ -14,7 +14,7 @@ import { make, verbatim } from "./ui/dom.js";
 import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, setLanguage, translate } from "./ui/i18n.js";
 import { retranslateSteps, showStep } from "./ui/navigation.js";
 import { setHelp } from "./ui/notices.js";
-import { endOtherLogins, startSession } from "./ui/session.js";
+import { endLoginsForLink, startSession } from "./ui/session.js";
 import { openMyElections, showLogin } from "./views/login.js";
 import { showVerification } from "./views/verify.js";
 import { recallCode, recallInTab } from "./voter/remembered_code.js";
@@ -35,7 +35,7 @@ watchFailures(() => {
 if (/^#[0-9a-f]{6}$/i.test(site.colour))
   document.documentElement.style.setProperty("--ours", site.colour);
 renderFrame();
-if (await endOtherLogins(site.logins ?? [])) Object.assign(site, { voter: "", logins: [], storage_key: "" });
+if (await endLoginsForLink(site.logins ?? [])) Object.assign(site, { voter: "", logins: [], storage_key: "" });
 const letter = startSession(site.voter ?? "", site.logins ?? []);
 
 try {
@@ -54,6 +54,7 @@ try {
 /** Begin with the code from before a reload, of a link, or of a login to the plain pages. */
 async function begin() {
   const chosen = query.get("name") ?? "";
+  if (query.has("adding") && !letter.code) return showLogin({}, chosen, false);
   const kept = await recallInTab();
   if (kept && (!site.voter || site.voter === kept.name)) return showLogin(kept, chosen, true);
   // A link takes precedence, even if it has lost its code: it may be another voter's.

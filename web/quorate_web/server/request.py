@@ -28,6 +28,7 @@ from quorate_web.server.reader import COOKIE as READ_COOKIE
 from quorate_web.server.reader import Reader, reading_as
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.session import (
+    ADDING_COOKIE,
     LEFT_COOKIE,
     MAX_LOGINS,
     OTHERS_COOKIE,
@@ -156,12 +157,16 @@ class RequestContext:
 
     def logins_beside(self, session: Session | None) -> list[KeptLogin]:
         """Return the logins that the browser keeps while this one acts, or none does."""
-        if "alone" in self.filled:
-            return []
         if session is None:
             return self.logins[:MAX_LOGINS]
         others = [each for each in self.logins if each.session.voter != session.voter]
-        return others[: MAX_LOGINS - 1]
+        is_welcome = len(others) < len(self.logins) or self.is_adding or "joined" in self.filled
+        return others[: MAX_LOGINS - 1] if is_welcome else []
+
+    @property
+    def is_adding(self) -> bool:
+        """Whether a voter has chosen "Add another person"."""
+        return ADDING_COOKIE in self.request.cookies
 
     @property
     def _path(self) -> str:
@@ -218,7 +223,7 @@ class RequestContext:
         return response
 
     def store_session(self, response: Response, session: Session, storage_key: str = "") -> None:
-        """Set the session cookie, and any key to the voter's code. Other voters' logins wait."""
+        """Set the session cookie, and any key to the voter's code. Other logins wait, or end."""
         self.cookies.set_json(response, "quorate", written(session), until=session.ends)
         if storage_key:
             self.cookies.set_json(response, STORAGE_COOKIE, storage_key, until=session.ends)
@@ -226,8 +231,9 @@ class RequestContext:
             self._hand_over(response, session)
             if not storage_key:
                 self._delete_cookie(response, STORAGE_COOKIE)
-        elif "alone" in self.filled:
-            self._delete_cookie(response, OTHERS_COOKIE)
+        is_known = any(each.session.voter == session.voter for each in self.logins)
+        if self.is_adding and not is_known and "joined" not in self.filled:
+            response.delete_cookie(ADDING_COOKIE)
 
     def suspend_session(self, response: Response) -> None:
         """Let every login wait, since the browser passes to a voter who has none here."""

@@ -13,10 +13,12 @@ Rule 3. A login form that carried a code and was answered with a page stays in t
         cookie `used` lists these forms, and they are not accepted a second time.
 Rule 4. A script that leaves a dead web server cannot ask it to log out. It sets the cookie `left`,
         which voids the logins and the receipt on that host.
-Rule 5. A browser keeps up to MAX_LOGINS logins, for people who share a phone. Only the one in the
-        cookie `quorate` acts. The rest wait in the cookie `others`, and a switch to one of them is
-        a change of voter like any other. Logging out ends them all, and so does a login with
-        the field `alone`, which comes from signing in with an account.
+Rule 5. Another voter's login ends the browser's logins, even if it is refused: the device may be
+        lent. "Add another person" sets the cookie `adding`, which lets one more voter join them.
+Rule 6. A browser keeps up to MAX_LOGINS logins that way, for people who share a phone. Only the one
+        in the cookie `quorate` acts. The rest wait in the cookie `others`, and a switch to one of
+        them is a change of voter like any other. Logging out ends them all. A script sends the
+        field `joined` for a voter who has joined in the booth, whose logins no server sees.
 
 Forms without these fields are accepted: programs and older web servers send them.
 """
@@ -39,6 +41,10 @@ from quorate_web.server.settings import Settings
 
 LEFT_COOKIE = "left"
 """A cookie that scripts set to void all others: see rule 4."""
+ADDING_COOKIE, ADDING_S = "adding", 600
+"""See rule 5. The booth reads and sets it too."""
+BOOTH_COOKIE = "booth"
+"""Scripts keep the key to the booth's logins in it."""
 MAX_COOKIE_CHARS = 3000  # browsers keep 4096 bytes
 MAX_LOGINS = 4
 _DELETED = '""; expires=Thu, 01 Jan 1970 00:00:00 GMT; HttpOnly; Max-Age=0'

@@ -37,6 +37,8 @@ _ROUTES = [
     Route("/welcome", login.welcome),
     Route("/read", login.read_link, methods=["POST"]),
     Route("/switch", login.switch, methods=["POST"]),
+    Route("/add-person", login.add_person, methods=["POST"]),
+    Route("/refused-sign-in", login.refused_sign_in),
     Route("/logout", login.log_out, methods=["POST"]),
     Route("/elections", elections.my_elections),
     Route("/ballot", ballot.ballot, methods=["GET", "POST"]),

@@ -1,8 +1,6 @@
 // A personal link has the name and the code behind the #. They move into the login form, and stay
 // neither in the address nor, once the page is left, in the form. With `?link=1` the form is then
-// sent: a login uses nothing up, so a mail scanner that runs this does no harm. A link that came
-// by signing in has `alone=1`: the browser may be a library's, so its other logins end.
-import { forgetLogins } from "/booth/voter/remembered_code.js";
+// sent: a login uses nothing up, so a mail scanner that runs this does no harm.
 
 const form = document.getElementById("entrance");
 const fields = ["name", "code"].map((name) => form?.elements.namedItem(name));
@@ -22,10 +20,6 @@ function fillIn() {
   // A meeting's fingerprint is no secret. It stays behind the #, where no server can change it.
   const kept = given.get("m") ? `#${new URLSearchParams({ m: given.get("m") })}` : "";
   history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, "") + kept);
-  if (given.has("alone")) {
-    forgetLogins();
-    form.append(Object.assign(document.createElement("input"), { type: "hidden", name: "alone", value: "1" }));
-  }
   if (isLink && given.get("code")) form.querySelector("[type=submit]").click();
   else if (given.get("name")) document.getElementById("older-letter").open = true;
 }

@@ -5,7 +5,7 @@ import { CodedError } from "/booth/errors.js";
 import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
 import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "/booth/voter/codes.js";
 import { loginMessage } from "/booth/voter/login_message.js";
-import { newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
+import { boothLogins, forgetBoothLogins, forgetLogins, isAdding, newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
 import { canFetch, findServer, moveTo, post, request, servers } from "/looks/servers.js";
 
 const ERROR_KINDS = { 403: "refused", 429: "often" }; // by the answer's status
@@ -35,6 +35,7 @@ form?.addEventListener("submit", async (event) => {
     [server, challenge] = await firstChallenge(names[0], code);
     await logIn(server, names, code, challenge);
   } catch (error) {
+    if (error instanceof Failure && ["refused", "nameless"].includes(error.flaw)) await endLogins(server);
     if (error instanceof Failure) complain(error.flaw);
     else if (error instanceof CodedError && error.code.startsWith("code-")) complain("slip");
     else submitPlainForm(server);
@@ -42,6 +43,15 @@ form?.addEventListener("submit", async (event) => {
     isBusy = false;
   }
 });
+
+/** A refused voter must not find the last one's ballot. */
+async function endLogins(server) {
+  if (isAdding() || field("election") || !(hasCookies() || (await boothLogins()).length)) return;
+  forgetLogins();
+  document.getElementById("logged-in")?.remove();
+  await post(server, "/logout", {});
+  otherTabs?.postMessage({ arrived: "" });
+}
 
 /** Return the server to log in at, and its answer to a request for a challenge, if that came promptly. */
 async function firstChallenge(name, code) {
@@ -62,8 +72,12 @@ async function logIn(server, names, code, challenge) {
   for (const name of names) {
     const signed = await sign(server, name, code, name === names[0] ? challenge : null);
     const storageKey = newStorageKey();
-    answer = await post(server, "/login", { ...signed, storage_key: storageKey, ...(field("alone") && { alone: "1" }) });
+    // The server decides about the plain pages' logins, and cannot see the booth's: see session.py.
+    const hasJoined = (await boothLogins()).some(({ letter }) => letter.name === signed.name);
+    const keepsBooth = hasJoined || isAdding();
+    answer = await post(server, "/login", { ...signed, storage_key: storageKey, ...(hasJoined && { joined: "1" }) });
     if (answer?.type === "opaqueredirect") {
+      if (!keepsBooth) forgetBoothLogins();
       if (server === location.origin) {
         await rememberCode(storageKey, signed.name, code); // the booth does not ask for it again
         otherTabs?.postMessage({ arrived: signed.name });

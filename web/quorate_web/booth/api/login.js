@@ -124,7 +124,7 @@ async function authenticate(server, typed, code) {
 export async function logInToPlainPages({ code, displayName, electorate, keys, letter: { name } }) {
   const given = await postForm(location.origin, "/sealed/challenge", { name });
   const storageKey = newStorageKey();
-  await startPlainLogin({ ...(await signChallenge(given, name, keys)), display_name: displayName, electorate, storage_key: storageKey });
+  await startPlainLogin({ ...(await signChallenge(given, name, keys)), display_name: displayName, electorate, storage_key: storageKey, joined: "1" });
   await rememberCode(storageKey, name, code);
 }
 

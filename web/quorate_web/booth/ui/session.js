@@ -9,13 +9,14 @@
  * Rule 3. A login to the booth survives a reload, and no other way back to the page.
  * Rule 4. Voters who share a browser can switch between their logins, and one of them acts at a time:
  * the other tabs are blanked. Anybody can switch, so only a voter's own link or code shows their vote.
- * Rule 5. A link that came by signing in ends the other voters' logins. The browser may be a library's.
+ * Rule 5. Another voter's link or login ends the browser's logins, unless one of their voters has
+ * chosen "Add another person". The device may be lent. Stored ballots stay.
  */
 
-import { endPlainLogin, switchPlainLogin } from "../api/http.js";
-import { boothLogins, forgetInTab, forgetLogins, hasSeveralVoters, otherTabs, rememberInTab, treatDeviceAsShared } from "../voter/remembered_code.js";
+import { endPlainLogin, getSite, switchPlainLogin } from "../api/http.js";
+import { boothLogins, forgetInTab, forgetLogins, hasSeveralVoters, isAdding, otherTabs, rememberInTab, setAdding, treatDeviceAsShared } from "../voter/remembered_code.js";
 import { make } from "./dom.js";
-import { localized } from "./i18n.js";
+import { _, live, localized } from "./i18n.js";
 import { closeSteps, startSteps } from "./navigation.js";
 
 const WEEK_S = 7 * 86_400; // longer than any login
@@ -33,23 +34,49 @@ let plainVoter = "";
 /** All logins to the plain pages. @type {Login[]} */
 let plainLogins = [];
 let [isPaused, hidesVote] = [false, false];
+const lastHandover = () => /(?:^|; )(?:__Host-|__Secure-)?handover=(\d+)/.exec(document.cookie)?.[1];
+let knownHandover = lastHandover();
 
 /** Return whether somebody else may have opened this voter's page: see rule 4. */
 export const isVoteHidden = () => hidesVote;
 
 /**
- * Apply rule 5, before `startSession`. Returns whether the logins have ended.
+ * Apply rule 5 to a link, before `startSession`. Returns whether the logins have ended.
  *
  * @param {Login[]} logins all logins to the plain pages
  */
-export async function endOtherLogins(logins) {
-  const link = new URLSearchParams(location.hash.slice(1));
-  if (!link.has("alone")) return false;
-  const names = [...logins, ...(await boothLogins()).map(({ letter }) => letter)].map(({ name }) => name);
-  if (names.every((name) => name === link.get("name"))) return false;
+export async function endLoginsForLink(logins) {
+  plainLogins = logins;
+  const { name } = letterInAddress();
+  return Boolean(name) && endOtherLogins(name);
+}
+
+/** Apply rule 5. Returns whether logins have ended. @param {string} name empty for a refused code */
+export async function endOtherLogins(name = "") {
+  const logins = await allLogins();
+  if (isAdding() || !logins.length || logins.some((each) => each.name === name)) return false;
   forgetLogins();
-  await endPlainLogin().catch(() => {});
+  otherTabs?.postMessage({ arrived: name });
+  if (plainLogins.length) await endPlainLogins();
+  [plainVoter, plainLogins] = ["", []];
   return true;
+}
+
+/** Let a voter in whose code is right, and return the other logins. @param {string} name */
+export async function admit(name) {
+  await endOtherLogins(name);
+  const logins = await allLogins();
+  const others = logins.filter((each) => each.name !== name);
+  if (others.length === logins.length) setAdding(false);
+  return others;
+}
+
+/** Read the logins to the plain pages again if they have changed, and return whether they have. */
+async function followHandover() {
+  const now = lastHandover();
+  const site = now !== knownHandover && (await getSite().catch(() => null));
+  if (site) [knownHandover, plainVoter, plainLogins] = [now, site.voter ?? "", site.logins ?? []];
+  return Boolean(site);
 }
 
 /**
@@ -77,8 +104,10 @@ export function startSession(loggedIn, logins) {
   });
   // A tab that slept may have missed the message.
   document.addEventListener("visibilitychange", async () => {
-    const [latest] = document.hidden ? [] : await boothLogins();
+    if (document.hidden) return;
+    const [latest] = await boothLogins();
     if (latest) pauseUnless(latest.letter.name);
+    else if (await followHandover()) pauseUnless(plainVoter);
   });
   return { ...letter, name: owner.name };
 }
@@ -101,14 +130,16 @@ export function identify({ name, displayName = name, number }, others = [], isRe
   const who = make(
     "div",
     { class: others.length ? "who shared" : "who" },
-    displayName ? localized("who.name", { name: displayName }) : localized("who.number", { number: String(number) }),
+    make("span", {}, displayName ? localized("who.name", { name: displayName }) : localized("who.number", { number: String(number) })),
+    name && make("button", { type: "button", class: "plain", onclick: addPerson }, live(() => _("Add another person"))),
     make("button", { type: "button", class: "plain", onclick: logOut }, localized(others.length ? "who.log-out-all" : "who.log-out")),
   );
   startSteps(make("div", { class: "banner" }, who, others.length > 0 && switches(others)));
 }
 
 /** Return the logins of this browser, one for each voter. @returns {Promise<Login[]>} */
-export async function allLogins() {
+async function allLogins() {
+  await followHandover();
   const inBooth = (await boothLogins()).map(({ letter, displayName }) => ({ name: letter.name, display_name: displayName, letter }));
   return [...inBooth, ...plainLogins.filter(({ name }) => !inBooth.some((each) => each.name === name))];
 }
@@ -140,6 +171,11 @@ async function pauseUnless(name) {
   document.getElementById("main")?.append(make("h1", {}, localized("who.paused")), switches(await allLogins()), out);
 }
 
+function addPerson() {
+  setAdding(true);
+  location.assign("/booth/?adding=1");
+}
+
 function logOut() {
   otherTabs?.postMessage(owner);
   leave();
@@ -150,10 +186,16 @@ async function leave() {
   forgetLogins();
   closeSteps();
   document.getElementById("main")?.append(make("h1", {}, localized("who.logged-out")));
+  const server = await endPlainLogins();
+  if (server) location.replace(`${server}/booth/`);
+}
+
+/** Return the web server that has ended them, or null. */
+async function endPlainLogins() {
   const server = await endPlainLogin().catch(() => null);
   // This host's own server is gone, and the cookie voids its login instead: see session.py.
   if (server !== location.origin) document.cookie = `left=1; path=/; max-age=${WEEK_S}; samesite=strict`;
-  if (server) location.replace(`${server}/booth/`);
+  return server;
 }
 
 /** The links to the plain pages must not lead this voter into another one's login. @param {string} name */

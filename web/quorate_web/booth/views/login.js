@@ -10,7 +10,7 @@ import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
 import { comparison, headingOf, newLink } from "../ui/notices.js";
-import { allLogins, identify } from "../ui/session.js";
+import { admit, endOtherLogins, identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
 import { rememberBoothLogin } from "../voter/remembered_code.js";
 import { showBallot } from "./ballot.js";
@@ -43,8 +43,10 @@ let loggedIn = null;
 export function showLogin({ name = "", code = "", number = "", e = "" }, chosen, isRemembered) {
   const query = new URLSearchParams(location.search);
   const isPersonal = query.has("link");
+  const isAdded = query.has("adding");
   query.delete("link");
-  if (isPersonal && code) history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, ""));
+  query.delete("adding");
+  if ((isPersonal && code) || isAdded) history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, ""));
 
   const submit = make("button", { type: "submit" }, localized("enter.go"));
   const typed = () => {
@@ -79,6 +81,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
   );
   const content = [
     title("enter.title"),
+    isAdded && make("p", { class: "note" }, live(() => _("The other person can now open their link, or enter their code. You all stay logged in, and can vote for each other until somebody logs out."))),
     isPersonal && !code && paragraph("enter.link-incomplete"),
     form,
     newLink(),
@@ -111,13 +114,16 @@ export async function openMyElections(event) {
  * @param {boolean} isRemembered
  */
 async function begin(typed, chosen, isRemembered) {
-  const voter = await logIn(await readLetter(typed));
+  const voter = await logIn(await readLetter(typed)).catch(async (error) => {
+    if (!isRemembered && ["login-refused", "name-missing"].includes(error?.code)) await endOtherLogins();
+    throw error;
+  });
+  const others = await admit(voter.letter.name);
   const elections = electionsOf(voter, chosen);
   const show = elections.length === 1 ? await prepare(elections[0], voter) : () => showElections(elections, voter);
   loggedIn = voter;
   const { displayName, letter: { name } } = voter;
   await rememberBoothLogin({ ...typed, name }, displayName);
-  const others = (await allLogins()).filter((each) => each.name !== name);
   identify({ name, displayName, number: elections[0].entry?.number ?? voter.number }, others, isRemembered);
   await show();
 }

@@ -6,8 +6,8 @@
  * the login. The server never gets the ciphertext.
  *
  * A login to the plain pages serves every tab. Its cookie is HttpOnly, and the web server returns the
- * key only during that login. A login to the booth serves one tab. For an hour, a voter who logs in
- * to the booth in the same browser can also switch to it.
+ * key only during that login. A login to the booth serves one tab. For an hour, a voter who was added
+ * in the same browser can also switch to it.
  */
 
 import { fromBase64, fromUtf8, toBase64, utf8 } from "../formats/bytes.js";
@@ -17,7 +17,7 @@ const NAME = "quorate-login";
 const TAB_LOGIN_S = 3600; // as long as a login to the plain pages
 const BOOTH_LOGINS = "quorate-booth";
 const SEVERAL = "quorate-several";
-const MAX_LOGINS = 4; // as in session.py
+const [MAX_LOGINS, ADDING_S] = [4, 600]; // as in session.py
 /** The entries of the plain pages' logins, the latest first. Some are of logins that were replaced. */
 const ENTRIES = Array.from({ length: 2 * MAX_LOGINS }, (_, at) => (at ? `${NAME}-${at}` : NAME));
 let isShared = false;
@@ -97,9 +97,22 @@ export const forgetInTab = () => removeEntry(NAME, "sessionStorage");
 
 /** Forget every code in this browser. Other tabs, open or closed, lose the key to theirs. */
 export function forgetCode() {
-  for (const each of [...ENTRIES, BOOTH_LOGINS]) removeEntry(each);
+  for (const each of ENTRIES) removeEntry(each);
+  forgetBoothLogins();
+}
+
+export function forgetBoothLogins() {
+  removeEntry(BOOTH_LOGINS);
   forgetInTab();
   setTabKey("", 0);
+}
+
+/** Return whether a voter has chosen "Add another person": see rule 5 in session.py. */
+export const isAdding = () => /(?:^|; )adding=1/.test(document.cookie);
+
+/** @param {boolean} isOn */
+export function setAdding(isOn) {
+  document.cookie = `adding=1; path=/; max-age=${isOn ? ADDING_S : 0}; samesite=lax`;
 }
 
 /** Return whether several voters have been logged in at once since the last log-out. @param {boolean} areNow */
@@ -116,6 +129,7 @@ export function hasSeveralVoters(areNow) {
 export function forgetLogins() {
   forgetCode();
   removeEntry(SEVERAL);
+  setAdding(false);
 }
 
 const tabKey = () => /(?:^|; )booth=([\w-]{42}[AEIMQUYcgkosw048])(?:;|$)/.exec(document.cookie)?.[1];
@@ -123,7 +137,8 @@ const tabKey = () => /(?:^|; )booth=([\w-]{42}[AEIMQUYcgkosw048])(?:;|$)/.exec(d
 /** @param {string} key @param {number} lifetimeS */
 function setTabKey(key, lifetimeS) {
   const secure = location.protocol === "https:" ? "; secure" : "";
-  document.cookie = `booth=${key}; path=/booth/; max-age=${lifetimeS}; samesite=lax${secure}`;
+  document.cookie = "booth=; path=/booth/; max-age=0"; // where version 0.4 kept it
+  document.cookie = `booth=${key}; path=/; max-age=${lifetimeS}; samesite=lax${secure}`;
 }
 
 /** Forget the code, and keep none for as long as this page is open. */

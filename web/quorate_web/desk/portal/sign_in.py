@@ -5,7 +5,7 @@
 """
 
 from functools import partial
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode
 
 from starlette.responses import RedirectResponse, Response
 
@@ -13,6 +13,7 @@ from quorate_client import LocalError, QuorateError
 from quorate_common.messages import message_of
 from quorate_office.sign_in import Cause, SignInError, errors
 from quorate_office.sign_in.flow import (
+    CALLBACK_PATH,
     FLOW_S,
     ID_CHARS,
     PAGE_PATH,
@@ -85,7 +86,17 @@ class _Step:
 
     def refuse(self, outcome: str, account: str = "") -> Response:
         status, outcome = _STATUS.get(outcome, _WRONG_ANSWER), outcome.replace("_", "-")
-        return self.render("not_signed_in.html", status, outcome=outcome, account=account)
+        is_answer = self.target and self.visit.request.scope["path"] == CALLBACK_PATH
+        site = self.visit.desk.served_site if is_answer else ""
+        picture = site and f"{site}/refused-sign-in"  # ends the last member's login there
+        response = self.render(
+            "not_signed_in.html", status, outcome=outcome, account=account, picture=picture
+        )
+        if picture:
+            policy = response.headers["Content-Security-Policy"]
+            allowed = f"img-src {quote(picture, ':/[]')} "
+            response.headers["Content-Security-Policy"] = policy.replace("img-src ", allowed)
+        return response
 
     def set_cookie(self, response: Response, flow_id: str, value: str = "") -> None:
         """An empty value deletes it. Lax, since the browser comes back from another site."""

@@ -30,6 +30,9 @@ from quorate_web.server.request import (
     redirect,
 )
 from quorate_web.server.session import (
+    ADDING_COOKIE,
+    ADDING_S,
+    BOOTH_COOKIE,
     LEFT_COOKIE,
     OTHERS_COOKIE,
     STORAGE_COOKIE,
@@ -96,7 +99,10 @@ async def log_in(ctx: RequestContext) -> Response:
     try:
         session = await _login(ctx, name, filled)
     except Unauthenticated:
-        return ctx.show_login(403, error=LOGIN_ERRORS["refused" if name else "nameless"])
+        response = ctx.show_login(403, error=LOGIN_ERRORS["refused" if name else "nameless"])
+        if ctx.logins and not ctx.is_adding and "election" not in filled:
+            _end_login(ctx, response)
+        return response
     except ValueError:
         return ctx.show_login(422, error=LOGIN_ERRORS["slip"])
     except QuorateError:
@@ -126,6 +132,27 @@ async def switch(ctx: RequestContext) -> Response:
             return response
     response = redirect("/", **targets)
     ctx.suspend_session(response)
+    return response
+
+
+@page
+async def add_person(ctx: RequestContext) -> Response:
+    """Let the next voter who logs in share this browser with those who are logged in."""
+    response = redirect("/", adding="1")
+    if ctx.session is not None:
+        response.set_cookie(ADDING_COOKIE, "1", max_age=ADDING_S)
+    return response
+
+
+@page
+async def refused_sign_in(ctx: RequestContext) -> Response:
+    """End the logins for the portal, whose page of a refused sign-in has this as an image.
+
+    Other sites cannot do that, since browsers ignore their requests' SameSite cookies.
+    """
+    response = Response(status_code=204, headers={"Cross-Origin-Resource-Policy": "same-site"})
+    if ctx.request.headers.get("sec-fetch-dest", "image") == "image" and not ctx.is_adding:
+        _end_login(ctx, response)
     return response
 
 
@@ -228,4 +255,7 @@ async def log_out(ctx: RequestContext) -> Response:
 def _end_login(ctx: RequestContext, response: Response) -> None:
     for name in ("quorate", OTHERS_COOKIE, STORAGE_COOKIE, READ_COOKIE):
         ctx.cookies.delete(response, name)
+    for name in (ADDING_COOKIE, BOOTH_COOKIE):
+        if name in ctx.request.cookies:
+            response.delete_cookie(name)
     ctx.handover.record(response)
