@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.options import prompts
 from quorate_cli.options.backups import (
     BackupsOption,
     ClusterKeyOption,
@@ -167,14 +168,22 @@ def add(
     name: NameArgument,
     address: AddressOption = None,
     force: ForceReachOption = None,
+    *,
+    yes: prompts.YesOption = False,
 ) -> None:
-    """Add a member, and create its node's folder.
+    """Add a node to the cluster, and create its folder. To add a voter, use `quorate roll add`.
 
     Once started, the node copies the data from the others and then votes. --address is required
-    unless all nodes are on one host. Safe to repeat.
+    unless all nodes are on one host. In a terminal, it asks first. Safe to repeat.
 
     Example: quorate member add n4 --address 10.0.0.4
     """
+    if not yes and prompts.in_terminal():
+        console.print_note(
+            "This adds a node: a server of the cluster. To add a person who votes, use"
+            " `quorate roll add`."
+        )
+        prompts.confirm(f"Add a node named {name!r}?", yes=False)
     done = _put(settings, "add", name, address, force)
     _print_added(name, done, "added", as_json=settings.json)
 
