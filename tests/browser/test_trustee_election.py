@@ -194,6 +194,7 @@ def audit_as_outsider(club):
 def test_the_record_passes_the_audit_although_a_key_is_lost(chromium, cluster, club, tmp_path):
     ada = from_disk(chromium, club.links["Ada"], tmp_path / "saved.html")
     ada.context.add_init_script(WITHOUT_CURVES)
+    ada.context.add_init_script("delete URL.canParse")
     club.type("page", "trustee", "--save", "published.html")
     assert Path("saved.html").read_bytes() == Path("published.html").read_bytes()
     bea = BrowserTrustee(chromium, club.links["Bea"])

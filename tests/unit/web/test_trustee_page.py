@@ -44,3 +44,15 @@ def test_both_addresses_serve_the_one_file_which_loads_nothing() -> None:
     assert not re.search(
         rb"^import |<script src|<link rel=\"stylesheet", page.content, re.MULTILINE
     )
+
+
+def test_no_script_calls_what_the_oldest_named_browsers_lack() -> None:
+    """Those are Chrome 103, Firefox 115 and Safari 16, or 15.5 for the booth."""
+    newer = (
+        r"URL\.(canParse|parse)|AbortSignal\.any|Response\.json|Array\.fromAsync|RegExp\.escape"
+        r"|(Object|Map)\.groupBy|Promise\.(withResolvers|try)|(Dec|C)ompressionStream|\(\?<[=!]"
+        r"|Uint8Array\.from(Base64|Hex)|\.(to(Sorted|Reversed|Spliced)|(is|to)WellFormed)\("
+    )
+    scripts = (*PACKAGE.glob("booth/**/*.js"), *PACKAGE.glob("trustee/**/*.js"))
+    assert len(scripts) > 50
+    assert [path.name for path in scripts if re.search(newer, path.read_text("utf-8"))] == []

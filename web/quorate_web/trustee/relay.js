@@ -18,8 +18,13 @@ const RETRY_PAUSES_MS = [500, 1000, 2000];
 
 /** Return the parts of a link, or null if it is none. @param {string} text @returns {Link | null} */
 export function readLink(text) {
-  if (!URL.canParse(text.trim())) return null;
-  const { protocol, hostname, origin, hash } = new URL(text.trim());
+  let url;
+  try {
+    url = new URL(text.trim());
+  } catch {
+    return null;
+  }
+  const { protocol, hostname, origin, hash } = url;
   const isSecure = protocol === "https:" || (protocol === "http:" && LOOPBACK.includes(hostname));
   return isSecure && TOKEN.test(hash.slice(1)) ? { site: origin, token: hash.slice(1) } : null;
 }
