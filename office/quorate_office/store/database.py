@@ -447,6 +447,12 @@ def _store_error(path: Path, error: sqlite3.DatabaseError) -> LocalError:
     code = getattr(error, "sqlite_errorcode", 0) & 0xFF
     if code == sqlite3.SQLITE_BUSY:
         return _busy(path)
+    if "invalid uri authority" in str(error) or path.absolute().drive.startswith("\\\\"):
+        problem = (
+            f"{path.parent}: is a network folder, where the officers' database cannot be kept"
+            " safely; move the folder to this computer's own disk"
+        )
+        return local_error(problem, code="store-on-network", folder=path.parent)
     is_failed_write = code in {
         sqlite3.SQLITE_IOERR,
         sqlite3.SQLITE_CANTOPEN,

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import sqlite3
 from collections.abc import Generator
 from contextlib import closing, contextmanager, suppress
@@ -259,8 +260,9 @@ def _reading(path: Path) -> Generator[sqlite3.Connection]:
         options, locking = "mode=ro&readonly_shm=1", "NORMAL"
     else:  # nobody is using it; only in this mode does SQLite keep the log's index in memory
         options, locking = f"mode=ro&vfs={'win32' if os.name == 'nt' else 'unix'}-none", "EXCLUSIVE"
+    uri = re.sub("^file://(?!/)", "file:////", path.absolute().as_uri())  # SQLite takes no host
     try:
-        with closing(sqlite3.connect(f"{path.absolute().as_uri()}?{options}", uri=True)) as source:
+        with closing(sqlite3.connect(f"{uri}?{options}", uri=True)) as source:
             source.execute(f"PRAGMA locking_mode = {locking}")
             source.execute("BEGIN")
             yield source

@@ -4,7 +4,7 @@ import random
 import shutil
 import sqlite3
 from contextlib import closing
-from pathlib import Path
+from pathlib import Path, PureWindowsPath
 
 import pytest
 
@@ -184,3 +184,11 @@ def test_a_failed_write_is_a_full_disk_if_nothing_is_free(path, monkeypatch, fre
     ):
         raise error
     assert message_of(raised.value).code == code
+
+
+def test_a_network_folder_of_windows_is_named_as_the_cause(tmp_path, monkeypatch):
+    on_share = PureWindowsPath(r"\\server\share\club", STORE_FILE).as_uri()
+    monkeypatch.setattr(Path, "as_uri", lambda _: on_share)
+    with pytest.raises(LocalError, match="network folder") as raised:
+        Store(tmp_path)
+    assert "permissions" not in str(raised.value)

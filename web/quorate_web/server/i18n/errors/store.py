@@ -11,6 +11,10 @@ TEXTS = {
     ),
     "store-damaged": lazy("The file %(file)s is damaged. Open “Check and repair” in the settings."),
     "store-newer": lazy("A newer version of Quorate has written %(file)s. Upgrade this one."),
+    "store-on-network": lazy(
+        "%(folder)s is a network folder, where the desk cannot keep its data safely. Move the "
+        "folder to this computer's own disk."
+    ),
     "store-unusable": lazy(
         "The file %(file)s cannot be used (%(reason)s). Check its permissions and the free space."
     ),
