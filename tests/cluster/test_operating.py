@@ -509,3 +509,9 @@ def test_systemd_starts_a_node_again_but_not_one_that_needs_an_operator(servers:
     machine.run(f"echo wrong >/var/lib/quorate/n3/node.toml; systemctl restart {unit}")
     eventually(lambda: "failed" in state(), "it stays down")
     assert "6" in state()
+
+
+def test_systemd_starts_caddy_again(servers: Servers) -> None:
+    machine, state = servers["n1"], "systemctl show -P NRestarts,SubState caddy"
+    machine.run("systemctl kill --signal=KILL caddy")
+    eventually(lambda: sorted(machine.output(state).split()) == ["1", "running"], "it runs again")

@@ -1,7 +1,9 @@
 """The alerts that we ship: valid, tried out, and explained."""
 
 import configparser
+import os
 import re
+import shutil
 import subprocess
 import textwrap
 from importlib import resources
@@ -90,3 +92,32 @@ def test_grpc_gives_up_a_frozen_peer_after_the_keepalive_timeout(options):
     given = dict(options)
     assert given["grpc.http2.ping_timeout_ms"] == given["grpc.keepalive_timeout_ms"]
     assert given["grpc.http2.bdp_probe"] == 0  # else that timeout ends downloads on slow lines
+
+
+SUDO = """#!/bin/sh
+while [ "$1" != -u ]; do [ "$1" = -p ] && prompt=$2; shift; done
+printf '{form}' "$prompt" >&2
+read -r password
+[ "$password" = secret ] && shift 2 && exec "$@"
+"""
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not shutil.which("ansible"), reason="needs Debian's package ansible-core")
+@pytest.mark.parametrize("form", ["%s", "[sudo: %s] Password: "], ids=["sudo", "sudo-rs"])
+def test_ansible_answers_the_password_prompt_of_either_sudo(form, tmp_path):
+    (sudo := tmp_path / "sudo").write_text(SUDO.format(form=form))
+    sudo.chmod(0o700)
+    command = ["ansible", "localhost", "--become", "--become-user=nobody", "--timeout=3"]
+    command += ["--become-password-file=-", f"--extra-vars=ansible_become_exe={sudo}"]
+    ended = subprocess.run(
+        [*command, "--module-name=raw", "--args=echo it ran"],
+        cwd=DEPLOY.parent,
+        env=os.environ | {"HOME": str(tmp_path), "LC_ALL": "C.UTF-8"},
+        input="secret",
+        timeout=60,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert "it ran" in ended.stdout, ended.stdout + ended.stderr

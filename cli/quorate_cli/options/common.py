@@ -84,8 +84,11 @@ class Settings:
             return self.cluster
         if folder := os.environ.get(CLUSTER_VARIABLE):
             return Path(folder)
-        if (DEFAULT_FOLDER / FILE_NAME).exists():
-            return DEFAULT_FOLDER
+        try:
+            if (DEFAULT_FOLDER / FILE_NAME).exists():
+                return DEFAULT_FOLDER
+        except OSError as error:  # as in root's home, while root acts as a desk's user
+            raise LocalError(f"{DEFAULT_FOLDER / FILE_NAME}: {error.strerror}") from None
         raise LocalError(
             f"which cluster? give --cluster DIR or --endpoints, or set {CLUSTER_VARIABLE}"
         )

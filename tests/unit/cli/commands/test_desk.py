@@ -7,9 +7,12 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
+from quorate_office import sharing
 from quorate_office.accounts.model import Accounts, Passkey, Rights, Role
 from quorate_office.accounts.store import AccountStore
+from quorate_office.store.replication.connection import connection_of
 from quorate_web.desk.hosted import __main__ as hosted
+from support.cluster import LocalCluster
 from support.terminal import Terminal
 
 DESK = "https://desk.example.org"
@@ -74,6 +77,20 @@ def test_root_leaves_the_accounts_to_the_folders_owner(terminal):
         invite(terminal, "--folder", name, "--public-url", DESK)
         assert {each.stat().st_uid for each in Path(name).iterdir()} == {12345}
     assert os.geteuid() == 0
+
+
+@pytest.mark.cluster
+@pytest.mark.long
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_root_invites_from_a_home_that_the_folders_owner_cannot_enter(terminal, tmp_path):
+    tmp_path.chmod(0o700)  # the current folder
+    with TemporaryDirectory() as name, LocalCluster(Path(name, "cluster"), nodes=1) as cluster:
+        (folder := Path(name, "files")).mkdir()
+        sharing.share(folder, cluster.folder)
+        for path in (Path(name), *Path(name).rglob("*")):
+            os.chown(path, 12345, 12345)
+        connection_of(folder).reset()
+        assert invite(terminal, "Ada", "--folder", str(folder), "--public-url", DESK)
 
 
 @pytest.mark.parametrize(
