@@ -35,7 +35,10 @@ class DataFormat(enum.IntEnum):
     Also the officers' replicated store, signed electorates, and elections for members only.
     """
     HANDS_AGAIN = 7
-    """An annulled show of hands can be entered again after the end of its meeting."""
+    """An annulled show of hands can be entered again after the end of its meeting.
+
+    Also the totals of paper marks that a deletion keeps, and no casting vote beside uncounted ones.
+    """
 
 
 LATEST_FORMAT = int(max(DataFormat))

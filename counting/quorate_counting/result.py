@@ -15,6 +15,7 @@ import rfc8785
 
 from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
+from quorate_counting.rules import Headcount
 
 _JSON_INTEGER_LIMIT = 2**53
 """From this value on, JSON numbers are not interoperable."""
@@ -27,7 +28,7 @@ Decision = Literal[
 A motion is adopted, rejected, or tied until the chair's casting vote. With a default option,
 another option is adopted or all are rejected. In an election of people, "elected" fills every
 seat, "tied" leaves one to a tie that stands, and "run-off" and "vacant" leave some open.
-No count is "undecided": `withheld.py` derives that for any question, when its result is shown.
+No count is "undecided": `doubts.py` derives that for any question, when its result is shown.
 """
 
 
@@ -40,6 +41,23 @@ class Attendance(NamedTuple):
     voted: int
     needed: int
     entitled: int
+
+
+class AbsentPapers(NamedTuple):
+    """The marks for paper that have no ballot, and what that means for one question.
+
+    Attributes:
+        votes: their weight, or their number if the question counts heads.
+        at_most: their weight is an upper bound.
+        is_confirmed: the tellers have finished without them. Otherwise the deadline has passed.
+        could_change: None if the totals do not tell, or withheld ballots leave nothing to change.
+    """
+
+    marks: Headcount
+    votes: int
+    at_most: bool
+    is_confirmed: bool
+    could_change: bool | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,8 +185,9 @@ class Result:
         withdrawn: the candidates who withdrew. Their figures are 0.
         casting_vote: "yes" or "no", once the chair has decided a tied motion.
         withheld: the votes of ballots that stay sealed, or with `withheld_at_most` an upper bound.
-            Only `withheld.py` sets these two, and the canonical form lacks them.
+            Only `doubts.py` sets these two and `papers`, and the canonical form lacks them.
         heads: the count by heads, exactly if the question has `heads_majority`.
+        papers: the marks for paper that have no ballot, if there are any.
     """
 
     blank: int
@@ -195,6 +214,7 @@ class Result:
     withheld: int = 0
     withheld_at_most: bool = False
     heads: HeadsCount | None = None
+    papers: AbsentPapers | None = None
 
     @property
     def seats_by_choice(self) -> tuple[int, ...]:

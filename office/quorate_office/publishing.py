@@ -21,7 +21,7 @@ from quorate_client import (
     SealedElection,
     SealedStage,
 )
-from quorate_client.sealed.withheld import apply_withholding
+from quorate_client.sealed.withheld import apply_doubts
 from quorate_client.sync import download_record
 from quorate_client.validation import from_microseconds
 from quorate_counting.answers import SPOILT, Answer, pack
@@ -111,8 +111,7 @@ def read_publication(
         found = replace(found, electorate=electorate, voted_weight=turnout.voted_weight)
     if now.election.sealed and not needs_weights(now.definition.questions):
         found = replace(found, voted_weight=None)  # such a board may have every ballot at weight 1
-    if sealed is not None:
-        found = apply_withholding(found, sealed)
+    found = apply_doubts(found, now.election, sealed)
     starts = (now.election.open_time, now.election.announce_time)
     return replace(
         found,
@@ -134,10 +133,12 @@ def with_tellers(client: Client, folder: Path, publication: Publication) -> Publ
 def _read_corrections(election: Election) -> Corrections:
     """Return an election's corrections. That the chair closes a meeting's vote is none."""
     made = election.corrections
+    knows_marks = made.HasField("disputed_marks") or not (made.disputed and election.paper.marks)
     return Corrections(
         added=made.added,
         rekeyed=made.rekeyed,
         disputed=Headcount(made.disputed, made.disputed_weight),
+        disputed_marks=made.disputed_marks if knows_marks else None,
         notices=tuple((each.text, each.time.ToMicroseconds()) for each in made.notices),
         extensions_us=tuple(each.ToMicroseconds() for each in made.extensions),
         closed_early=made.closed_early and not election.meeting,

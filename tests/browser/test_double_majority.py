@@ -20,7 +20,10 @@ return Promise.all(JSON.parse(given.cases).map(async ({ question, profile, heads
   const [invalid, invalidHeads] = [sealed.reduce((a, b) => a + b, 0), sealed.length].map(BigInt);
   const context = { entitled, invalid, invalidHeads, heads: profileOf(heads), withdrawn: [] };
   const result = await t.count(question, profileOf(profile), new Uint8Array(), context);
-  return [result, await t.couldChange(question, result, invalid, invalidHeads)];
+  const withheld = { voters: invalidHeads, weight: invalid };
+  const nobody = { voters: 0n, weight: 0n };
+  const found = await t.assess(question, result, { withheld, papers: nobody, disputed: nobody });
+  return [result, Boolean(found.undecided)];
 }));
 """
 

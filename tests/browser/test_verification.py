@@ -4,7 +4,7 @@ import json
 import random
 import tarfile
 from collections import Counter
-from dataclasses import replace
+from dataclasses import asdict, replace
 from itertools import product
 from pathlib import Path
 
@@ -12,6 +12,7 @@ import pytest
 
 from quorate_counting import Context, Headcount, Question, count, pack
 from quorate_counting.decision import needs_meeting
+from quorate_counting.doubts import assess
 from quorate_counting.registry import METHODS, find_method
 from quorate_counting.rules import Presence
 from quorate_counting.withheld import could_change
@@ -25,6 +26,7 @@ from support.sealed import SealedElection, insiders
 from support.sealed.scenarios import by_heads
 from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record, honest_record
 from support.trust.stages import E
+from support.uncounted import UncountedCase
 from support.withheld import WithheldCase
 
 pytestmark = pytest.mark.long
@@ -145,8 +147,11 @@ def test_withheld_ballots_leave_undecided_what_they_do_in_python(booth: Booth) -
     cases = [WithheldCase(rng) for _ in range(600)]
     found = booth.run(
         """
-        return Promise.all(JSON.parse(given.cases).map(([question, result, votes]) =>
-          t.couldChange(t.question(question, "q"), result, BigInt(votes))));
+        return Promise.all(JSON.parse(given.cases).map(async ([question, result, votes]) => {
+          const [withheld, nobody] = [BigInt(votes), 0n].map((n) => ({ voters: n, weight: n }));
+          const doubts = { withheld, papers: nobody, disputed: nobody };
+          return Boolean((await t.assess(t.question(question, "q"), result, doubts)).undecided);
+        }));
         """,
         cases=json.dumps(
             [
@@ -158,13 +163,41 @@ def test_withheld_ballots_leave_undecided_what_they_do_in_python(booth: Booth) -
     assert found == [could_change(it.question, it.result, sum(it.weights)) for it in cases]
 
 
+def test_marks_and_disputes_mean_what_they_do_in_python(booth: Booth) -> None:
+    rng, cases, expected = random.Random(5), [], []  # noqa: S311 - repeatable cases
+    for _ in range(1500):
+        case = UncountedCase(rng)
+        doubts = replace(
+            case.doubts,
+            is_paper_done=rng.random() < 0.3,
+            disputed=rng.choice([Headcount(1, 1), Headcount(2, 3)]),
+            disputed_marks=rng.randint(0, 1),
+        )
+        shown, disputes = assess(case.question, case.result, doubts, weighted=True)
+        cases.append((case.question.as_json(), case.result.as_json(case.question), asdict(doubts)))
+        is_undecided = shown.decision == "undecided"
+        expected.append([is_undecided, shown.papers.could_change, disputes.could_change])
+    script = """
+    const people = ([voters, weight]) => ({ voters: BigInt(voters), weight: BigInt(weight) });
+    return Promise.all(JSON.parse(given.cases).map(async ([question, result, it]) => {
+      const found = await t.assess(t.question(question, "q"), result, {
+        withheld: people(it.withheld), papers: people(it.papers), disputed: people(it.disputed),
+        isPaperDone: it.is_paper_done, disputedMarks: BigInt(it.disputed_marks) });
+      return [Boolean(found.undecided), found.papers, found.disputed];
+    }));
+    """
+    found = booth.run(script, cases=json.dumps(cases))
+    for case, theirs, ours in zip(cases, found, expected, strict=True):
+        assert theirs == ours, json.dumps(case)
+
+
 def test_an_honest_record_is_verified_with_progress(booth: Booth) -> None:
     report, steps = booth.run(
         """
         const steps = [];
         const request = { task: "election", record: given.record };
         const report = await t.runInWorker(request, (...each) => steps.push(each));
-        return [{ ...report, definition: null, withheld: null }, steps];
+        return [{ ...report, definition: null, doubts: null }, steps];
         """,
         record=trust.record(),
     )

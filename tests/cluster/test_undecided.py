@@ -102,7 +102,9 @@ def test_a_tie_by_heads_goes_to_a_run_off_and_has_no_turnout_by_weight(club):
     assert "Choose how the ballots count." in desk.press("Save", {"q0.ties": "none"})
     assert "a run-off can decide it" in desk.press("Save", {"weighted": "no", "small": "withhold"})
     desk.press("Open the vote")
-    name = club.vote("tie", (0, 0, 1, 1, 2), "It stands.")
+    name = club.vote(
+        "tie", (0, 0, 1, 1, 2), "Ann and Ben are tied, and the rules do not break the tie."
+    )
     publication = find_publication(client, name)
     assert describe_turnout(publication) == ["5 of 7 voters voted (71.4%)."]
     assert b"weight of the ballots" not in write_csv(publication)

@@ -20,7 +20,7 @@ MODULES = (
     *("formats/announcement", "formats/questions", "formats/archive", "audit/record"),
     *("crypto/hpke", "crypto/ed25519", "crypto/encoding", "crypto/merkle", "crypto/onion"),
     *("crypto/curves", "voter/codes", "voter/login_message", "voter/ballot_file", "voter/quorum"),
-    *("audit/election", "audit/worker_client", "counting/count", "counting/withheld"),
+    *("audit/election", "audit/worker_client", "counting/count", "counting/doubts"),
 )
 WITHOUT_CURVES = """
 for (const method of crypto.subtle ? ["importKey", "generateKey"] : []) { // not on about:blank

@@ -57,7 +57,7 @@ name = "{name}"
 groups = ["members"]
 close_by_hand = true
 codes = "election"
-paper = true
+paper = {paper}
 ends = {ends}
 {kind}
 
@@ -74,12 +74,16 @@ def import_club(members: str = MEMBERS, unit: str = "") -> None:
 
 
 def announce(
-    client: Client, name: str, questions: str = MOTION, kind: str = f"{PLAIN}\nweighted = false"
+    client: Client,
+    name: str,
+    questions: str = MOTION,
+    kind: str = f"{PLAIN}\nweighted = false",
+    paper: str = "true",
 ) -> None:
     ends = (datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)).isoformat()
     file = Path(f"{name}.toml")
     kind += f'\ntitle = "{name}"' * (PLAIN in kind)
-    file.write_text(_FILE.format(name=name, ends=ends, kind=kind, questions=questions))
+    file.write_text(_FILE.format(name=name, ends=ends, kind=kind, questions=questions, paper=paper))
     announce_file(client, file)
 
 

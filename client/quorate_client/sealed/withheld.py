@@ -1,44 +1,71 @@
-"""What a sealed election's withheld ballots mean for its published result."""
+"""The withheld and uncounted ballots that a published result lacks, as the nodes report them."""
+
+from dataclasses import replace
 
 from quorate_client.api.voting import VotingApi
 from quorate_client.errors import LocalError
 from quorate_client.sealed.verify_election import SealedElection
 from quorate_client.sealed.voting import SealedVotingApi
+from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.rules import Headcount
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.tally import Outcome
 
 
 class WithheldApi(SealedVotingApi, VotingApi):
-    """The call that qualifies a sealed election's results."""
+    """The call that qualifies an election's results."""
 
     async def get_undecided(self, name: str) -> list[str]:
-        """Return the ids of the questions whose published outcome withheld ballots could change.
+        """Return the ids of the questions that have no decision, whatever `get_results` says.
 
-        They have no decision, whatever the signed result from `get_results` says.
+        Withheld ballots could change their outcome, or papers that missed their deadline.
         """
         if not (result := (await self.get_results(name)).result):
             return []
         now = await self.get_election_details(name)
-        if not now.election.sealed:
+        e = now.election.sealed
+        if not (e or now.election.paper.HasField("missing")):
             return []
-        sealed = await self.get_sealed_election(name, e=now.election.sealed)
+        sealed = await self.get_sealed_election(name, e=e) if e else None
         try:
             counted = Publication.read(name, now.definition, result, committed=True)
         except (ValueError, KeyError) as error:
             raise LocalError(f"{name}: {error}; a newer quorate may know it") from error
-        return [question.id for question in apply_withholding(counted, sealed).undecided]
+        return [question.id for question in apply_doubts(counted, now.election, sealed).undecided]
+
+
+def apply_doubts(
+    publication: Publication, election: Election, sealed: SealedElection | None
+) -> Publication:
+    """Return the publication with the ballots that it lacks. Fetch the other two after it."""
+    doubts = _withheld(publication, sealed) if sealed else Doubts()
+    if (paper := election.paper).HasField("missing"):
+        marks, turnout = paper.marks - paper.ballots, election.turnout
+        weight = paper.missing.weight if publication.definition.uses_weights else marks
+        others = turnout.eligible - turnout.voted - marks  # each has a weight of at least 1
+        most = max(marks, turnout.eligible_weight - turnout.voted_weight - others)
+        doubts = replace(
+            doubts,
+            papers=Headcount(marks, weight or most),
+            papers_at_most=not weight,
+            is_paper_done=paper.missing.confirmed,
+        )
+    return publication.doubting(doubts)
 
 
 def apply_withholding(publication: Publication, sealed: SealedElection) -> Publication:
     """Return the publication with the ballots that `sealed`, fetched after it, withholds."""
+    return publication.doubting(_withheld(publication, sealed))
+
+
+def _withheld(publication: Publication, sealed: SealedElection) -> Doubts:
     response = sealed.response
     if response.withheld_ballots:
-        withheld = Headcount(response.withheld_ballots, response.withheld_weight)
-        return publication.withholding(withheld)
+        return Doubts(withheld=Headcount(response.withheld_ballots, response.withheld_weight))
     outcome = Outcome.read(response.outcome)
     if not outcome.withheld:
-        return publication
+        return Doubts()
     # Older nodes name only the weights. Each has too few ballots, and none of those was counted.
     most = sealed.definition.min_cast - 1
     heads, weight = most * len(outcome.withheld), most * sum(outcome.withheld)
@@ -47,4 +74,4 @@ def apply_withholding(publication: Publication, sealed: SealedElection) -> Publi
             heads = min(heads, publication.voted - result.valid - result.blank)
         elif outcome.voted:
             weight = min(weight, outcome.voted.weight - result.valid - result.blank)
-    return publication.withholding(Headcount(heads, weight), at_most=True)
+    return Doubts(withheld=Headcount(heads, weight), withheld_at_most=True)

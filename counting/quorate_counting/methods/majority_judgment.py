@@ -27,7 +27,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     """Count by median grades."""
     valid = sum(profile.values())
     table = score_distribution(question, profile)
-    order = _order(table, valid)
+    order = order_by_grades(table, valid)
     elected, ties = fill_seats(order, question.seats, lot)
     return Result(
         blank=0,
@@ -39,7 +39,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     )
 
 
-def _order(table: Sequence[Sequence[int]], valid: int) -> tuple[tuple[int, ...], ...]:
+def order_by_grades(table: Sequence[Sequence[int]], valid: int) -> tuple[tuple[int, ...], ...]:
     """Return the choices by their grades, the best first, equal ones together."""
     ends = [list(accumulate(row)) for row in table]
     lower, upper = (valid - 1) // 2, valid // 2  # the median positions, which may coincide

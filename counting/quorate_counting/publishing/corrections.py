@@ -5,9 +5,14 @@ from itertools import pairwise
 
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
-from quorate_counting.disputes import Effect, effect_of
+from quorate_counting.doubts import Doubts, Effect, assess
 from quorate_counting.publishing.publication import Corrections, Publication
-from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
+from quorate_counting.publishing.sentences import (
+    CountWording,
+    Translate,
+    format_weight,
+    untranslated,
+)
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 
@@ -47,13 +52,33 @@ def _counts(made: Corrections, definition: Definition, gettext: Translate) -> It
         one = gettext("1 code was replaced before it had been used to vote.")
         several = gettext("{} codes were replaced before they had been used to vote.")
         yield (one if made.rekeyed == 1 else several).format(made.rekeyed)
-    if ballots := made.disputed.voters:
-        one = gettext("1 ballot is disputed: the member says that somebody else cast it.")
-        several = gettext("{} ballots are disputed: the members say that somebody else cast them.")
-        yield (one if ballots == 1 else several).format(ballots)
+    if made.disputed.voters:
+        yield from _disputes(made, gettext)
         if definition.uses_weights:
             weight = format_weight(made.disputed.weight, definition.weight_unit, gettext)
             yield gettext("The disputed weight is {}.").format(weight)
+
+
+def _disputes(made: Corrections, gettext: Translate) -> Iterator[str]:
+    if made.disputed_marks is None:
+        yield gettext("Ballots or paper marks that members dispute: {}.").format(
+            made.disputed.voters
+        )
+        return
+    if ballots := made.disputed.voters - made.disputed_marks:
+        one = gettext("1 ballot is disputed: the member says that somebody else cast it.")
+        several = gettext("{} ballots are disputed: the members say that somebody else cast them.")
+        yield (one if ballots == 1 else several).format(ballots)
+    if marks := made.disputed_marks:
+        one = gettext(
+            "1 paper mark is disputed: the member says that they did not vote on paper. The mark "
+            "kept them from voting online."
+        )
+        several = gettext(
+            "{} paper marks are disputed: the members say that they did not vote on paper. The "
+            "marks kept them from voting online."
+        )
+        yield (one if marks == 1 else several).format(marks)
 
 
 def _times(
@@ -89,32 +114,58 @@ def describe_dispute(
     """Return whether disputed ballots could have changed a question's outcome; "" without any."""
     if not publication.corrections.disputed.voters:
         return ""
-    could_change, margin = _effect(publication, question, result)
-    if could_change is None:
-        return gettext(
+    definition = publication.definition
+    words = CountWording(
+        question,
+        result,
+        question.choices,
+        gettext=gettext,
+        weighted=definition.is_weighted(question),
+        weight_unit=definition.weight_unit,
+    )
+    effect = _effect(publication, question, result)
+    return describe_effect(words, effect, of_marks=publication.corrections.disputed_marks != 0)
+
+
+def describe_effect(words: CountWording, effect: Effect, *, of_marks: bool) -> str:
+    """Return what disputes mean for a question. A disputed mark need not have a ballot."""
+    gettext = words.gettext
+    sentences = {
+        True: gettext("Disputed ballots are in the count, and could have changed the outcome."),
+        False: gettext(
+            "Disputed ballots are in the count, but could not have changed the outcome."
+        ),
+        None: gettext(
             "Disputed ballots are in the count. The totals do not show whether they changed the "
             "outcome."
-        )
-    if could_change:
-        return gettext("Disputed ballots are in the count, and could have changed the outcome.")
-    sentence = gettext("Disputed ballots are in the count, but could not have changed the outcome.")
-    if margin:
-        definition = publication.definition
-        unit = definition.weight_unit * definition.is_weighted(question)
-        votes = format_weight(margin, unit, gettext)
+        ),
+    }
+    if of_marks:
+        sentences = {
+            True: gettext("The disputed votes could have changed the outcome."),
+            False: gettext("The disputed votes could not have changed the outcome."),
+            None: gettext("The totals do not show whether the disputed votes changed the outcome."),
+        }
+    sentence = sentences[effect.could_change]
+    if effect.could_change is False and effect.margin:
+        votes = words.figure(effect.margin)
         sentence += " " + gettext("At least {} votes would have had to differ.").format(votes)
     return sentence
 
 
 def _effect(publication: Publication, question: Question, result: Result) -> Effect:
+    made = publication.corrections
+    marks = made.disputed.voters if made.disputed_marks is None else made.disputed_marks
+    doubts = Doubts(disputed=made.disputed, disputed_marks=marks)
     weighted = publication.definition.is_weighted(question)
-    return effect_of(question, result, publication.corrections.disputed, weighted=weighted)
+    return assess(question, result, doubts, weighted=weighted).disputes
 
 
 def corrections_json(publication: Publication) -> dict[str, object]:
     """Return the corrections for programs. Times are microseconds since 1970 UTC."""
     made = publication.corrections
     effects = {each.id: _effect(publication, each, of) for each, of in publication.counted}
+    optional = {"disputed_marks": made.disputed_marks, "restored_to": made.restored_to_us}
     return {
         "added": made.added,
         "rekeyed": made.rekeyed,
@@ -127,4 +178,4 @@ def corrections_json(publication: Publication) -> dict[str, object]:
         "notices": [{"text": text, "at": at_us} for text, at_us in made.notices],
         "extensions": list(made.extensions_us),
         "closed_early": made.closed_early,
-    } | ({"restored_to": made.restored_to_us} if made.restored_to_us else {})
+    } | {name: value for name, value in optional.items() if value}

@@ -52,18 +52,19 @@ def write_json(publication: Publication) -> bytes:
     canonical form (RFC 8785) of `result`. A casting vote follows the committed count and changes
     `result`, so the digest is then of `committed_result`.
 
-    A sealed election has `undecided`: the ids of the questions whose outcome withheld ballots could
-    change. `outcomes` then says so too, while `result` stays as the nodes signed it.
+    A sealed election, or one that allowed paper, has `undecided`: the ids of the questions whose
+    outcome withheld or uncounted ballots could change. `outcomes` then says so too, while `result`
+    stays as the nodes signed it.
 
     `corrections` is present if officers have changed anything since the announcement. `paper` is
     present if the election allowed paper, and `weight_unit` if its whole weights stand for shares.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
-    has_withheld = any(each.withheld for each in publication.results)
+    has_doubts = any(each.withheld or each.papers for each in publication.results)
     has_withdrawn = any(each.withdrawn for each in publication.results)
-    if publication.about_sealed or has_withheld:
+    if publication.about_sealed or publication.paper or has_doubts:
         document["undecided"] = [question.id for question in publication.undecided]
-    if publication.definition.version > 1 or has_withdrawn or has_withheld:
+    if publication.definition.version > 1 or has_withdrawn or has_doubts:
         document["outcomes"] = [
             outcome_json(*each, _wording(publication, *each)) for each in publication.counted
         ]
@@ -83,14 +84,19 @@ def write_json(publication: Publication) -> bytes:
     if unit := publication.definition.weight_unit:
         document["weight_unit"] = unit
     if paper := publication.paper:
-        document["paper"] = asdict(paper) | {"missing": paper.missing}
+        numbers = asdict(paper) | {"missing": paper.missing}
+        document["paper"] = {it: n for it, n in numbers.items() if n or it != "uncounted"}
     if publication.corrections:
         document["corrections"] = corrections_json(publication)
     if publication.about_sealed:
-        # Programs find the fingerprint by the words before it, which the format therefore keeps.
         first, *others = publication.about_sealed
-        document["about_sealed"] = [first.replace("Secret ballot", "Sealed election"), *others]
+        document["about_sealed"] = [_for_programs(first), *others]
     return (json.dumps(document, indent=2) + "\n").encode()
+
+
+def _for_programs(fingerprint_note: str) -> str:
+    """Programs find the fingerprint by the words before it, which the formats therefore keep."""
+    return fingerprint_note.replace("Secret ballot", "Sealed election")
 
 
 def _wording(publication: Publication, question: Question, result: Result) -> CountWording:
@@ -147,6 +153,8 @@ def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
         yield "paper ballots", str(paper.ballots)
         yield "late marks for paper", str(paper.late_marks)
         yield "missing papers", str(paper.missing)
+        if paper.uncounted:
+            yield "papers not counted in time", str(paper.uncounted)
     yield from ((f"note: {sentence}", "0") for sentence in describe_counting(publication))
     if unit := publication.definition.weight_unit:
         yield f"weight unit: {unit}", "0"
@@ -156,7 +164,9 @@ def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
             if publication.voted_weight is not None and publication.has_weights:
                 yield "weight of the ballots", str(publication.voted_weight)
             yield "weight of those entitled", str(electorate.weight)
-    for sentence in (*describe_corrections(publication, name=str), *publication.about_sealed):
+    sealed = publication.about_sealed
+    about_sealed = dict.fromkeys((*map(_for_programs, sealed[:1]), *sealed))
+    for sentence in (*describe_corrections(publication, name=str), *about_sealed):
         yield f"note: {sentence}", "0"
     if publication.digest:
         yield f"SHA-256: {publication.digest}", "0"

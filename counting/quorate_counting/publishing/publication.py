@@ -11,10 +11,10 @@ from quorate_counting.answers import pack
 from quorate_counting.counter import count
 from quorate_counting.decision import with_casting_vote
 from quorate_counting.definition import Definition
+from quorate_counting.doubts import Doubts, assess
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.rules import Headcount
-from quorate_counting.withheld import with_withheld
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -24,7 +24,8 @@ class Corrections:
     Attributes:
         added: the members who were added to the electorate.
         rekeyed: the codes that were replaced.
-        disputed: the ballots that their members disown. They are in the count.
+        disputed: the ballots and paper marks that their members disown. The ballots still count.
+        disputed_marks: how many of those are marks; None if that is no longer known.
         notices: each text on the ballot, with its time.
         extensions_us: each later end that was set.
         closed_early: an officer ended the voting before the last of those ends.
@@ -34,6 +35,7 @@ class Corrections:
     added: int = 0
     rekeyed: int = 0
     disputed: Headcount = field(default_factory=Headcount)
+    disputed_marks: int | None = 0
     notices: tuple[tuple[str, int], ...] = ()
     extensions_us: tuple[int, ...] = ()
     closed_early: bool = False
@@ -51,6 +53,8 @@ class PaperCount:
     marks: int = 0
     late_marks: int = 0
     """The marks that came after online voting had ended."""
+    uncounted: int = 0
+    """The marks without a paper, if the deadline passed before the tellers had finished."""
 
     @property
     def missing(self) -> int:
@@ -145,23 +149,23 @@ class Publication:
         result = count(replace(question, ties="none"), profile, b"")
         return cls(name, definition, (result,), sum(counts))
 
-    def withholding(self, withheld: Headcount, *, at_most: bool = False) -> "Publication":
-        """Return it with the ballots that stay sealed. They change `results`, but not `content`."""
+    def doubting(self, doubts: Doubts) -> "Publication":
+        """Return it with the ballots that its count lacks. They change `results`, not `content`."""
         results = (
-            with_withheld(
-                question,
-                result,
-                withheld.weight if self.definition.is_weighted(question) else withheld.voters,
-                at_most=at_most,
-                ballots=withheld.voters,
-            )
+            assess(question, result, doubts, weighted=self.definition.is_weighted(question)).result
             for question, result in self.counted
         )
-        return replace(self, results=tuple(results))
+        uncounted = 0 if doubts.is_paper_done else doubts.papers.voters
+        paper = self.paper and replace(self.paper, uncounted=uncounted)
+        return replace(self, results=tuple(results), paper=paper)
+
+    def withholding(self, withheld: Headcount, *, at_most: bool = False) -> "Publication":
+        """Return `doubting` for withheld ballots alone."""
+        return self.doubting(Doubts(withheld=withheld, withheld_at_most=at_most))
 
     @property
     def undecided(self) -> tuple[Question, ...]:
-        """The questions whose outcome withheld ballots could change."""
+        """The questions whose outcome withheld or uncounted ballots could change."""
         return tuple(each for each, result in self.counted if result.decision == "undecided")
 
     @property

@@ -219,6 +219,8 @@ class CountWording:
     def _decision(self) -> tuple[str, Sequence[str]] | None:
         """Return the template and values of an outcome that elects nobody."""
         question, result, gettext = self.question, self.result, self.gettext
+        if result.decision == "undecided" and result.papers and result.papers.could_change:
+            return gettext("no decision: uncounted paper ballots could change the outcome"), ()
         if result.decision in _NOTHING_DECIDED:
             return gettext(_NOTHING_DECIDED[result.decision]), ()
         if question.counting_method.is_motion:
@@ -379,19 +381,36 @@ class CountWording:
         """Return who was tied, for what, and what broke the tie."""
         gettext = self.gettext
         among, chosen = self.join(tie.among), self.join(tie.chosen)
+        if not tie.chosen:
+            return self._open_tie(tie)
         decided = gettext(tie_subject(self.question, tie))
         if tie.round:
             where = self._of_round.format(tie.round)
             sentence = gettext("Tie in {}, {}: {}").format(where, decided, among)
         else:
             sentence = gettext("Tie, {}: {}").format(decided, among)
-        if not tie.chosen:
-            return gettext("{}. It stands.").format(sentence)
         if tie.by == "all":
             return gettext("{}. They all go on.").format(sentence)
         tie_breaks = {**_COMMON_TIE_BREAKS, **self.question.counting_method.tie_breaks}
         by = gettext(tie_breaks.get(tie.by, tie.by)).format(self._of_round.format(tie.earlier))
         return gettext("{}. Broken by {}: {}.").format(sentence, by, chosen)
+
+    def _open_tie(self, tie: Tie) -> str:
+        gettext = self.gettext
+        sentence = gettext("{names} are tied, and the rules do not break the tie.")
+        if tie.round:
+            sentence = gettext("{names} are tied in {round}, and the rules do not break the tie.")
+        sentence = sentence.format(
+            names=self.join(tie.among), round=self._of_round.format(tie.round)
+        )
+        effect = gettext("None of them is elected.")
+        if tie.step != "elect":
+            effect = gettext("The count stops there.")
+        elif self.question.counting_method.lists:
+            effect = gettext("None of them gets the open seats.")
+        elif self._says_chosen:
+            effect = gettext("None of them is chosen.")
+        return f"{sentence} {effect}"
 
     def figure(self, amount: int, unit: int = 1, sign: str = "") -> str:
         """Format an amount with its decimals. `unit` is the value of one vote."""

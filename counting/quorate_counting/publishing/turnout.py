@@ -58,7 +58,13 @@ def describe_paper(paper: PaperCount, gettext: Translate = untranslated) -> Iter
         one = gettext("1 voter was marked for paper after online voting had ended.")
         several = gettext("{} voters were marked for paper after online voting had ended.")
         yield (one if paper.late_marks == 1 else several).format(paper.late_marks)
-    if paper.missing:
+    if paper.uncounted:
+        one = gettext("1 voter was marked for paper, but their paper was not counted in time.")
+        several = gettext(
+            "{} voters were marked for paper, but their papers were not counted in time."
+        )
+        yield (one if paper.uncounted == 1 else several).format(paper.uncounted)
+    elif paper.missing:
         one = gettext("1 voter was marked for paper, but their paper is missing.")
         several = gettext("{} voters were marked for paper, but their papers are missing.")
         yield (one if paper.missing == 1 else several).format(paper.missing)

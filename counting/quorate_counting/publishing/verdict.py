@@ -40,9 +40,9 @@ def verdict(words: CountWording) -> Verdict:
     """Return the verdict on a count."""
     result, headline = words.result, words.outcome(capital=True) + "."
     if result.decision == "no-quorum":
-        return Verdict(headline, (*quorum_reasons(words), *_withdrawals(words)))
+        return Verdict(headline, (*quorum_reasons(words), *_withdrawals(words), *_doubts(words)))
     if result.decision == "undecided":
-        return Verdict(headline, (*_withheld(words), *_withdrawals(words), *quorum_reasons(words)))
+        return Verdict(headline, (*_doubts(words), *_withdrawals(words), *quorum_reasons(words)))
     reasons = (
         *_weighting(words),
         *(_both_majorities(words) if result.heads else _majority(words)),
@@ -51,7 +51,7 @@ def verdict(words: CountWording) -> Verdict:
         *_vacancies(words),
         *_list_threshold(words),
         *_withdrawals(words),
-        *_withheld(words),
+        *_doubts(words),
         *quorum_reasons(words),
     )
     return Verdict(headline, reasons, tuple(_explanation(words)))
@@ -66,7 +66,7 @@ def brief_verdict(words: CountWording) -> str:
 def announcement(words: CountWording) -> str:
     """Return the headline, with any standing tie and the votes that were not counted."""
     ties = (words.tie(tie) for tie in words.result.ties if not tie.chosen)
-    more = (*_weighting(words), *_missed(words), *ties, *_withdrawals(words), *_withheld(words))
+    more = (*_weighting(words), *_missed(words), *ties, *_withdrawals(words), *_doubts(words))
     return " ".join((verdict(words).headline, *more))
 
 
@@ -273,18 +273,39 @@ def _withdrawals(words: CountWording) -> Iterator[str]:
             yield gettext("The majority is calculated without them.")
 
 
-def _withheld(words: CountWording) -> Iterator[str]:
-    result, gettext = words.result, words.gettext
-    if not result.withheld:
-        return
-    yield gettext(
-        "Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay "
-        "unopened."
-    ).format(words.withheld())
+def _doubts(words: CountWording) -> Iterator[str]:
+    """Yield the withheld, uncounted and missing ballots, and whether they matter."""
+    result, papers, gettext = words.result, words.result.papers, words.gettext
+    withheld = result.withheld and result.decision != "no-quorum"
+    if withheld:
+        yield gettext(
+            "Votes withheld: {}. Too few ballots have their weight to keep them secret, so they "
+            "stay unopened."
+        ).format(words.withheld())
+    uncounted = papers and not papers.is_confirmed
+    if uncounted:
+        yield from _papers(words, gettext("Paper ballots not counted by the deadline: {}."))
     if result.decision == "undecided":
         yield gettext("To reach a decision, the vote must be repeated.")
-    else:
+        return
+    if withheld or uncounted:
         yield gettext("They could not have changed the outcome.")
+    if papers and papers.is_confirmed:
+        yield from _papers(words, gettext("Papers that the tellers report as missing: {}."))
+        yield {
+            True: gettext("They could have changed the outcome, but the result stands."),
+            False: gettext("They could not have changed the outcome."),
+            None: gettext("The totals do not show whether they could have changed the outcome."),
+        }[papers.could_change]
+
+
+def _papers(words: CountWording, sentence: str) -> Iterator[str]:
+    if papers := words.result.papers:
+        yield sentence.format(papers.marks.voters)
+        if papers.votes != papers.marks.voters or (words.weighted and words.weight_unit):
+            weight, gettext = words.figure(papers.votes), words.gettext
+            weight = gettext("at most {}").format(weight) if papers.at_most else weight
+            yield gettext("Their weight is {}.").format(weight)
 
 
 def _explanation(words: CountWording) -> Iterator[str]:

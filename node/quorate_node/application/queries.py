@@ -147,6 +147,9 @@ class ElectionView:
     """None unless it allows paper ballots."""
     awaits_paper: bool = False
     deadline_us: int = 0
+    has_uncounted_paper: bool = False
+    missing_weight: int | None = None
+    """Of the marks without a ballot. None without any, in lists, and until it is over."""
 
     @property
     def is_over(self) -> bool:
@@ -248,6 +251,7 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         vote_draft=b"" if vote is None else vote.draft,
         paper=None if election.paper is None else election.paper.totals,
         awaits_paper=election.awaits_paper,
+        has_uncounted_paper=election.has_uncounted_paper,
         restore=election.restore,
         deadline_us=min(election.deadline_us, limits.LATEST_US),
     )
@@ -260,8 +264,10 @@ def find(state: Elections, name: str, reader: Reader) -> ElectionView | None:
         return None
     view = view_of(state, election)
     is_announced = bool(view.box.definition or view.box.e)
+    lacks_papers = view.is_over and view.paper and view.paper.ballots < view.paper.marks
     return replace(
         view,
+        missing_weight=election.missing_weight if lacks_papers else None,
         eligible=state.eligible.size(election),
         withdrawn=withdrawn_from(state, election),
         announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
@@ -538,9 +544,13 @@ class ResultQueries:
             return ActOutcome.ELECTION_ANNULLED
         if not progress.life.outcome:
             return ActOutcome.ELECTION_OPEN
-        counted = results(progress.terms, Outcome.read(await store.outcome(progress)))
+        outcome = Outcome.read(await store.outcome(progress))
+        view = await self._await_close(progress.terms.title, timeout_s, INSIDER)
+        is_whole = not outcome.withheld and not (view and view.has_uncounted_paper)
+        counted = results(progress.terms, outcome)
         for question, result in zip(progress.terms.questions, counted, strict=True):
-            if question.id == fields.get("question") and not awaits_casting_vote(question, result):
+            is_tied = is_whole and awaits_casting_vote(question, result)
+            if question.id == fields.get("question") and not is_tied:
                 return ActOutcome.NOT_TIED
         return None
 

@@ -85,8 +85,18 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
     if view.paper is not None:
         numbers = view.paper._asdict() if may_know else {}
         deadline = timestamp(view.deadline_us)
-        election.paper.CopyFrom(pb.Paper(awaited=view.awaits_paper, deadline=deadline, **numbers))
+        election.paper.CopyFrom(
+            pb.Paper(
+                awaited=view.awaits_paper, deadline=deadline, missing=_missing(view), **numbers
+            )
+        )
     return election
+
+
+def _missing(view: ElectionView) -> pb.Paper.Missing | None:
+    if view.missing_weight is None:
+        return None
+    return pb.Paper.Missing(confirmed=not view.has_uncounted_paper, weight=view.missing_weight)
 
 
 def _restore(restore: Restore) -> pb.Restore:
@@ -110,6 +120,7 @@ def _corrections(made: Summary | None) -> pb.Corrections | None:
         ),
         extensions=map(timestamp, made.extensions_us),
         closed_early=made.closed_early,
+        disputed_marks=made.disputed_marks,
     )
 
 

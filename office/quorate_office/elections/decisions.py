@@ -73,8 +73,8 @@ def find_tied_motions(client: Client, name: str, question_id: str | None = None)
     if len(motions) > 1 and (publication := find_publication(client, name)):
         tied = (it for it in publication.counted if it[1].casting_vote or awaits_casting_vote(*it))
         motions = [question.id for question, _ in tied] or motions
-    if len(motions) == 1 and motions[0] in client.get_undecided(name):  # nodes do not know this
-        problem = "no decision: withheld ballots could break the tie; repeat the vote"
+    if len(motions) == 1 and motions[0] in client.get_undecided(name):
+        problem = "no decision: withheld or uncounted ballots could break the tie; repeat the vote"
         raise Refused("NOT_TIED", Message(problem, code="tie-undecided"))
     return motions
 

@@ -4,7 +4,7 @@ The run-off is an election of its own, with the same groups, rules and descripti
 question for each that needs a run-off: see `runoff_question`. A sealed election's run-off
 is sealed too, with the same trustees, who make new keys for it.
 
-The repeat of questions that withheld ballots left undecided is an election of its own too.
+The repeat of questions that are undecided is an election of its own too.
 """
 
 from dataclasses import replace

@@ -37,8 +37,8 @@ class Item(NamedTuple):
         counted_by: by weight or by heads; empty if no member has a weight.
         irregularities: sentences on corrections, and on secret ballots that did not count.
         tied: the motions that wait for the casting vote.
-        needs_repeat: withheld ballots left it undecided, and it has not been repeated.
-        has_rare_weights: they were withheld for their weight, so a repeat could count them.
+        needs_repeat: withheld or uncounted ballots left it undecided, and it has not been repeated.
+        has_rare_weights: some were withheld for their weight, so a repeat could count them.
     """
 
     number: int
@@ -95,11 +95,12 @@ def describe_vote(
     if counted is None:
         return item
     publication, sealed = counted
+    withholds = any(it.withheld and it.decision == "undecided" for it in publication.results)
     return item._replace(
         outcomes=sections(publication, gettext),
         irregularities=describe_remarks(counted, gettext),
         tied=[each[0] for each in publication.counted if awaits_casting_vote(*each)],
         needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in names,
-        has_rare_weights=bool(publication.undecided and sealed and sealed.definition.classes[1:]),
+        has_rare_weights=bool(withholds and sealed and sealed.definition.classes[1:]),
         needs_repeat=bool(publication.undecided) and votes.repeat_name(vote.name) not in names,
     )

@@ -735,6 +735,8 @@ class DeletionState(_message.Message):
     COPIES_FIELD_NUMBER: _builtins.int
     WITHHELD_BALLOTS_FIELD_NUMBER: _builtins.int
     WITHHELD_WEIGHT_FIELD_NUMBER: _builtins.int
+    MISSING_WEIGHT_FIELD_NUMBER: _builtins.int
+    DISPUTED_MARKS_FIELD_NUMBER: _builtins.int
     at_us: _builtins.int
     ballots: _builtins.int
     """how many there were"""
@@ -744,6 +746,9 @@ class DeletionState(_message.Message):
     copies: _builtins.int
     withheld_ballots: _builtins.int
     withheld_weight: _builtins.int
+    missing_weight: _builtins.int
+    """of the marks for paper without a ballot; from format 7, as is the next"""
+    disputed_marks: _builtins.int
     def __init__(
         self,
         *,
@@ -754,12 +759,16 @@ class DeletionState(_message.Message):
         copies: _builtins.int = ...,
         withheld_ballots: _builtins.int = ...,
         withheld_weight: _builtins.int = ...,
+        missing_weight: _builtins.int = ...,
+        disputed_marks: _builtins.int | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks", "disputed_marks", b"disputed_marks"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_us", b"at_us", "ballots", b"ballots", "copies", b"copies", "result", b"result", "unopened", b"unopened", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks", "at_us", b"at_us", "ballots", b"ballots", "copies", b"copies", "disputed_marks", b"disputed_marks", "missing_weight", b"missing_weight", "result", b"result", "unopened", b"unopened", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType__disputed_marks: _TypeAlias = _typing.Literal["disputed_marks"]  # noqa: Y015
+    _WhichOneofArgType__disputed_marks: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType__disputed_marks) -> _WhichOneofReturnType__disputed_marks | None: ...
 
 Global___DeletionState: _TypeAlias = DeletionState  # noqa: Y015
 

@@ -518,6 +518,7 @@ class Corrections(_message.Message):
     NOTICES_FIELD_NUMBER: _builtins.int
     EXTENSIONS_FIELD_NUMBER: _builtins.int
     CLOSED_EARLY_FIELD_NUMBER: _builtins.int
+    DISPUTED_MARKS_FIELD_NUMBER: _builtins.int
     added: _builtins.int
     """entries of its electorate"""
     may_add: _builtins.int
@@ -529,6 +530,8 @@ class Corrections(_message.Message):
     disputed_weight: _builtins.int
     closed_early: _builtins.bool
     """by an officer, at the election's `end_time`"""
+    disputed_marks: _builtins.int
+    """Of `disputed`, those that are marks for paper. Unset without disputes, and if a deletion has not kept it."""
     @_builtins.property
     def notices(self) -> _containers.RepeatedCompositeFieldContainer[Global___Corrections.Notice]:
         """oldest first"""
@@ -548,12 +551,15 @@ class Corrections(_message.Message):
         notices: _abc.Iterable[Global___Corrections.Notice] | None = ...,
         extensions: _abc.Iterable[_timestamp_pb2.Timestamp] | None = ...,
         closed_early: _builtins.bool = ...,
+        disputed_marks: _builtins.int | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks", "disputed_marks", b"disputed_marks"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["added", b"added", "closed_early", b"closed_early", "disputed", b"disputed", "disputed_weight", b"disputed_weight", "extensions", b"extensions", "may_add", b"may_add", "notices", b"notices", "rekeyed", b"rekeyed"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks", "added", b"added", "closed_early", b"closed_early", "disputed", b"disputed", "disputed_marks", b"disputed_marks", "disputed_weight", b"disputed_weight", "extensions", b"extensions", "may_add", b"may_add", "notices", b"notices", "rekeyed", b"rekeyed"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType__disputed_marks: _TypeAlias = _typing.Literal["disputed_marks"]  # noqa: Y015
+    _WhichOneofArgType__disputed_marks: _TypeAlias = _typing.Literal["_disputed_marks", b"_disputed_marks"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType__disputed_marks) -> _WhichOneofReturnType__disputed_marks | None: ...
 
 Global___Corrections: _TypeAlias = Corrections  # noqa: Y015
 
@@ -563,11 +569,36 @@ class Paper(_message.Message):
 
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class Missing(_message.Message):
+        """The marks without a ballot."""
+
+        DESCRIPTOR: _descriptor.Descriptor
+
+        CONFIRMED_FIELD_NUMBER: _builtins.int
+        WEIGHT_FIELD_NUMBER: _builtins.int
+        confirmed: _builtins.bool
+        """by "paper-done". Otherwise they are uncounted, and can leave a question undecided"""
+        weight: _builtins.int
+        """0 if the ballots were deleted before data format 7"""
+        def __init__(
+            self,
+            *,
+            confirmed: _builtins.bool = ...,
+            weight: _builtins.int = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["confirmed", b"confirmed", "weight", b"weight"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     MARKS_FIELD_NUMBER: _builtins.int
     LATE_MARKS_FIELD_NUMBER: _builtins.int
     BALLOTS_FIELD_NUMBER: _builtins.int
     AWAITED_FIELD_NUMBER: _builtins.int
     DEADLINE_FIELD_NUMBER: _builtins.int
+    MISSING_FIELD_NUMBER: _builtins.int
     marks: _builtins.int
     """the voters who vote on paper, and no longer online"""
     late_marks: _builtins.int
@@ -580,6 +611,10 @@ class Paper(_message.Message):
     def deadline(self) -> _timestamp_pb2.Timestamp:
         """it moves with the election's `end_time`"""
 
+    @_builtins.property
+    def missing(self) -> Global___Paper.Missing:
+        """Set once it is over, unless every mark has a ballot. Unset in lists."""
+
     def __init__(
         self,
         *,
@@ -588,10 +623,11 @@ class Paper(_message.Message):
         ballots: _builtins.int = ...,
         awaited: _builtins.bool = ...,
         deadline: _timestamp_pb2.Timestamp | None = ...,
+        missing: Global___Paper.Missing | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["deadline", b"deadline"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["deadline", b"deadline", "missing", b"missing"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["awaited", b"awaited", "ballots", b"ballots", "deadline", b"deadline", "late_marks", b"late_marks", "marks", b"marks"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["awaited", b"awaited", "ballots", b"ballots", "deadline", b"deadline", "late_marks", b"late_marks", "marks", b"marks", "missing", b"missing"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

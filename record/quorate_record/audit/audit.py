@@ -36,7 +36,7 @@ from quorate_record.audit.meeting import (
     roll_problems,
     terms_problems,
 )
-from quorate_record.audit.outcome import audit_outcome, describe_closest_margin, report_progress
+from quorate_record.audit.outcome import audit_outcome, doubts_of, report_progress
 from quorate_record.audit.paper import paper_problems, paper_report
 from quorate_record.audit.reader import Record, read_record
 from quorate_record.audit.report import Corrections, Report, format_utc
@@ -240,27 +240,24 @@ def _report_roll(record: Record, roll: RollAuditor, report: Report) -> None:
 def _report_corrections(
     record: Record, roll: RollAuditor, history: ElectionHistory, report: Report
 ) -> None:
-    disputed = set(history.disputed)
-    weight = sum(row.weight for row in record.rows if row.number in disputed)
-    if record.board is not None:  # a false mark takes a vote even without a paper
-        unused = disputed & record.marks.keys() & roll.people.keys()
-        unused -= {row.number for row in record.rows}
-        weight += sum(record.definition.ballot_weight(n, roll.people[n].weight) for n in unused)
+    doubts = doubts_of(record, history)
+    disputed, weight = len(history.disputed), doubts.disputed.weight if record.board else 0
     notices = tuple(str(row.payload["text"]) for row in history.notices)
-    report.corrections = Corrections(roll.added_late, roll.reissued, len(disputed), weight, notices)
+    report.corrections = Corrections(roll.added_late, roll.reissued, disputed, weight, notices)
     if record.board is None:
         report.add_note(
-            f"Ballots disputed so far: {len(disputed):,}. The record shows added voters and "
+            f"Ballots disputed so far: {disputed:,}. The record shows added voters and "
             "replaced codes once voting has closed."
         )
     else:
         report.add_note(str(report.corrections))
     if weight:
         total = record.definition.format_weight(weight)
-        report.add_note(
-            f"Disputed ballots still count. Their total weight is {total}."
-            + describe_closest_margin(record)
-        )
+        report.add_note(f"Disputed ballots still count. Their total weight is {total}.")
+    if doubts.disputed_marks:
+        report.add_note(f"Disputes about a paper mark: {doubts.disputed_marks:,}.")
+    if roll.added_late:
+        report.add_note("The record shows that voters were added before the close, but not when.")
     for ends_us in history.extensions:
         report.add_note(f"An officer moved the end to {format_utc(ends_us)}.")
     for row, text in zip(history.notices, notices, strict=True):
@@ -281,6 +278,7 @@ def _audit_paper(
     if paper.ballots:
         report.add_note("Paper ballots rest on the tellers' word, and on the stored papers.")
     if paper.marks and history.papers is None:
+        report.uncounted = doubts_of(record, history).papers
         report.add_note("The time for paper ran out before an officer said that all was entered.")
     if paper.warning:
         report.add_note(paper.warning)

@@ -2,14 +2,14 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from functools import partial
 
 from quorate_counting import Headcount, Question, Result
 from quorate_counting.decision import awaits_casting_vote, missed_majorities, with_casting_vote
+from quorate_counting.doubts import Assessment, Doubts, assess
 from quorate_counting.publishing import sentences
+from quorate_counting.publishing.corrections import describe_effect
 from quorate_counting.publishing.verdict import brief_verdict, outcome_json
 from quorate_counting.questions import YES
-from quorate_counting.withheld import with_withheld
 from quorate_record.audit.actions import SECOND_US, ElectionHistory
 from quorate_record.audit.blame import Coverage
 from quorate_record.audit.reader import Record
@@ -183,9 +183,7 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
     last, lists = len(record.definition.trustees), _last_lists(record)
     counted = count_record(record, history, outcome.actions, step)
     if counted.written == record.files[archive.OUTCOME]:
-        results = list(_with_withheld(record, _decided(record, counted, history, report)))
-        report.results = list(map(partial(_sentence, record), record.definition.questions, results))
-        report.outcomes = list(map(outcome_json, record.definition.questions, results))
+        _report_results(record, history, _decided(record, counted, history, report), report)
         report.add_check(
             "votes", sum(map(len, lists.values())), "counted again, with the same outcome"
         )
@@ -220,11 +218,37 @@ def withheld_ballots(record: Record) -> Headcount:
     return Headcount(len(weights), sum(weights))
 
 
-def _with_withheld(record: Record, results: Iterable[Result]) -> Iterator[Result]:
-    withheld = withheld_ballots(record)
+def doubts_of(record: Record, history: ElectionHistory) -> Doubts:
+    """Return the doubts about the count of a record that has a board."""
+    disputed, cast = set(history.disputed), {row.number: row.weight for row in record.rows}
+    absent = {
+        number: record.definition.ballot_weight(number, record.people[number].weight)
+        for number in (record.marks.keys() & record.people.keys()) - cast.keys()
+    }
+    weights = cast | absent  # a false mark takes a vote even without a paper
+    return Doubts(
+        withheld=withheld_ballots(record),
+        papers=Headcount(len(absent), sum(absent.values())),
+        is_paper_done=history.papers is not None,
+        disputed=Headcount(len(disputed), sum(weights.get(each, 0) for each in disputed)),
+        disputed_marks=len(disputed & record.marks.keys()),
+    )
+
+
+def _report_results(
+    record: Record, history: ElectionHistory, results: Iterable[Result], report: Report
+) -> None:
+    doubts = doubts_of(record, history)
     for question, result in zip(record.definition.questions, results, strict=True):
-        votes = withheld.weight if tally.is_weighted(question) else withheld.voters
-        yield with_withheld(question, result, votes, ballots=withheld.voters)
+        assessed = assess(question, result, doubts, weighted=tally.is_weighted(question))
+        report.results.append(_sentence(record, question, assessed, doubts))
+        report.outcomes.append(outcome_json(question, assessed.result))
+        if doubts.disputed.voters:
+            report.disputed_could_change[question.id] = assessed.disputes.could_change
+        if assessed.result.papers and doubts.is_paper_done:
+            report.missing_could_change[question.id] = assessed.result.papers.could_change
+        if result.casting_vote and assessed.result.decision == "undecided":
+            report.add_note(f"The casting vote on the question {question.id!r} decides nothing.")
 
 
 def _notes(record: Record, outcome: Outcome) -> Iterator[str]:
@@ -243,14 +267,18 @@ def _differences(counted: Outcome, outcome: Outcome) -> list[str]:
     return [part for part in parts if getattr(counted, part) != getattr(outcome, part)]
 
 
-def _sentence(record: Record, question: Question, result: Result) -> str:
+def _sentence(record: Record, question: Question, assessed: Assessment, doubts: Doubts) -> str:
     """Return the outcome with its rules, and the votes."""
+    result = assessed.result
     unit = record.definition.weight_unit if tally.is_weighted(question) else ""
     words = sentences.CountWording(
         question, result, question.choices, weighted=bool(unit), weight_unit=unit
     )
     figure = record.definition.format_weight if unit else "{:,}".format
-    parts = [f"{question.text or question.id} {brief_verdict(words).removesuffix('.')}"]
+    said = brief_verdict(words).removesuffix(".")
+    if doubts.disputed.voters:
+        said += ". " + describe_effect(words, assessed.disputes, of_marks=doubts.disputed_marks > 0)
+    parts = [f"{question.text or question.id} {said.removesuffix('.')}"]
     if result.counts and len(result.counts) <= _MAX_CHOICES_SHOWN:
         counts = zip(question.choices, result.counts, strict=True)
         listed = ", ".join(f"{choice} {figure(count)}" for choice, count in counts)

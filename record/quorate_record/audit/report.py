@@ -15,6 +15,7 @@ from textwrap import wrap
 from typing import NamedTuple
 
 from quorate_counting.display import visible
+from quorate_counting.rules import Headcount
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
 
@@ -114,6 +115,10 @@ class Report:
         outcomes: the same as data, as in the JSON of `quorate election result`.
         corrections: None if the election has no electorate.
         paper: None if it allows no paper ballots.
+        uncounted: the marks that the deadline has left without a ballot.
+        missing_could_change: by question id, whether papers that are confirmed as missing could
+            have changed the outcome; None if the totals do not tell. Empty without any.
+        disputed_could_change: the same for disputes.
     """
 
     e: bytes = b""
@@ -130,6 +135,9 @@ class Report:
     outcomes: list[dict[str, object]] = field(default_factory=list[dict[str, object]])
     corrections: Corrections | None = None
     paper: PaperReport | None = None
+    uncounted: Headcount = field(default_factory=Headcount)
+    missing_could_change: dict[str, bool | None] = field(default_factory=dict[str, bool | None])
+    disputed_could_change: dict[str, bool | None] = field(default_factory=dict[str, bool | None])
 
     @property
     def is_good(self) -> bool:
@@ -241,6 +249,10 @@ def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
         "results": report.results,
         "title": report.title,
         "undecided": [each["id"] for each in report.outcomes if each["decision"] == "undecided"],
+        "uncounted": report.uncounted.voters,
+        "uncounted_weight": report.uncounted.weight,
+        "missing_could_change": report.missing_could_change,
+        "disputed_could_change": report.disputed_could_change,
         "unknowable": list(UNKNOWABLE),
     }
 

@@ -85,6 +85,9 @@ class Deletion(NamedTuple):
     withheld_ballots: int = 0
     """Of a sealed election: the ballots that stayed sealed. The next is their weight."""
     withheld_weight: int = 0
+    missing_weight: int = 0
+    """From format 7, the properties of `Election` with this name and the next."""
+    disputed_marks: int | None = None
 
 
 class Restore(NamedTuple):
@@ -233,6 +236,28 @@ class Election(Generic[Box_co]):
     def marks(self) -> Mapping[int, Mark]:
         """The marks for paper ballots, by number."""
         return {} if self.paper is None else self.paper.marks
+
+    @property
+    def missing_weight(self) -> int:
+        """The weight of the marks without a ballot; 0 if a deletion has not kept it."""
+        if self.deletion is not None:
+            return self.deletion.missing_weight
+        return sum(each.weight for each in self.marks.values() if not each.counted)
+
+    @property
+    def disputed_marks(self) -> int | None:
+        """How many of the disputes are about marks; None if a deletion has not kept that."""
+        if self.deletion is not None and self.paper is not None and self.paper.totals.marks:
+            return self.deletion.disputed_marks
+        return sum(number in self.marks for number in self.corrections.disputed)
+
+    @property
+    def has_uncounted_paper(self) -> bool:
+        """Whether the deadline, and not `paper-done`, has left marks without a ballot."""
+        paper = self.paper
+        if paper is None or paper.totals.ballots == paper.totals.marks:
+            return False
+        return paper.closed_us >= self.deadline_us
 
     @property
     def awaits_paper(self) -> bool:

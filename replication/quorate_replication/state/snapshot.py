@@ -379,6 +379,8 @@ def _deletion(record: pb.DeletionState) -> Deletion:
         record.copies,
         record.withheld_ballots,
         record.withheld_weight,
+        record.missing_weight,
+        record.disputed_marks if record.HasField("disputed_marks") else None,
     )
 
 

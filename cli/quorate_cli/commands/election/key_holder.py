@@ -225,7 +225,8 @@ def open_(  # noqa: PLR0913 - one argument per option
         lines.append(f"Where fewer than {least} ballots have one weight, they are not counted.")
     if undecided:
         asked = ", ".join(undecided)
-        lines.append(f"No decision on {asked}: withheld ballots could change the outcome.")
+        lacking = "withheld" if withheld else "uncounted paper"
+        lines.append(f"No decision on {asked}: {lacking} ballots could change the outcome.")
     lines.append(f"See it: {command_line('quorate', *settings.election_command('result', name))}")
     if election.stage != SealedStage.FINAL:
         confirm_it = command_line("quorate", *settings.election_command("confirm", name))

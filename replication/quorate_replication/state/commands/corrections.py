@@ -35,6 +35,7 @@ class Summary(NamedTuple):
     notices: tuple[Action, ...]
     extensions_us: tuple[int, ...]
     closed_early: bool
+    disputed_marks: int | None = None
 
 
 def corrections_of(state: StateStore, election: Election) -> Summary:
@@ -54,6 +55,7 @@ def corrections_of(state: StateStore, election: Election) -> Summary:
         notices=tuple(map(audit_log.read, counts.notices)),
         extensions_us=extensions,
         closed_early=closed_early,
+        disputed_marks=election.disputed_marks if counts.disputed else None,
     )
 
 

@@ -6,12 +6,14 @@ Rule 2: a casting vote follows the committed count, which it never changes. A mo
 Rule 3: an unsealed motion is counted again here, to see that it is tied. It has at most five
 distinct answers. Of a sealed one the state has only the outcome's hash, so the proposing node
 checks the tie, and so does every audit.
+Rule 4: one withheld or uncounted ballot could break any tie, which then takes no casting vote.
 
 A sealed election keeps both actions only as rows of the audit log, which its history follows.
 """
 
 from collections.abc import Collection, Mapping, Sequence
 
+from quorate_common.data_format import DataFormat
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.questions import Question
 from quorate_proto.internal import command_pb2 as pb
@@ -69,7 +71,7 @@ def withdraw_sealed_candidate(state: StateStore, act: pb.Act, row: Action) -> Ou
 
 
 def give_casting_vote(
-    state: StateStore, election: Election, action: CastingVote, *_: object
+    state: StateStore, election: Election, action: CastingVote, _: pb.Act, batch: pb.Batch
 ) -> Outcome:
     """Decide a tied motion of an unsealed election."""
     if not holds(election, ContestBox):
@@ -78,10 +80,17 @@ def give_casting_vote(
     motion = _find_motion(election, action.question, box.casting_votes, counted=bool(box.result))
     if isinstance(motion, Outcome):
         return motion
+    if not may_break_ties(election, batch.version):
+        return Outcome.NOT_TIED
     if election.deletion is not None or not _is_tied(state, election, motion):
         return Outcome.NOT_TIED  # an open tie would have prevented the deletion
     state.mutable(election).box.casting_votes = {**box.casting_votes, motion.id: action.yes}
     return Outcome.ACCEPTED
+
+
+def may_break_ties(election: Election, version: int) -> bool:
+    """Return whether rule 4 allows casting votes in an unsealed election. It came with format 7."""
+    return version < DataFormat.HANDS_AGAIN or not election.has_uncounted_paper
 
 
 def has_open_tie(state: StateStore, election: Election[ContestBox]) -> bool:

@@ -10,14 +10,14 @@ Rule 4: the retention period runs by the cluster clock alone, so one wrong clock
 import zlib
 from hashlib import sha256
 
-from quorate_common.data_format import DataFormat
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_record.action_types import Delete, SetRetention
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.audit_rows import chain_of, log_event
-from quorate_replication.state.commands.decisions import has_open_tie
+from quorate_replication.state.commands.decisions import has_open_tie, may_break_ties
 from quorate_replication.state.commands.sealed import history_of
 from quorate_replication.state.election import Deletion, Election, holds
 from quorate_replication.state.meetings.meeting import Stage
@@ -27,7 +27,7 @@ from quorate_replication.state.store import StateStore
 SECOND_US = 1_000_000
 
 
-def check_deletion(state: StateStore, election: Election) -> Outcome:
+def check_deletion(state: StateStore, election: Election, version: int = LATEST_FORMAT) -> Outcome:
     """Return ACCEPTED if an election is finished and still has its ballots, or the rejection."""
     if election.deletion is not None:
         return Outcome.ELECTION_DELETED
@@ -38,7 +38,7 @@ def check_deletion(state: StateStore, election: Election) -> Outcome:
     if holds(election, ContestBox) and not election.annulled_because:
         if not election.box.result:
             return Outcome.ELECTION_OPEN
-        if has_open_tie(state, election):
+        if may_break_ties(election, version) and has_open_tie(state, election):
             return Outcome.AWAITS_CASTING_VOTE
     meeting = state.meetings.of_vote(election.name)
     is_over = meeting is None or meeting.stage is Stage.ENDED
@@ -100,9 +100,13 @@ def expire(state: StateStore, command: pb.ExpireElection, version: int) -> Outco
 def _delete(
     state: StateStore, election: Election, kept: pb.KeptResult, now_us: int, version: int
 ) -> Outcome:
-    if (outcome := check_deletion(state, election)) is not Outcome.ACCEPTED:
+    if (outcome := check_deletion(state, election, version)) is not Outcome.ACCEPTED:
         return outcome
     deletion = Deletion(now_us, election.voted.voters)
+    if version >= DataFormat.HANDS_AGAIN and election.marks:
+        deletion = deletion._replace(
+            missing_weight=election.missing_weight, disputed_marks=election.disputed_marks
+        )
     if holds(election, SealedBox):  # its outcome is a file, which the nodes keep
         deletion = deletion._replace(unopened=kept.unopened, copies=kept.copies)
         if version >= DataFormat.SEALED_V4:

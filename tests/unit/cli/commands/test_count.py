@@ -101,7 +101,10 @@ def test_a_tie_is_reported_with_what_broke_it(terminal: Terminal) -> None:
     assert {out.partition(tied)[2] for out in lots} == {"Alder.\n", "Birch.\n"}
     standing, _ = terminal.run("count", tie, "--method", "irv", "--ties", "none")
     assert standing.startswith("Tie: nobody is elected\n")
-    assert standing.endswith("who is elected: Alder and Birch. It stands.\n")
+    assert standing.endswith(
+        "Alder and Birch are tied in round 2, and the rules do not break the tie. "
+        "None of them is elected.\n"
+    )
 
 
 def test_of_many_files_it_is_reported_which_were_decided_by_chance(terminal: Terminal) -> None:

@@ -26,7 +26,8 @@ def test_the_report_and_the_trustees_get_the_corrections():
     assert AuditedRecord.read(record.files, record.definition).corrections == report.corrections
     text = " ".join(as_text(report).split())
     assert "voters added 2, codes replaced 1, ballots disputed 1." in text
-    assert "Their total weight is 3. The closest decision was by" in text
+    assert "Their total weight is 3." in text
+    assert "Disputed ballots are in the count, and could have changed the outcome" in text
     assert NOTICE in text
     assert "11 were entitled to vote, and 9 voted" in text
 

@@ -9,6 +9,7 @@
  * on those before it, so the audit ends with the first part that has a finding.
  */
 
+import { assess } from "../counting/doubts.js";
 import { layerName, writeArchive } from "../formats/archive.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
@@ -54,10 +55,11 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
  * `meeting`: the fingerprint of the vote's meeting, or "". `reached`: as in a `Verdict`.
  * `results`: see `recount`; null unless the record has a published outcome and no findings.
  * `unopened`: the ballots that a trustee lists as not opening. `invalid`: those that opened, to no vote or to a copy.
- * `withheld`: the ballots that stay sealed.
+ * `assessments`: what the `doubts` mean for each result.
  *
  * @typedef {{definition: Definition, reached: string, findings: import("./reader.js").Finding[],
- *   ballots: number, unopened: number, invalid: number, closedEarly: Date | null, meeting: string, withheld: import("../counting/count.js").Headcount,
+ *   ballots: number, unopened: number, invalid: number, closedEarly: Date | null, meeting: string, doubts: import("../counting/doubts.js").Doubts,
+ *   assessments: import("../counting/doubts.js").Assessment[], castingVotes: string[],
  *   corrections: Corrections | null, paper: Audited["paper"], results: Awaited<ReturnType<typeof recount>> | null}} Report
  */
 
@@ -96,7 +98,8 @@ export async function auditElection(record, progress = () => {}) {
 export async function verifyElection(record, progress) {
   const { audited, ...report } = await auditElection(record, progress);
   const { definition } = report;
-  const { rows = [], weights = [] } = audited?.board ?? {};
+  const { rows = [] } = audited?.board ?? {};
+  const doubts = doubtsOf(audited);
   const accounts = (audited?.lists ?? []).flat().flatMap(({ account }) => account ?? []);
   return {
     ...report,
@@ -105,9 +108,26 @@ export async function verifyElection(record, progress) {
     invalid: accounts.reduce((sum, { surplus }) => sum + surplus, audited?.outcome?.invalid.length ?? 0),
     corrections: audited?.corrections ?? null,
     paper: audited?.paper ?? null,
-    withheld: headcount(rows.filter(({ weight }) => !weights.includes(weight))),
+    doubts,
+    assessments: await Promise.all((report.results ?? []).map((result, at) => assess(definition.questions[at], result, doubts))),
+    castingVotes: [...(audited?.history.castingVotes.keys() ?? [])],
     closedEarly: audited?.history.isClosedEarly ? new Date(audited.history.ends / 1000) : null,
     meeting: definition.meeting ? formatFingerprint(await charterHash(charterOf(definition))) : "",
+  };
+}
+
+/** @param {Audited | null} audited @returns {import("../counting/doubts.js").Doubts} */
+function doubtsOf(audited) {
+  const { rows = [], weights = [] } = audited?.board ?? {};
+  const [marks, disputed] = audited?.board ? [audited.history.marks, [...audited.history.disputed]] : [new Set(), []];
+  const voted = new Set(rows.map(({ number }) => number));
+  const entries = (/** @type {number[]} */ numbers) => headcount(numbers.flatMap((number) => audited?.electorate.get(number) ?? []));
+  return {
+    withheld: headcount(rows.filter(({ weight }) => !weights.includes(weight))),
+    papers: entries([...marks].filter((number) => !voted.has(number))),
+    isPaperDone: audited?.history.papers !== null,
+    disputed: entries(disputed),
+    disputedMarks: BigInt(disputed.filter((number) => marks.has(number)).length),
   };
 }
 

@@ -4,7 +4,7 @@
 import { fetchDefinition } from "../api/election.js";
 import { Unavailable, download } from "../api/http.js";
 import { runInWorker } from "../audit/worker_client.js";
-import { couldChange, winnersOf } from "../counting/withheld.js";
+import { winnersOf } from "../counting/margins.js";
 import { CodedError } from "../errors.js";
 import { choiceName } from "../form/rules.js";
 import { toBase64 } from "../formats/bytes.js";
@@ -42,7 +42,7 @@ export function showVerification(e, readToken) {
       /** @type {Report} */
       const report = await runInWorker({ task: "election", record: await download("/sealed/record", { e }) }, progress);
       if (toBase64(report.definition.e) !== e) throw new CodedError("record-other");
-      await showReport(report);
+      showReport(report);
     } catch (error) {
       if (error instanceof Unavailable && error.status === 404) throw new VoterError("verify.unknown");
       if (!(error instanceof Unavailable && error.isGone)) throw error;
@@ -56,9 +56,9 @@ export function showVerification(e, readToken) {
 }
 
 /** @param {Report} report */
-async function showReport(report) {
-  const { ballots, closedEarly, corrections, definition, findings, meeting, paper, reached, results, withheld } = report;
-  const sections = await Promise.all((results ?? []).map((result, at) => resultSection(definition, definition.questions[at], result, withheld)));
+function showReport(report) {
+  const { ballots, closedEarly, corrections, definition, doubts, findings, meeting, paper, reached, results } = report;
+  const sections = (results ?? []).map((result, at) => resultSection(report, result, at));
   const isSound = !findings.length;
   const passed = (/** @type {string} */ key, values = {}) =>
     make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(keyFor(definition, key), values));
@@ -68,7 +68,7 @@ async function showReport(report) {
     meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
     hint(meeting ? "verify.compare-meeting" : "verify.compare"),
     isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
-    isSound && corrections && correctionLines(definition, corrections),
+    isSound && corrections && correctionLines(definition, corrections, Number(doubts.disputedMarks)),
     isSound && paper && paperLines(paper),
     !isSound && findingsBox(definition, findings),
     isSound && results && reached !== "annulled" && [
@@ -117,13 +117,14 @@ const paperLines = ({ ballots, lateMarks, marks, missing }) =>
  *
  * @param {Report["definition"]} definition
  * @param {NonNullable<Report["corrections"]>} corrections
+ * @param {number} marks how many of the disputes are about paper marks
  */
-function correctionLines(definition, { added, rekeyed, disputed, disputedWeight, notices }) {
+function correctionLines(definition, { added, rekeyed, disputed, disputedWeight, notices }, marks) {
   const weight = () => (definition.weight_unit && needsWeights(definition.questions) ? share(definition, disputedWeight) : disputedWeight);
   return listOf("verify.corrections", [
-    added && localized("verify.added", { count: added }),
+    added && [localized("verify.added", { count: added }), " ", localized("verify.added-when")],
     rekeyed && localized("verify.rekeyed", { count: rekeyed }),
-    disputed && live(() => translate("verify.disputed", { count: disputed, weight: weight() })),
+    disputed && live(() => translate(marks ? "verify.disputed-marks" : "verify.disputed", { count: disputed, marks, weight: weight() })),
     ...notices.map(({ at, text }) => localized("verify.notice", { when: new Date(at / 1000), text })),
   ]);
 }
@@ -158,17 +159,16 @@ function findingsBox(definition, findings) {
 /**
  * Return a question's recounted result, to compare with the result page.
  *
- * @param {Report["definition"]} definition
- * @param {import("../formats/questions.js").Question} question
+ * @param {Report} report
  * @param {Record<string, any>} result
- * @param {Report["withheld"]} withheld
+ * @param {number} at the question's place
  */
-async function resultSection(definition, question, result, withheld) {
-  const { counts = [], heads, seats } = result;
+function resultSection({ assessments, castingVotes, definition, doubts }, result, at) {
+  const [question, assessment] = [definition.questions[at], assessments[at]];
+  const [{ counts = [], heads, seats }, { undecided }] = [result, assessment];
   const unit = question.weighted === false ? {} : definition;
-  const votes = question.weighted === false ? withheld.voters : withheld.weight;
-  const isUndecided = await couldChange(question, result, votes, withheld.voters);
-  const winners = isUndecided ? [] : winnersOf(question, result);
+  const votes = question.weighted === false ? doubts.withheld.voters : doubts.withheld.weight;
+  const winners = undecided ? [] : winnersOf(question, result);
   const rows = question.choices.map((_, choice) =>
     make(
       "tr",
@@ -189,11 +189,30 @@ async function resultSection(definition, question, result, withheld) {
     "section",
     { class: "answer" },
     verbatim("h2", question.text),
-    isUndecided ? headline(() => _("No decision: withheld ballots could change the outcome.")) : decisionLines(result),
+    undecided === "withheld" && headline(() => _("No decision: withheld ballots could change the outcome.")),
+    undecided === "uncounted" && headline(() => _("No decision: uncounted paper ballots could change the outcome.")),
+    undecided ? castingVotes.includes(question.id) && paragraph("verify.casting-vote-void") : decisionLines(result),
     votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay unopened.", share(unit, votes)))),
+    doubts.papers.voters > 0n && make("p", {}, live(() => paperSentences(doubts, assessment).join(" "))),
+    doubts.disputed.voters > 0n && make("p", {}, live(() => disputeSentence(assessment))),
     counts.length > 0 && ["irv", "meek", "scottish-stv"].includes(question.method) && hint("verify.first"),
     make("table", {}, Boolean(heads) && make("tr", {}, make("td"), measures.map((key) => make("th", { class: "figure", scope: "col" }, localized(key)))), rows),
   );
+}
+
+/** @param {Report["doubts"]} doubts @param {Report["assessments"][number]} assessment */
+function paperSentences({ isPaperDone, papers }, assessment) {
+  const marks = String(papers.voters);
+  const said = isPaperDone ? _("Papers that the tellers report as missing: {}.", marks) : _("Paper ballots not counted by the deadline: {}.", marks);
+  if (assessment.undecided) return [said];
+  if (assessment.papers === null) return [said, _("The totals do not show whether they could have changed the outcome.")];
+  return [said, assessment.papers ? _("They could have changed the outcome, but the result stands.") : _("They could not have changed the outcome.")];
+}
+
+/** @param {Report["assessments"][number]} assessment */
+function disputeSentence({ disputed }) {
+  if (disputed === null) return _("The totals do not show whether the disputed votes changed the outcome.");
+  return disputed ? _("The disputed votes could have changed the outcome.") : _("The disputed votes could not have changed the outcome.");
 }
 
 /** @param {() => string} words */

@@ -107,15 +107,15 @@ async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
 async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
     """Return the undecided questions. The officer chooses again what happens to rare weights."""
     first = await read_status(ctx, name)
-    if first.sealed is None or first.publication is None or not first.publication.undecided:
+    if first.publication is None or not first.publication.undecided:
         return await _fields_of_election(ctx, name)
     definition = replace(
         first.details.definition,
-        title=ctx.gettext("Repeat: %(title)s") % {"title": name},
+        title=ctx.gettext("Repeat: %(title)s") % {"title": first.publication.title},
         questions=questions_to_repeat(first.publication),
     )
     statements = await long_statements(ctx, definition)
-    terms = sealed_terms(first.sealed.definition)
+    terms = sealed_terms(first.sealed.definition) if first.sealed else None
     return {**fields_of(name, definition, ctx.zone, terms, statements), "small": [""]}
 
 

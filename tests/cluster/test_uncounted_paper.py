@@ -1,0 +1,102 @@
+"""Results after the deadline for paper has passed, or with a mistaken mark, on a real node."""
+
+import pytest
+
+from quorate_client import ActionOutcome, Client
+from quorate_office.publishing import find_publication
+from support import paper_club as club
+from support.cli_user import Desk
+from support.cluster import LocalCluster, eventually
+from support.electorates import HELD, PLAIN
+from support.pages.scriptless_officer import officer_at_desk
+from support.paper_club import ADA, BEN, CYN, DEE, ELI, FAY, HERE
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+NO_DECISION = "No decision: uncounted paper ballots could change the outcome."
+WEIGHTED = f"{PLAIN}\nweighted = true"
+
+
+@pytest.fixture(scope="module")
+def client(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("uncounted")
+    with LocalCluster(folder / "cluster", nodes=1), pytest.MonkeyPatch.context() as patch:
+        patch.chdir(folder)
+        patch.setenv("XDG_STATE_HOME", str(folder / "state"))
+        club.import_club()
+        with Client(folder / "cluster") as connected:
+            yield connected
+
+
+@pytest.fixture
+def officer(capsys, client):  # noqa: ARG001 - it changes the folder
+    return Desk(capsys)
+
+
+def miss_deadline(client, name, votes, marked, kind=WEIGHTED):
+    club.announce(client, name, club.MOTION + "casting_vote = true", kind, paper='"1s"')
+    for login, choice in votes.items():
+        assert club.vote_online(client, name, login, [[choice]])
+    club.mark_and_close(client, name, *marked)
+    eventually(lambda: not client.get_election(name).paper.awaited, "the deadline")
+
+
+def test_uncounted_papers_leave_no_decision_by_their_weight_also_after_deletion(client, officer):
+    for name, marked in (("heavy", FAY), ("light", CYN)):
+        miss_deadline(client, name, {ADA: 0, BEN: 0}, [marked])
+        club.result_of(client, name)
+    light = "Paper ballots not counted by the deadline: 1. Their weight is 2. They could not have"
+    assert light in " ".join(officer.type("election", "result", "light").split())
+    assert NO_DECISION in officer.type("election", "result", "heavy")
+    assert officer.ask("election", "result", "heavy")["undecided"] == ["roof"]
+    assert [client.get_undecided(each) for each in ("heavy", "light")] == [["roof"], []]
+    with officer_at_desk(HERE.absolute()) as her:
+        for page in ("result", "certificate", "result.csv", "election"):
+            text = her.browser.get(f"/{page}?name=heavy").text
+            assert NO_DECISION in text, page
+            assert "Adopted" not in text, page
+        her.open("/election?name=heavy")
+        her.follow("Repeat this vote")
+        assert 'value="Repeat: heavy"' in her.browser.get("/draft/new?copy=heavy&repeat=1").text
+    for name in ("heavy", "light"):
+        before = find_publication(client, name).results
+        assert client.delete_election(name)
+        assert find_publication(client, name).results == before
+
+
+def test_a_tie_beside_uncounted_papers_takes_no_casting_vote(client):
+    miss_deadline(client, "tie", {ADA: 0, BEN: 1}, [CYN])
+    club.result_of(client, "tie")
+    assert client.give_casting_vote("tie", "roof", yes=True).outcome == ActionOutcome.NOT_TIED
+    assert client.delete_election("tie")
+
+
+def test_a_secret_ballot_and_its_audit_agree_on_uncounted_papers(client, officer):
+    kind = f"{HELD}\nweighted = false"
+    miss_deadline(client, "secret", {ADA: 0, BEN: 0, CYN: 1, DEE: 1, ELI: 2}, [FAY], kind)
+    eventually(lambda: client.get_sealed_election("secret").stage.name == "OPENING", "the board")
+    assert "uncounted paper ballots could change" in officer.type(
+        "election", "open", "secret", "--yes"
+    )
+    assert NO_DECISION in officer.type("election", "result", "secret")
+    assert client.give_casting_vote("secret", "roof", yes=True).outcome == ActionOutcome.NOT_TIED
+    fingerprint = client.get_sealed_election("secret").fingerprint
+    officer.type("record", "fetch", "secret", "--output", "secret.qrecord")
+    audited = officer.ask("audit", "secret.qrecord", "--fingerprint", fingerprint)
+    assert (audited["undecided"], audited["uncounted"]) == (["roof"], 1)
+
+
+def test_a_mistaken_mark_is_certified_as_one_also_after_deletion(client, officer):
+    club.announce(client, "mistake")
+    club.mark_and_close(client, "mistake", ADA, BEN)
+    officer.type("election", "dispute", "mistake", BEN, "--yes")
+    tellers = ("--teller", "Tia", "--teller", "Tom")
+    officer.type("paper", "enter", "mistake", "--total=Yes=1", "--missing=1", *tellers, "--yes")
+    club.result_of(client, "mistake")
+    for _ in range(2):
+        said = " ".join(officer.type("election", "result", "mistake").split())
+        assert "Adopted: 1 yes, 0 no." in said
+        assert "missing: 1. They could have changed the outcome, but the result stands." in said
+        assert "1 paper mark is disputed" in said
+        assert "somebody else" not in said
+        client.delete_election("mistake")

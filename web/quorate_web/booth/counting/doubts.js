@@ -1,0 +1,64 @@
+// @ts-check
+/**
+ * Whether withheld, uncounted, missing or disputed ballots could change a question's outcome, as in
+ * `quorate_counting.doubts`. A test compares the two.
+ */
+
+import { couldAddUp, couldTurn } from "./margins.js";
+
+/** @typedef {import("../formats/questions.js").Question} Question */
+/** @typedef {import("./count.js").Headcount} Headcount */
+/** @typedef {import("./margins.js").Result} Result */
+/**
+ * `papers`: the marks without a ballot. `disputedMarks`: how many of the disputes are about marks.
+ *
+ * @typedef {{withheld: Headcount, papers: Headcount, isPaperDone: boolean, disputed: Headcount, disputedMarks: bigint}} Doubts
+ */
+/**
+ * `undecided`: the ballots that leave the question without a decision. `papers` and `disputed`: whether
+ * those could have changed the outcome, or null if the totals do not tell.
+ *
+ * @typedef {{undecided: "" | "withheld" | "uncounted", papers: boolean | null, disputed: boolean | null}} Assessment
+ */
+
+/** @param {bigint} a @param {bigint} b */
+const smaller = (a, b) => (a < b ? a : b);
+
+/**
+ * Return what an election's doubts mean for one question.
+ *
+ * @param {Question} question
+ * @param {Result} result
+ * @param {Doubts} doubts
+ * @returns {Promise<Assessment>}
+ */
+export async function assess(question, result, { disputed, disputedMarks, isPaperDone, papers, withheld }) {
+  const votesOf = (/** @type {Headcount} */ { voters, weight }) => (question.weighted === false ? voters : weight);
+  const heads = smaller(BigInt(result.heads?.void ?? 0), withheld.voters);
+  const nobody = { voters: 0n, weight: 0n };
+  const couldChange = (/** @type {Headcount} */ absent) =>
+    couldAddUp(question, result, { void: votesOf(withheld), absent: votesOf(absent) }, { void: heads, absent: absent.voters });
+  const hasQuorumWith = (/** @type {Headcount} */ { voters, weight }) =>
+    [[result.quorum.heads, voters], [result.quorum.weight, weight]].every(([check, more]) => !check || BigInt(check.voted) + more >= BigInt(check.needed));
+  const [lacksQuorum, countsBallots] = [result.decision === "no-quorum", Boolean(question.quorum && !question.quorum.counts)];
+
+  /** @type {Assessment} */
+  const found = { undecided: "", papers: false, disputed: false };
+  if (withheld.voters && !lacksQuorum && (!["motion", "plurality"].includes(question.method) || (await couldChange(nobody)))) {
+    [found.undecided, found.papers] = ["withheld", null];
+  } else if (papers.voters) {
+    found.papers = lacksQuorum ? countsBallots && hasQuorumWith(papers) : await couldChange(papers);
+    if (!isPaperDone && found.papers !== false) [found.undecided, found.papers] = ["uncounted", true];
+  }
+
+  if (!disputed.voters) return found;
+  if (lacksQuorum && !found.undecided) {
+    const kept = { voters: smaller(papers.voters, disputedMarks), weight: smaller(papers.weight, disputed.weight) };
+    return { ...found, disputed: countsBallots && disputedMarks > 0n && hasQuorumWith(kept) };
+  }
+  if (countsBallots && !lacksQuorum && !hasQuorumWith({ voters: -disputed.voters, weight: -disputed.weight })) return { ...found, disputed: true };
+  if (found.undecided) return { ...found, disputed: null };
+  const uncounted = isPaperDone ? nobody : papers;
+  const votes = votesOf(disputed) + votesOf(withheld) + votesOf(uncounted);
+  return { ...found, disputed: couldTurn(question, result, votes, disputed.voters + heads + uncounted.voters) };
+}
