@@ -4,6 +4,7 @@ import ssl
 from contextlib import suppress
 from datetime import UTC, datetime
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from typing import cast
 from urllib.parse import urlsplit
 
 from cryptography import x509
@@ -56,7 +57,7 @@ def site_validity(site: str) -> Validity | None:
     try:
         with deadline(connection, TIMEOUT_S):
             connection.connect()
-            shown = connection.sock.getpeercert(binary_form=True)
+            shown = cast(ssl.SSLSocket, connection.sock).getpeercert(binary_form=True)
         found = x509.load_der_x509_certificate(shown or b"")
     except (OSError, ValueError):
         return None
