@@ -185,7 +185,7 @@ def test_the_minutes_say_who_ran_the_meeting_and_how_each_vote_was_taken(owners)
     minutes = owners.minutes()
     for words in (
         "Chair of the meeting Ada Abel Taker of the minutes Max Manager Tellers Tim Tell, Tia Tell",
-        "Members 11 (1000.00 shares) Attended in person 9 Gave a proxy 2 Guests with a proxy Gus",
+        "Members 11 (1000.00 shares) Attended in person 9 Only by proxy 2 Guests with a proxy Gus",
         "The meeting was duly called on 1 March.",
         "The chair's note: Mr Dunn asks to record that he finds the &lt;lift&gt; too dear.",
         "Adopted: 900.00 yes, 80.00 no by shares.",

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
-from quorate_office.meetings.minutes_notes import forget_note
+from quorate_office.meetings.minutes_notes import forget_note, keep_wording
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.weighting import keep_rule
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
@@ -30,6 +30,7 @@ def add_vote(  # noqa: PLR0913 - a vote and its place
 
 def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     client: Client,
+    folder: Path,
     meeting: Meeting,
     vote: MeetingVote,
     draft: VoteDraft,
@@ -40,13 +41,14 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     """Change or move a vote that has not opened, unless somebody has changed it meanwhile.
 
     `seen` is the hexadecimal digest of the draft that the officer began with, if that was earlier.
-    A repeat with it changes nothing.
+    A repeat with it changes nothing. `folder` keeps the former wording for the minutes.
     """
     if seen is not None and vote.draft == draft and not position:
         return VoteResult(ActionOutcome.DONE, name=vote.name)
     position, old = min(position, MAX_MEETING_VOTES), vote.draft.digest
     if seen not in {None, old.hex()} and old != draft.digest:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
+    keep_wording(client, folder, meeting, vote, draft)
     put = client.put_vote(meeting.name, draft, name=vote.name, replaces=old, position=position)
     require(put)
     keep_rule(client, meeting)

@@ -3,6 +3,7 @@
 The cluster knows members by their number on the roll. This module adds their names.
 """
 
+import math
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
@@ -73,6 +74,21 @@ def attendees(
         Attendee(each, tuple(stays[number]), tuple(proxies[number]))
         for number, each in known.items()
         if each.group in terms.groups or stays[number] or proxies[number]
+    ]
+
+
+def only_represented(attendance: Sequence[Attendee]) -> list[Attendee]:
+    """Return the members who never came, and whose proxy stood while its holder was present."""
+    stays = {each.member.number: each.stays for each in attendance}
+    return [
+        each
+        for each in attendance
+        if not each.stays
+        if any(
+            max(given_us, arrived_us) < min(ended_us or math.inf, left_us or math.inf)
+            for holder, given_us, ended_us in each.proxies
+            for arrived_us, left_us in stays.get(holder.number, ())
+        )
     ]
 
 

@@ -25,6 +25,7 @@ from quorate_office.meetings import weighting
 from quorate_office.meetings.changes import change_meeting, with_access_of, with_paper
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.minutes_notes import keep_wording
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -242,6 +243,9 @@ def save_meeting(
             _refuse_differences(known, terms, drafts)
         elif terms.weighted != known.terms.weighted:
             drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
+        folder = Path() if letters is None else letters.path.parent
+        for each in known.votes:
+            keep_wording(client, folder, known, each, drafts.get(each.name, each.draft))
     with creating(letters, terms) if known is None else nullcontext():
         changed = change_meeting(client, name, known, terms, drafts)
     warnings = [f"{each}: {warning}" for each, found in changed.items() for warning in found]

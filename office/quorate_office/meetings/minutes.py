@@ -25,8 +25,9 @@ from quorate_counting.answers import Answer
 from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.meetings.attendance import Attendee, attendees, by_name, unnamed_member
+from quorate_office.meetings.exclusions import lost_proxies
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.meetings.minutes_notes import read_notes
+from quorate_office.meetings.minutes_notes import earlier_field, read_notes, wording_of
 from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.publishing import find_publication
@@ -34,9 +35,10 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.electorate import GUEST
-from quorate_proto.signing.encoding import from_json, to_base64, to_json
+from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, parse_change
 from quorate_record.meetings import guest_name
+from quorate_record.offline_votes import Hands
 
 
 class NamedBallot(NamedTuple):
@@ -58,6 +60,8 @@ class VoteRecord(NamedTuple):
     """One vote. `number` is its place from 1, and `excluded` has the members' names.
 
     `roll_call` has everybody who was entitled, by name. `tellers` counted its paper ballots.
+    `lost_proxies` pairs each member who had no vote with the excluded holder of their proxy.
+    `earlier` has its former wordings, and `annulled_hands` the totals that were annulled.
     """
 
     number: int
@@ -67,6 +71,9 @@ class VoteRecord(NamedTuple):
     annulled_because: str = ""
     roll_call: Sequence[NamedBallot] = ()
     tellers: Sequence[str] = ()
+    lost_proxies: Sequence[tuple[str, str]] = ()
+    earlier: Sequence[str] = ()
+    annulled_hands: Hands | None = None
 
 
 class Corrections(NamedTuple):
@@ -156,6 +163,7 @@ def read_minutes(
     log = client.read_audit_log()
     officers, corrections = named_officers(client, meeting, log), _corrections(client, meeting, log)
     notes = read_notes(client, folder, meeting)
+    votes = [_with_history(client, meeting, each, names, notes, log) for each in votes]
     return Minutes(meeting, attendance, votes, officers, corrections, notes)
 
 
@@ -216,6 +224,33 @@ def _record(
         return record._replace(publication=find_publication(client, vote.name, language=language))
     if vote.state == VoteState.ANNULLED:
         return record._replace(annulled_because=client.get_election(vote.name).annulled_because)
+    return record
+
+
+def _with_history(  # noqa: PLR0913, PLR0917 - a vote, and the minutes' sources
+    client: Client,
+    meeting: Meeting,
+    record: VoteRecord,
+    names: Mapping[int, str],
+    notes: Mapping[str, str],
+    log: AuditLog,
+) -> VoteRecord:
+    """Add a vote's earlier wordings, its lost proxies, and the totals of annulled hands."""
+    vote, own = record.vote, (to_base64(meeting.terms.meeting_id), record.vote.name)
+    lines = notes.get(earlier_field(vote.name), "").splitlines()
+    record = record._replace(earlier=[it for it in lines if it and it != wording_of(vote.draft)])
+    if vote.deleted or not (vote.presence and vote.opened_us):
+        return record
+    if vote.draft.excluded:
+        lost = lost_proxies(
+            client.get_entitled(meeting.name, vote.name).proxies, vote.draft.excluded
+        )
+        pairs = [(names.get(a, str(a)), names.get(b, str(b))) for a, b, _ in lost]
+        record = record._replace(lost_proxies=sorted(pairs))
+    for row in log.actions if vote.hands_us and vote.state == VoteState.ANNULLED else ():
+        if row.what == "meeting-hands" and (row.object["meeting"], row.object["vote"]) == own:
+            hands = FieldReader(dict(row.object)).inner("hands", Hands.read)
+            record = record._replace(annulled_hands=hands)
     return record
 
 

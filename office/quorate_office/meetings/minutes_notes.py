@@ -1,13 +1,14 @@
-"""What officers add to a meeting's minutes: their names, and the chair's notes.
+"""What officers add to a meeting's minutes: their names, the chair's notes, earlier wordings.
 
 Each text is a row of the store, so shared desks have it, and two officers can edit different ones.
 The rows go with the meeting's attendance; see `participants`.
 """
 
+import logging
 from collections.abc import Mapping
 from pathlib import Path
 
-from quorate_client import Client, Meeting
+from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteDraft
 from quorate_client.errors import local_error
 from quorate_counting.display import visible
 from quorate_office.meetings.participants import meeting_row
@@ -16,6 +17,8 @@ from quorate_office.store.database import STORE_FILE, Store
 CHAIR, SECRETARY, TELLERS, GENERAL = "chair", "secretary", "tellers", "note"
 _MAX_LENGTHS = {CHAIR: 200, SECRETARY: 200, TELLERS: 1000, GENERAL: 10_000}
 MAX_VOTE_NOTE_LENGTH = 2000
+_MAX_EARLIER_LENGTH = 20_000
+log = logging.getLogger(__name__)
 
 
 def vote_field(vote: str) -> str:
@@ -23,9 +26,38 @@ def vote_field(vote: str) -> str:
     return f"note-{vote}"
 
 
+def earlier_field(vote: str) -> str:
+    """Return the field that has a vote's earlier wordings, one on each line, the first first."""
+    return f"earlier-{vote}"
+
+
+def wording_of(draft: VoteDraft) -> str:
+    """Return what a vote asks, on one line."""
+    parts = [draft.description, *(it for q in draft.questions for it in (q.text, q.description))]
+    return visible(" ".join(" ".join(parts).split()))
+
+
+def keep_wording(
+    client: Client, folder: Path, meeting: Meeting, vote: MeetingVote, new: VoteDraft
+) -> None:
+    """Store the wording that `new` is about to replace, since the cluster keeps only its hash."""
+    if (old := wording_of(vote.draft)) == wording_of(new) or vote.opened_us:
+        return
+    field = earlier_field(vote.name)
+    try:
+        lines = dict.fromkeys(
+            [*read_notes(client, folder, meeting).get(field, "").splitlines(), old]
+        )
+        save_notes(client, folder, meeting, {field: "\n".join(lines)[:_MAX_EARLIER_LENGTH]})
+    except LocalError as error:  # the meeting must go on
+        log.warning("the minutes will lack the earlier wording of %s: %s", vote.name, error)
+
+
 def max_lengths(meeting: Meeting) -> dict[str, int]:
     """Return a meeting's fields, each with its limit in characters."""
-    return _MAX_LENGTHS | {vote_field(vote.name): MAX_VOTE_NOTE_LENGTH for vote in meeting.votes}
+    notes = {vote_field(vote.name): MAX_VOTE_NOTE_LENGTH for vote in meeting.votes}
+    earlier = {earlier_field(vote.name): _MAX_EARLIER_LENGTH for vote in meeting.votes}
+    return _MAX_LENGTHS | notes | earlier
 
 
 def tidy_note(field: str, text: str) -> str:
@@ -70,9 +102,12 @@ def save_notes(client: Client, folder: Path, meeting: Meeting, changed: Mapping[
 
 
 def forget_note(client: Client, folder: Path, meeting: Meeting, vote: str) -> None:
-    """Remove the note on a vote that is about to be deleted, so that no later vote inherits it."""
-    if vote_field(vote) in read_notes(client, folder, meeting):
-        save_notes(client, folder, meeting, {vote_field(vote): ""})
+    """Remove the texts on a vote that is about to be deleted, so that no later vote has them."""
+    if fields := read_notes(client, folder, meeting).keys() & {
+        vote_field(vote),
+        earlier_field(vote),
+    }:
+        save_notes(client, folder, meeting, dict.fromkeys(fields, ""))
 
 
 def check_note(meeting: Meeting, field: str, text: str) -> None:

@@ -19,10 +19,15 @@ from quorate_counting.result import Result
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
+from quorate_office.meetings.attendance import only_represented
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import Minutes, VoteRecord, distinct_names
 from quorate_office.meetings.minutes_notes import vote_field
-from quorate_office.meetings.minutes_votes import describe_taking, roll_call_lines
+from quorate_office.meetings.minutes_votes import (
+    describe_annulled_hands,
+    describe_taking,
+    roll_call_lines,
+)
 from quorate_office.meetings.weighting import describe_weighting
 
 
@@ -68,7 +73,8 @@ def write_minutes(
 
     def taking(record: VoteRecord) -> list[str]:
         before = minutes.votes[record.number - 2] if record.number > 1 else None
-        return list(describe_taking(record, before, clock, gettext))
+        totals = describe_annulled_hands(record, weight, gettext)
+        return [*describe_taking(record, before, clock, gettext), *totals]
 
     labels = (
         gettext("Codes replaced: {}."),
@@ -108,6 +114,7 @@ def write_minutes(
         notes=minutes.notes,
         number=wording.number,
         officers=minutes.officers,
+        only_represented=only_represented(minutes.attendance),
         organisation=organisation.strip(),
         quorum=describe_quorum(quorum, gettext=gettext, weight_unit=unit) if quorum else (),
         represented=[each for each in listed if each.proxies],

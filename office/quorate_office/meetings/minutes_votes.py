@@ -47,6 +47,25 @@ def describe_taking(
         yield gettext("The names were deleted with the ballots.")
 
 
+def describe_annulled_hands(
+    record: VoteRecord, weight: Callable[[int], str], gettext: Translate
+) -> Iterator[str]:
+    """Yield the totals that were entered for a show of hands, if it was annulled."""
+    if (hands := record.annulled_hands) is None:
+        return
+    labels = (
+        *map(isolated, display_names(record.vote.draft.questions[0], gettext)),
+        gettext("Blank"),
+    )
+    for sentence, totals, show in (
+        (gettext("The annulled totals by weight: {}."), hands.weights, weight),
+        (gettext("The annulled totals by heads: {}."), hands.heads, str),
+    ):
+        shown = totals if any(totals[-1:]) else totals[:-1]
+        if figures := [f"{label} {show(n)}" for label, n in zip(labels, shown, strict=False)]:
+            yield sentence.format(", ".join(figures))
+
+
 def roll_call_lines(record: VoteRecord, at: int, gettext: Translate) -> list[tuple[str, list[str]]]:
     """Return each answer that was given to the question at this index, with who gave it."""
     question = record.vote.draft.questions[at]

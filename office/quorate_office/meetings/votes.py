@@ -31,6 +31,7 @@ from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
 from quorate_office.elections.runoff import require_runoff
 from quorate_office.lan import require_https
+from quorate_office.meetings import exclusions
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.guards import (
     lacks_quorum,
@@ -158,6 +159,7 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     seen: str | None = None,
     *,
     letters: CodeList | None = None,
+    review: exclusions.Review | None = None,
 ) -> Opening:
     """Open a vote, by default the next, unless it is open. Raises MeetingRefused and LocalError.
 
@@ -174,6 +176,8 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
         if vote.draft.secret:
             require_https(folder, found.terms.groups)
         follow_members(client, letters, found)
+        if review and (lost := exclusions.warnings(client, letters, found, vote.draft.excluded)):
+            review(lost)
         _open(client, folder, found, vote)
     elif vote.state == VoteState.OPENING:
         definition = client.get_sealed_election(vote.name, e=vote.sealed).definition
@@ -245,6 +249,7 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     gettext: Translate = untranslated,
     *,
     letters: CodeList | None = None,
+    review: exclusions.Review | None = None,
 ) -> Opening:
     """Put a vote's run-off after it, and open that. Raises LocalError and MeetingRefused."""
     found = client.get_meeting(meeting)
@@ -263,7 +268,7 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     title = gettext("Run-off: %(title)s") % {"title": title_for(first.draft.title)}
     draft = replace(first.draft, title=title, questions=questions)
     name = add_after(client, found, first, runoff_name(first.name), draft)
-    return open_vote(client, folder, meeting, name, letters=letters)
+    return open_vote(client, folder, meeting, name, letters=letters, review=review)
 
 
 def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
@@ -275,6 +280,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     *,
     count_every_ballot: bool = False,
     letters: CodeList | None = None,
+    review: exclusions.Review | None = None,
 ) -> Opening:
     """Put a copy of a vote after it, and open that. The first vote keeps its result.
 
@@ -287,7 +293,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True)
     name = add_after(client, found, first, repeat_name(first.name), draft)
-    return open_vote(client, folder, meeting, name, letters=letters)
+    return open_vote(client, folder, meeting, name, letters=letters, review=review)
 
 
 def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.commands.meeting.chair import readable_codes
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import action_id, interrupt_hint, print_warnings
 from quorate_cli.options.common import RequestIdOption, Settings, check_names, with_settings
@@ -15,13 +16,14 @@ from quorate_cli.options.meeting import (
     MeetingArgument,
     VoteArgument,
     find_members,
+    officer_folder,
 )
 from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, VoteResult
 from quorate_counting import Question, QuestionError
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
-from quorate_office.meetings import agenda, weighting
+from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.votes import draft_of, find_vote, title_for
 from quorate_record.meetings import VoteDraft
 
@@ -123,6 +125,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             act_id = action_id(request_id_hex)
             put = agenda.add_vote(client, meeting, draft, position=position or 0, act_id=act_id)
         _report(settings, client, name, put, "added")
+        _name_lost_proxies(client, codes, meeting, draft)
         _advise(settings, meeting, draft, put, is_default=count_every_ballot is None)
 
 
@@ -181,8 +184,10 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
             draft = weighting.weigh(meeting, draft, weighted=weighted)
         if count_every_ballot is not None or not weighting.sorts_by_weight(meeting, vote.draft):
             draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
-        put = agenda.reword_vote(client, meeting, vote, draft, position=position or 0)
+        folder = officer_folder(codes)
+        put = agenda.reword_vote(client, folder, meeting, vote, draft, position=position or 0)
         _report(settings, client, name, put, "changed")
+        _name_lost_proxies(client, codes, meeting, draft)
         is_default = count_every_ballot is None and not weighting.sorts_by_weight(
             meeting, vote.draft
         )
@@ -242,6 +247,13 @@ def _with_rare_weights(
     if answer == "3":
         return weighting.weigh(meeting, draft, weighted=False)
     return replace(draft, count_every_ballot=answer == "1")
+
+
+def _name_lost_proxies(
+    client: Client, codes: Path | None, meeting: Meeting, draft: VoteDraft
+) -> None:
+    letters = readable_codes(codes) if draft.excluded else None
+    console.warn(*exclusions.warnings(client, letters, meeting, draft.excluded).values())
 
 
 def _advise(

@@ -75,12 +75,21 @@ def open_(
     """Open a vote, for those who are present or represented now.
 
     For the registrar. The question appears on their phones. Safe to repeat while the vote is open.
+    It first names any member whose proxy is excluded, and in a terminal it then asks.
 
     Example: quorate meeting open agm
     """
     with settings.client() as client, repeat_hint(settings, name):
         folder, letters = officer_folder(codes), readable_codes(codes)
-        _report(settings, votes.open_vote(client, folder, name, which or "", letters=letters))
+        opening = votes.open_vote(
+            client, folder, name, which or "", letters=letters, review=_review
+        )
+        _report(settings, opening)
+
+
+def _review(lost: Mapping[int, str]) -> None:
+    console.warn(*lost.values())
+    confirm("Open the vote without them?", yes=not in_terminal())
 
 
 def readable_codes(codes: Path | None) -> CodeList | None:
@@ -226,7 +235,12 @@ def runoff(
         _report(
             settings,
             votes.open_runoff(
-                client, officer_folder(codes), name, which, letters=readable_codes(codes)
+                client,
+                officer_folder(codes),
+                name,
+                which,
+                letters=readable_codes(codes),
+                review=_review,
             ),
         )
 
@@ -256,7 +270,14 @@ def repeat(
     with settings.client() as client, repeat_hint(settings, name):
         _report(
             settings,
-            repeat_vote(client, officer_folder(codes), name, which, letters=readable_codes(codes)),
+            repeat_vote(
+                client,
+                officer_folder(codes),
+                name,
+                which,
+                letters=readable_codes(codes),
+                review=_review,
+            ),
         )
 
 

@@ -124,6 +124,9 @@ def _minutes_json(found: Minutes) -> dict[str, object]:
         {
             **vote_json(each.vote),
             "excluded_names": list(each.excluded),
+            "lost_proxies": [{"member": one, "holder": by} for one, by in each.lost_proxies],
+            "earlier_wordings": list(each.earlier),
+            "annulled_hands": each.annulled_hands.as_json() if each.annulled_hands else None,
             "annulled_because": each.annulled_because or None,
             "result": json.loads(write_json(each.publication)) if each.publication else None,
             "note": found.notes.get(notes.vote_field(each.vote.name)),

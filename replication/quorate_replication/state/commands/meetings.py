@@ -70,7 +70,7 @@ def on_meeting(
         meeting = state.meetings.get(action.name)
         if meeting is None or meeting.terms.meeting_id != action.meeting_id:
             return Outcome.MEETING_NOT_FOUND
-        if meeting.stage is Stage.ENDED and not isinstance(action, ShowOfHands):
+        if meeting.stage is Stage.ENDED and not _is_for_hands(state, meeting, action, batch):
             return Outcome.MEETING_ENDED
         if (
             isinstance(action, OpenVote)
@@ -81,6 +81,19 @@ def on_meeting(
         return change(state, meeting, action, act, time_of(state, batch))
 
     return handle
+
+
+def _is_for_hands(state: StateStore, meeting: Meeting, action: object, batch: pb.Batch) -> bool:
+    """Return whether an action enters a show of hands, or adds the one copy of an annulled one."""
+    if not isinstance(action, PutVote) or batch.version < DataFormat.HANDS_AGAIN:
+        return isinstance(action, ShowOfHands)
+    for vote in meeting.votes:
+        if vote.hands_us and action.vote == f"{vote.name}-hands":
+            election = state.elections.get(vote.name)
+            is_annulled = election is not None and bool(election.annulled_because)
+            is_copy = action.draft == _hash(vote.draft) and not action.replaces
+            return is_annulled and is_copy and not meeting.is_attendance_deleted
+    return False
 
 
 def time_of(state: StateStore, batch: pb.Batch) -> int:

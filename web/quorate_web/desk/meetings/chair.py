@@ -22,8 +22,8 @@ from quorate_counting.decision import awaits_casting_vote
 from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
 from quorate_office.lan import lan_url
-from quorate_office.meetings import agenda, chairing, changes, secret, votes
-from quorate_office.meetings.hands import objection_to_hands
+from quorate_office.meetings import agenda, chairing, changes, exclusions, secret, votes
+from quorate_office.meetings.hands import hands_name, objection_to_hands
 from quorate_office.meetings.meeting_key import lacks_backup
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
 from quorate_office.meetings.refusals import require
@@ -40,7 +40,9 @@ from quorate_web.desk.meetings.meeting_request import (
     read_meeting,
     read_names,
     require_confirmed,
+    review_of,
     show,
+    with_members,
 )
 from quorate_web.desk.meetings.secret_count import counts_of
 from quorate_web.desk.meetings.voters import read_missing, read_roll_call
@@ -48,7 +50,7 @@ from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.offer import count_attempts, public_link
 from quorate_web.server.forms import form_value
-from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
 MAX_KEPT_RESULTS = 500
@@ -94,6 +96,19 @@ async def _result(
     return result
 
 
+async def _lost_proxies(ctx: DeskContext, meeting: Meeting) -> dict[str, dict[int, Text]]:
+    """Return, by vote and by their number, who would have no vote if it opened now."""
+    excluding = [vote for vote in meeting.votes if vote.draft.excluded]
+    if not excluding or meeting.state == MeetingState.ENDED:
+        return {}
+    proxies = (await read_meeting(ctx, numbers=True)).proxies
+    lost = {it.name: exclusions.lost_proxies(proxies, it.draft.excluded) for it in excluding}
+    named = await with_members(
+        ctx, meeting, lambda members: {it: exclusions.describe(members, lost[it]) for it in lost}
+    )
+    return {vote: {n: error_text(it) for n, it in own.items()} for vote, own in named.items()}
+
+
 def _fingerprint(meeting: Meeting) -> str:
     return Charter.read(meeting.terms.charter).fingerprint if meeting.terms.charter else ""
 
@@ -117,12 +132,14 @@ async def chair(ctx: DeskContext) -> Response:
         counts=counts_of(ctx.desk).start(meeting),
         describe_error=describe_error,
         current=current and items[current.name],
+        hands_name=hands_name,
         is_invited=is_planned and (await mail_state(ctx, meeting.name)).invited,
         items=list(items.values()),
         lacks_backup=lacks_backup(ctx.desk.folder, meeting.terms),
         names=await read_names(
             ctx, meeting, {n for it in meeting.votes for n in it.draft.excluded}
         ),
+        lost=await _lost_proxies(ctx, meeting),
         missing=await read_missing(ctx, meeting),
         needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
         on_screen=_on_screen(ctx, meeting),
@@ -283,4 +300,5 @@ def _vote_name(ctx: DeskContext) -> str:
 
 async def _on_vote(ctx: DeskContext, step: Callable[..., object]) -> None:
     folder, name, vote = ctx.desk.folder, meeting_name(ctx), _vote_name(ctx)
+    step = partial(step, review=review_of(ctx))
     await ctx.desk.run(lambda client: step(client, folder, name, vote, letters=letters_of(ctx)))

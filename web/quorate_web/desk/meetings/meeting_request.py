@@ -5,7 +5,7 @@ outcome travels there as a notice, which is shown once.
 """
 
 import secrets
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import wraps
 from typing import NamedTuple, TypeVar
@@ -13,6 +13,7 @@ from typing import NamedTuple, TypeVar
 from starlette.responses import Response
 
 from quorate_client import LocalError, Meeting
+from quorate_office.meetings.exclusions import Review
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
@@ -91,6 +92,29 @@ def letters_of(ctx: DeskContext) -> CodeList | None:
     return None
 
 
+class _UnseenProxiesError(LocalError):
+    """The chair has not been shown every member who would lose their vote."""
+
+    def __init__(self, lost: Iterable[str]) -> None:
+        super().__init__("the vote is not open")
+        self.texts = [error_text(each) for each in lost]
+
+
+def review_of(ctx: DeskContext) -> Review:
+    """Return the check that the form's page has named everybody whose proxy is excluded."""
+
+    def review(lost: Mapping[int, str]) -> None:
+        if not set(map(str, lost)) <= set(form_value(ctx.filled, "lost").split()):
+            raise _UnseenProxiesError(lost.values())
+
+    return review
+
+
+def refusal_texts(error: MeetingRefused | LocalError) -> list[Text]:
+    """Like `refusal_text`, for a refusal that may have several reasons."""
+    return error.texts if isinstance(error, _UnseenProxiesError) else [refusal_text(error)]
+
+
 def require_confirmed(ctx: DeskContext) -> None:
     """Raise DeskError unless the confirmation box is ticked."""
     if not confirmed(ctx):
@@ -141,7 +165,7 @@ def meeting_action(path: str) -> Callable[[Action], Endpoint]:
             try:
                 return await action(ctx) or back_to(ctx, path)
             except (MeetingRefused, LocalError) as error:
-                return back_to(ctx, path, "bad", [lazy("That was not done"), refusal_text(error)])
+                return back_to(ctx, path, "bad", [lazy("That was not done"), *refusal_texts(error)])
 
         return desk_page(view)
 

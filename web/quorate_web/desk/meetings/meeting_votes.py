@@ -38,7 +38,9 @@ from quorate_web.desk.meetings.meeting_request import (
     read_meeting,
     read_names,
     refusal_text,
+    refusal_texts,
     require_confirmed,
+    review_of,
     show,
     with_members,
     with_notice,
@@ -147,11 +149,16 @@ async def save(ctx: DeskContext) -> Response:
         try:
             await ctx.desk.run(
                 lambda it: open_vote(
-                    it, ctx.desk.folder, meeting.name, put.name, letters=letters_of(ctx)
+                    it,
+                    ctx.desk.folder,
+                    meeting.name,
+                    put.name,
+                    letters=letters_of(ctx),
+                    review=review_of(ctx),
                 )
             )
         except (MeetingRefused, LocalError) as error:
-            texts = [lazy("The vote is saved, but not open"), refusal_text(error)]
+            texts = [lazy("The vote is saved, but not open"), *refusal_texts(error)]
             return back_to(ctx, "/meeting", "bad", texts)
     return after_saving(ctx, put.warnings)
 
@@ -165,7 +172,9 @@ def _put(
         name, act = f"{meeting.name}-{ctx.action_id.hex()[:6]}", ctx.action_id
         return agenda.add_vote(client, meeting, draft, name=name, position=position, act_id=act)
     seen = form_value(ctx.filled, "replaces")
-    return agenda.reword_vote(client, meeting, old, draft, position=position, seen=seen)
+    return agenda.reword_vote(
+        client, ctx.desk.folder, meeting, old, draft, position=position, seen=seen
+    )
 
 
 async def _read_draft(ctx: DeskContext, meeting: Meeting, old: MeetingVote | None) -> VoteDraft:

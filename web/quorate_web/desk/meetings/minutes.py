@@ -87,6 +87,7 @@ async def _show_form(
         "notes.html",
         meeting,
         422 if errors else 200,
+        earlier_field=minutes_notes.earlier_field,
         errors=errors,
         filled=ctx.filled,
         limits=limits,

@@ -295,3 +295,20 @@ def test_a_guest_is_listed_apart_weighs_1_and_is_erased_after_the_meeting():
     assert hall.do(actions.erase(LOGIN, keys.login_key)) is Outcome.VOTER_IN_ELECTION
     hall.given(hall.act("meeting-end"), actions.erase(LOGIN, keys.login_key))
     assert listed(guests=True) == []
+
+
+def test_from_format_7_an_annulled_show_of_hands_gets_one_copy_after_the_end():
+    hall = prepared()
+    hall.given(showing(hall, Hands((1, 2, 0, 0))), hall.act("meeting-end"))
+
+    def copy(name="fee-hands", draft=None, **options):
+        draft = draft or VoteDraft.read(hall.meeting.vote("fee").draft)
+        return hall.batch(hall.put_vote(name, draft), **options)[0]
+
+    assert copy() is Outcome.MEETING_ENDED, "it is not annulled"
+    assert hall.do(act("annul", name="fee", reason="Mistyped")) is Outcome.ANNULLED
+    assert copy(version=DataFormat.SEALED_V4) is Outcome.MEETING_ENDED
+    assert copy("another") is copy(draft=replace(motion(), title="Other")) is Outcome.MEETING_ENDED
+    assert (copy(), copy()) == (Outcome.ACCEPTED, Outcome.NAME_TAKEN)
+    hall.restart()
+    assert hall.do(showing(hall, Hands((2, 1, 0, 0)), "fee-hands")) is Outcome.ACCEPTED

@@ -3,6 +3,10 @@
 from quorate_web.server.i18n import lazy
 
 TEXTS = {
+    "proxy-excluded": lazy(
+        "%(member)s has no vote here, because their proxy %(holder)s is excluded. To let them "
+        "vote, give the proxy to somebody else before the vote opens."
+    ),
     # A meeting's members and votes
     "member-unknown": lazy("No member of the meeting matches “%(text)s”."),
     "member-ambiguous": lazy(
