@@ -203,11 +203,14 @@ services:
   # The desk shares its folder with `cli`, but sees only the registrar's key there.
   desk:
     <<: *server
+    # Without a domain, the site is at the host's 127.0.0.1, which the desk cannot watch from here.
     entrypoint:
       - sh
       - -ec
       - >-
         . /web/addresses.env;
+        case "$$SITE_URL" in http://*)
+        export QUORATE_UNCHECKED_DOMAINS="127.0.0.1 $${QUORATE_UNCHECKED_DOMAINS:-}";; esac;
         echo "For a link to the desk, run: docker compose run --rm link";
         exec quorate desk --folder /home/quorate --public-url "$$DESK_URL" --site "$$SITE_URL"
         --listen 0.0.0.0:7800 $${PORTAL_URL:+--portal-url "$$PORTAL_URL" --portal-listen 0.0.0.0:7810}

@@ -121,3 +121,15 @@ def test_ansible_answers_the_password_prompt_of_either_sudo(form, tmp_path):
         check=False,
     )
     assert "it ran" in ended.stdout, ended.stdout + ended.stderr
+
+
+@pytest.mark.parametrize(
+    ("site", "exempt"), [("http://127.0.0.1:7801", "127.0.0.1"), ("https://vote.example.org", "")]
+)
+def test_the_desk_of_compose_does_not_look_for_the_hosts_site_in_its_container(site, exempt):
+    desk = (DEPLOY.parent / "docker-compose.yml").read_text().partition("\n  desk:\n")[2]
+    script = desk.partition("addresses.env;")[2].partition("exec quorate")[0].replace("$$", "$")
+    command = ["sh", "-ec", f"{script} printenv QUORATE_UNCHECKED_DOMAINS || echo"]
+    variables = {"SITE_URL": site, "PATH": os.defpath}
+    ended = subprocess.run(command, env=variables, capture_output=True, text=True, check=True)
+    assert ended.stdout.splitlines()[-1].strip() == exempt
