@@ -120,6 +120,28 @@ def test_hands_replace_an_open_vote_only_after_every_check(owners):
     assert [it.state for it in owners.meeting.votes] == [VoteState.ANNULLED, VoteState.PUBLISHED]
 
 
+def test_impossible_totals_are_refused_and_named_members_are_added_up(owners):
+    desk = owners.desk
+    for title in ("Roof?", "Lift?", "Fence?"):
+        owners.run(f"add {title}")
+    assert "cannot add up to 7.00" in owners.run("hands 1 --for 7 --against 5 --yes", 6)
+    assert "'Flo' was not entitled" in owners.run("hands 1 --member no=Flo --yes", 6)
+    assert "two choices" in owners.run("hands 1 --member no=Bob --member abstain=Bob --yes", 6)
+    line = "hands 1 --member against=Bob --member abstain=Eve --member none=Cyd --yes"
+    assert "'No' 74.50 (9.3%)" in owners.run(line)
+    assert owners.run(f"{line} --json")["result"]["questions"][0]["counts"] == [32550, 7450, 30000]
+    assert "800.00 yes" in owners.run("hands 2 --others for --yes")
+
+    desk.open(f"/meeting/hands?name={owners.name}&vote=3")
+    assert "cannot add up to 7.00" in desk.press("Show the outcome", {"weights0": "7"})
+    owners.follow("Tick members")
+    [eve] = [str(it.number) for it in owners.client.list_voters() if it.name == "Eve"]
+    shown = desk.press("Show the outcome", {"hand1": eve})
+    assert "500.00, which is 62.5% of what those entitled hold" in shown
+    desk.press("Enter the result")
+    assert "500.00 yes, 300.00 no" in owners.chair("Fence?")
+
+
 def test_a_repeat_finishes_an_interrupted_entry_and_changes_no_other(owners, office):
     owners.run("add 'Mend the roof?'")
     owners.run("open")

@@ -2,6 +2,7 @@
 
 import pytest
 
+from quorate_cli.main import main
 from quorate_client import Client, LocalError
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll import importing
@@ -10,6 +11,8 @@ from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.shares import units
 from release.user import User
 from support.cluster import LocalCluster
+from support.pages.scriptless_officer import officer_at_desk
+from support.workbooks import Percent, xlsx
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -97,3 +100,58 @@ def test_the_unit_stays_with_the_list_and_changes_only_for_everybody(tmp_path, m
 
 def interrupt(*_):
     raise LocalError("interrupted")
+
+
+def test_latecomers_and_later_files_are_read_in_the_lists_scale(tmp_path, monkeypatch, capsys):
+    def roll(*words, status=0):
+        code = main(["roll", *words, "--codes", "letters.csv"])
+        out, err = capsys.readouterr()
+        assert code == status, out + err
+        return " ".join((out + err).split())
+
+    def imported(content, *words, status=0):
+        name = "owners.csv" if isinstance(content, str) else "owners.xlsx"
+        (tmp_path / name).write_bytes(content.encode() if isinstance(content, str) else content)
+        return roll("import", name, "--new-people", *words, status=status)
+
+    def weights():
+        return [each.weight for each in sorted(client.list_voters(), key=lambda it: it.name)]
+
+    def forget_scale():
+        with open_codes(tmp_path / "letters.csv").store.transaction() as database:
+            database.execute("DELETE FROM share_scales")
+
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("QUORATE_CLUSTER", str(tmp_path / "cluster"))
+    book = xlsx({"A": [["Name", "Shares"], ["Ann", Percent(0.125)], ["Ben", Percent(0.725)]]})
+    with LocalCluster(tmp_path / "cluster", nodes=1) as cluster, Client(cluster.folder) as client:
+        imported(book, "--weight-unit", "0.001")
+        assert "0.050 is 5.6% of all shares (0.900)" in roll("add", "Cyn", "--weight", "5%")
+        assert "500% or 5%" in roll("add", "Dee", "--weight", "5", status=INVALID)
+        forget_scale()  # as an earlier release left the folder
+        assert "500% or 5%" in imported("Name;Shares\nDee;5\n", status=INVALID)
+        appended = "Name;Shares\nAnn;0,125\nBen;0,725\nCyn;0,05\nDee;5\n"
+        assert "500% or 5%" in imported(appended, status=INVALID)
+        assert "5.3% of all" in imported("Name;Shares\nDee;5 %\n")
+        assert "2 as before" in imported("Name;Shares\nAnn;12,5%\nBen;72,5%\n")
+        assert weights() == [125, 725, 50, 50]
+        assert '"share": "0.125"' in roll("list", "--json")
+
+        with officer_at_desk(tmp_path) as desk:
+            desk.open("/voter/new")
+            typed = {"display_name": "Eli", "weight": "2"}
+            assert "mean 200% or 2%?" in desk.press("Add member", typed)
+            assert "0.020 is 2.1% of all shares" in desk.press("Add member", {"weight": "2%"})
+
+        # A file with a new share for everybody has a scale of its own.
+        imported("Name;Shares\nAnn;12,5\nBen;72,5\nCyn;5\nDee;5\nEli;2\n")
+        roll("edit", "Eli", "--weight", "3%")
+        assert weights() == [12500, 72500, 5000, 5000, 3000]
+
+        halves = "Name;Shares\nAnn;1\nBen;2\nCyn;3\nDee;1\nEli;1\n"
+        imported(halves, "--weight-unit", "1/2")
+        forget_scale()
+        assert "2/2 or 4/2" in roll("edit", "Eli", "--weight", "2", status=INVALID)
+        assert "4 as before" in imported(halves.removesuffix("Eli;1\n"))
+        roll("edit", "Eli", "--weight", "2")
+        assert weights() == [1, 2, 3, 1, 2]

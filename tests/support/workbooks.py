@@ -7,6 +7,11 @@ from xml.sax.saxutils import escape
 
 import xlwt
 
+
+class Percent(float):
+    """A number cell that is shown as a percentage."""
+
+
 Cell = str | float | bool | None
 Sheets = Mapping[str, Sequence[Sequence[Cell]]]
 ERROR = "#N/A"
@@ -15,6 +20,9 @@ ERROR = "#N/A"
 _MAIN = 'xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"'
 _RELATIONS = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
 _PACKAGE = 'xmlns="http://schemas.openxmlformats.org/package/2006/relationships"'
+_STYLES = (
+    f'<styleSheet {_MAIN}><cellXfs><xf numFmtId="0"/><xf numFmtId="10"/></cellXfs></styleSheet>'
+)
 _OASIS = "urn:oasis:names:tc:opendocument:xmlns"
 
 
@@ -35,7 +43,7 @@ def edited(workbook: bytes, old: str, new: str) -> bytes:
 
 
 def xlsx(sheets: Sheets) -> bytes:
-    texts = dict[str, int]()
+    texts, styles = dict[str, int](), dict[str, str]()
 
     def cell(place: str, value: Cell) -> str:
         if value == ERROR:
@@ -44,6 +52,9 @@ def xlsx(sheets: Sheets) -> bytes:
             return f'<c r="{place}" t="s"><v>{texts.setdefault(value, len(texts))}</v></c>'
         if isinstance(value, bool):
             return f'<c r="{place}" t="b"><v>{value:d}</v></c>'
+        if isinstance(value, Percent):
+            styles["xl/styles.xml"] = _STYLES
+            return f'<c r="{place}" s="1"><v>{value}</v></c>'
         return "" if value is None else f'<c r="{place}"><v>{value}</v></c>'
 
     parts, names, links = dict[str, str](), "", ""
@@ -64,7 +75,7 @@ def xlsx(sheets: Sheets) -> bytes:
     parts["_rels/.rels"] = f"<Relationships {_PACKAGE}>{root}</Relationships>"
     parts["xl/_rels/workbook.xml.rels"] = f"<Relationships {_PACKAGE}>{links}</Relationships>"
     parts["xl/sharedStrings.xml"] = f"<sst {_MAIN}>{shared}</sst>"
-    return archive(parts | {"xl/workbook.xml": book})
+    return archive(parts | styles | {"xl/workbook.xml": book})
 
 
 def ods(sheets: Sheets) -> bytes:
@@ -75,6 +86,8 @@ def ods(sheets: Sheets) -> bytes:
             kind = '"string" office:string-value="" calcext:value-type="error"'
         elif isinstance(value, bool):
             kind = f'"boolean" office:boolean-value="{str(value).lower()}"'
+        elif isinstance(value, Percent):
+            kind = f'"percentage" office:value="{value}"'
         else:
             kind = '"string"' if isinstance(value, str) else f'"float" office:value="{value}"'
         text = f"<text:p>{escape(str(value))}</text:p>"
@@ -108,6 +121,8 @@ def xls(sheets: Sheets) -> bytes:
             for at, value in enumerate(row):
                 if value == ERROR:
                     sheet.row(line).set_cell_error(at, "#N/A!")
+                elif isinstance(value, Percent):
+                    sheet.write(line, at, float(value), xlwt.easyxf(num_format_str="0.0%"))
                 elif value is not None:
                     sheet.write(line, at, value)
     book.save(file)

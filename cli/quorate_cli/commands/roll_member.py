@@ -18,14 +18,17 @@ from quorate_cli.output.roll import (
     exposed_codes_warning,
     group_change_warning,
     latecomers_warning,
+    part_note,
 )
 from quorate_client import LocalError
+from quorate_counting.shares import WeightUnit
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.latecomers import find_latecomers
-from quorate_office.roll.shares.reading import is_share
+from quorate_office.roll.shares.notation import is_share
 from quorate_office.roll.shares.units import weight_unit
+from quorate_office.roll.voter_counts import list_scale
 
 
 def _check_weight(text: str | None) -> str | None:
@@ -82,15 +85,17 @@ def add(  # noqa: PLR0913 - a member has that many properties
             letters := open_codes(codes),
             name,
             group=group or "",
-            weight=members.read_weight(letters, weight or ""),
+            weight=members.read_weight(client, letters, weight or ""),
             email=email or "",
             member_number=member_number or "",
             namesake=namesake,
         )
+        if weight:
+            console.print_note(part_note(member.weight, list_scale(Directory(client, letters))))
         for late in find_latecomers(client, [member.login_id]):
             console.print_note(latecomers_warning(late))
     lines = f"added: {_describe(member, letters)}", f"the code is in {codes}"
-    console.print_result(member._asdict(), *lines, as_json=settings.json)
+    console.print_result(_as_json(member, weight_unit(letters)), *lines, as_json=settings.json)
 
 
 @with_settings
@@ -131,10 +136,12 @@ def edit(  # noqa: PLR0913 - a member has that many properties
             email=email,
             member_number=member_number,
             group=group,
-            weight=None if weight is None else members.read_weight(letters, weight),
+            weight=None if weight is None else members.read_weight(client, letters, weight),
             keeps_codes=keep_codes,
         )
         member = edited.member
+        if weight:
+            console.print_note(part_note(member.weight, list_scale(Directory(client, letters))))
         print_renewals(edited.renewed)
         for late in find_latecomers(client, [member.login_id] * (group is not None)):
             console.print_note(latecomers_warning(late))
@@ -143,7 +150,7 @@ def edit(  # noqa: PLR0913 - a member has that many properties
         for election in edited.elections:
             console.print_note(group_change_warning(election))
     saved = f"saved: {_describe(member, letters)}"
-    console.print_result(member._asdict(), saved, as_json=settings.json)
+    console.print_result(_as_json(member, weight_unit(letters)), saved, as_json=settings.json)
 
 
 @with_settings
@@ -164,10 +171,10 @@ def list_(
         directory = Directory(client, letters)
     found = directory.search(text, group=group or "").members
     counts = members.count_by_group(found)
-    if settings.json:
-        console.print_json({"members": [each._asdict() for each in found], "groups": counts})
-        return
     unit = weight_unit(codes_here() if letters is None else letters)
+    if settings.json:
+        console.print_json({"members": [_as_json(each, unit) for each in found], "groups": counts})
+        return
     rows = [
         (m.display_name, m.login_id, m.group, unit.format(m.weight), m.member_number, m.email)
         for m in found
@@ -191,6 +198,10 @@ def codes_here() -> CodeList | None:
     with suppress(LocalError):
         return load_codes(None)
     return None
+
+
+def _as_json(member: members.Member, unit: WeightUnit) -> dict[str, object]:
+    return member._asdict() | ({"share": unit.format(member.weight)} if unit else {})
 
 
 def _describe(member: members.Member, letters: CodeList) -> str:

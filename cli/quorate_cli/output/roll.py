@@ -9,6 +9,7 @@ from quorate_client import PutRollBatchOutcome
 from quorate_common.system import quote_word
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
+from quorate_counting.publishing.percentages import percentage
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered
@@ -16,6 +17,7 @@ from quorate_office.roll.importing import Imported, Preview
 from quorate_office.roll.latecomers import Latecomers
 from quorate_office.roll.matching import HalfMatch
 from quorate_office.roll.plan import Plan
+from quorate_office.roll.shares.reading import Scale
 from quorate_proto.v1.roll_pb2 import Voter
 
 MAX_LISTED = 20
@@ -35,6 +37,13 @@ def counted(number: int, what: str) -> str:
 def describe_weight(weight: int, unit: WeightUnit) -> str:
     """Return a member's weight or share, with its noun."""
     return f"{'share' if unit else 'weight'} {unit.format(weight)}"
+
+
+def part_note(weight: int, scale: Scale) -> str:
+    """Say what part of the total a member's weight or share is."""
+    noun, total = "shares" if scale.unit else "weights", scale.unit.format(scale.total)
+    part = percentage(weight, scale.total)
+    return f"note: the {describe_weight(weight, scale.unit)} is {part} of all {noun} ({total})"
 
 
 def as_flags(last: Remembered) -> str:
@@ -130,6 +139,9 @@ def print_import(
     if (unit := preview.shares.unit) and "weight" in plan.columns:
         total = unit.format(preview.total_weight)
         lines.append(f"shares: {total} in the file, kept exactly in steps of {unit.text}")
+        if 0 < preview.total_weight < preview.roll_weight:
+            part = percentage(preview.total_weight, preview.roll_weight)
+            lines[-1] += f"; {part} of all shares ({unit.format(preview.roll_weight)})"
     if done is None:
         lines.append("nothing was done")
     else:
@@ -165,13 +177,24 @@ def print_import(
 
 def _kinds(preview: Preview) -> list[tuple[str, list[str]]]:
     plan, old, new = preview.plan, preview.former_shares.unit, preview.shares.unit
+
+    def part(weight: int) -> str:
+        return f", {percentage(weight, preview.roll_weight)} of all" if new and weight else ""
+
     return [
-        ("+", [f"{e.name} ({e.group}, {describe_weight(e.weight or 1, new)})" for e in plan.new]),
+        (
+            "+",
+            [
+                f"{e.name} ({e.group}, {describe_weight(e.weight or 1, new)}){part(e.weight)}"
+                for e in plan.new
+            ],
+        ),
         (
             "~",
             [
                 f"{v.name}: {v.group}, {describe_weight(v.weight, old)} -> {e.group or v.group}, "
                 + describe_weight(e.weight or v.weight, new)
+                + part(e.weight)
                 for v, e in plan.changed
             ],
         ),

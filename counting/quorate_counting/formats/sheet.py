@@ -30,6 +30,7 @@ from quorate_counting.formats.model import (
     parse_weight,
     refusal,
 )
+from quorate_counting.formats.number_formats import NumberCell
 from quorate_counting.formats.rank_rules import LineReport, name_lines
 from quorate_counting.formats.sheet_answers import (
     Answers,
@@ -499,6 +500,8 @@ def _may_be_option(row: Row) -> bool:
 def _parse_weight(cell: str, decimal_mark: str | None) -> tuple[int, int]:
     """Parse a weight as a spreadsheet writes it. Raises ValueError."""
     text = plain_digits(cell)
+    if isinstance(cell, NumberCell):
+        decimal_mark = "point"
     if decimal_mark:
         grouping = "," if decimal_mark == "point" else "."
         text = re.sub(rf"(?<=[0-9])(?<!^0)[{grouping}](?=[0-9]{{3}}\b)", "", text)
@@ -517,7 +520,7 @@ def _parse_weight(cell: str, decimal_mark: str | None) -> tuple[int, int]:
 
 def _ambiguous_weight(weights: Column) -> str:
     """Return a weight such as 1.200 if every point could mark thousands, or else ""."""
-    pointed = [cell for cell in weights.cells if "." in cell]
+    pointed = [cell for cell in weights.cells if "." in cell and type(cell) is str]
     if not pointed or not all(map(_THOUSANDS.fullmatch, pointed)):
         return ""
     if any("," in cell for cell in weights.cells):

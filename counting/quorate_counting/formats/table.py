@@ -66,8 +66,9 @@ class Row(NamedTuple):
     cells: list[str]
 
     def text(self, places: Iterable[int]) -> str:
-        """Return the non-empty cells of these columns, joined by spaces."""
-        return " ".join(filter(None, (self.cells[c] for c in places if c < len(self.cells))))
+        """Return the non-empty cells of these columns, joined by spaces. One keeps its type."""
+        found = [cell for c in places if c < len(self.cells) and (cell := self.cells[c])]
+        return found[0] if len(found) == 1 else " ".join(found)
 
     @property
     def filled(self) -> list[str]:

@@ -18,7 +18,13 @@ from contextlib import contextmanager
 from itertools import chain, pairwise
 from typing import NamedTuple
 
-from quorate_counting.formats.leading_zeros import pad_ods, pad_xlsx, xlsx_widths
+from quorate_counting.formats.number_formats import (
+    NumberCell,
+    pad_ods,
+    pad_xlsx,
+    restore_percent,
+    xlsx_widths,
+)
 from quorate_counting.formats.table_limits import TableLimits, WorkbookBudget, too_large
 from quorate_counting.formats.text import InputError, unsupported
 
@@ -74,7 +80,8 @@ def read_workbook(
 ) -> Workbook:
     """Return the cells of a workbook, trimmed and in NFC. Raises InputError.
 
-    With `leading_zeros`, an integer keeps the zeros that its format shows.
+    A number is a `NumberCell`. With `leading_zeros` formats are read too: an integer keeps the
+    zeros that it shows, and a percentage is a `PercentCell`.
     """
     if data.startswith(_ZIP):
         copy, hides_rows = _checked_copy(data, limits, leading_zeros=leading_zeros)
@@ -130,9 +137,9 @@ class _Texts(dict[object, str]):
 
     def __missing__(self, value: object) -> str:
         if type(value) is str:
-            text = unicodedata.normalize("NFC", value).strip()
+            text = restore_percent(unicodedata.normalize("NFC", value).strip())
         elif type(value) is float:  # with the digits that a spreadsheet shows
-            text = f"{value:.15g}"
+            text = NumberCell(f"{value:.15g}")
         else:
             text = str(value).upper() if type(value) is bool else str(value)
         if len(self) < _MAX_KEPT_TEXTS and value not in (0, 1):  # as keys, these equal booleans

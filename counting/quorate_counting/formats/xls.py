@@ -11,7 +11,7 @@ import xlrd
 from xlrd.book import Book
 from xlrd.sheet import Cell, Sheet
 
-from quorate_counting.formats.leading_zeros import padded_width
+from quorate_counting.formats.number_formats import PERCENT, padded_width, tag_percent
 from quorate_counting.formats.table_limits import WorkbookBudget
 
 _END_OF_DATES = 2_957_000  # in the year 9995
@@ -64,4 +64,6 @@ def _value(cell: Cell, book: Book, widths: Sequence[int]) -> object:
         moment = xlrd.xldate_as_datetime(value, book.datemode)
         return moment.time() if value < 1 else moment if value % 1 else moment.date()
     width = widths[style] if style < len(widths) else 0
+    if width == PERCENT:
+        return tag_percent(value)
     return f"{value:0{width}.0f}" if width and not value % 1 else value

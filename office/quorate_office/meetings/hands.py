@@ -5,7 +5,11 @@ Rule 2: an annulled vote stays in the minutes, and its copy takes the totals.
 Rule 3: each step first looks at what is done, so a repeat finishes an interrupted entry.
 """
 
-from dataclasses import dataclass, replace
+from bisect import bisect_left
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from itertools import accumulate
 from pathlib import Path
 from typing import NamedTuple
 
@@ -17,6 +21,7 @@ from quorate_client import (
     MeetingState,
     MeetingVote,
     NotDone,
+    NotFound,
     VoteState,
     validation,
 )
@@ -26,6 +31,7 @@ from quorate_common.messages import Message
 from quorate_counting.counter import count
 from quorate_counting.decision import Context
 from quorate_counting.definition import Definition
+from quorate_counting.display import quoted
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
@@ -38,9 +44,10 @@ from quorate_office.meetings.minutes import count_changes
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.shares.reading import parse_share
-from quorate_proto.signing.encoding import MAX_JSON_INT, to_base64
-from quorate_record.meetings import MAX_MEETING_VOTES
+from quorate_office.roll.shares.reading import Scale, as_message, read_share
+from quorate_office.roll.shares.units import share_settings
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.meetings import MAX_MEETING_VOTES, EntitledSet
 from quorate_record.offline_votes import Hands, measures_of
 
 _MINUTE_US = 60_000_000
@@ -55,6 +62,7 @@ class HandsPlan:
         presence: who was entitled when it was held.
         held_us: when that was; 0 for now.
         has_changed: the members or their weights have changed since. Today's count.
+        weights: of those entitled, by member number.
     """
 
     meeting: Meeting
@@ -62,6 +70,7 @@ class HandsPlan:
     presence: Presence
     held_us: int = 0
     has_changed: bool = False
+    weights: Mapping[int, int] = field(default_factory=dict[int, int])
 
     @property
     def definition(self) -> Definition:
@@ -134,7 +143,10 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
     if vote.state == VoteState.ANNULLED:
         vote = found.vote(hands_name(vote.name)) or vote
     if _is_entered(vote) and vote.presence:
-        return HandsPlan(found, vote, vote.presence, vote.opened_us)
+        weights = dict[int, int]()
+        with suppress(NotFound):  # the attendance is deleted
+            weights = _weights(client.get_entitled(meeting, vote.name))
+        return HandsPlan(found, vote, vote.presence, vote.opened_us, weights=weights)
     if vote.state in {VoteState.CLOSED, VoteState.PUBLISHED}:
         raise _over(vote)
     if found.state == MeetingState.PLANNED:
@@ -146,8 +158,13 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
         _check_room_for_copy(client, found, vote)
     now_us = validation.timestamp(client.cluster_clock(), "now").ToMicroseconds()
     held_us = _check_time(found, held_us, now_us)
-    presence = client.get_entitled(meeting, vote.name, held_us=held_us or now_us).presence
-    return HandsPlan(found, vote, presence, held_us, _has_changed(client, found, held_us))
+    entitled = client.get_entitled(meeting, vote.name, held_us=held_us or now_us)
+    has_changed = _has_changed(client, found, held_us)
+    return HandsPlan(found, vote, entitled.presence, held_us, has_changed, _weights(entitled))
+
+
+def _weights(entitled: EntitledSet) -> dict[int, int]:
+    return {member: entitled.weights.get(member, 1) for member in entitled.voters.values()}
 
 
 def _has_changed(client: Client, meeting: Meeting, held_us: int) -> bool:
@@ -196,10 +213,40 @@ def _check_time(meeting: Meeting, held_us: int, now_us: int) -> int:
     return min(end_us, last_us)
 
 
-def read_total(text: str, measure: str, unit: WeightUnit, decimal_mark: str = "") -> int:
+def scale_of(plan: HandsPlan, letters: CodeList | None) -> Scale:
+    """Return the scale of the meeting's shares, with what the member list knows of it."""
+    unit, listed = WeightUnit(plan.meeting.terms.weight_unit), share_settings(letters)
+    known = listed.scale({}) if listed.unit == unit else Scale(unit)
+    largest = max(plan.weights.values(), default=0)
+    return known._replace(total=plan.presence.members.weight, largest=largest)
+
+
+def read_total(text: str, measure: str, scale: Scale, page_mark: str = "") -> int:
     """Return a typed total of one of a plan's `measures`. Raises LocalError."""
-    unit = unit if measure == "weights" else WeightUnit()
-    return parse_share(text, unit, decimal_mark=decimal_mark, least=0, most=MAX_JSON_INT)
+    scale = scale if measure == "weights" else Scale()
+    return read_share(text, scale, page_mark=page_mark, is_total=True)
+
+
+def add_up(plan: HandsPlan, named: Iterable[tuple[int, int, str]], others: int | None) -> Hands:
+    """Return the totals of single members' hands. Raises LocalError.
+
+    `named` has each one's place in the totals, number and name. Everybody else who is entitled
+    counts at the place `others`. The place None, or one beyond the last, is for not voting.
+    """
+    places = dict[int, int]()
+    for place, number, name in named:
+        if number not in plan.weights:
+            text = f"{quoted(name)} was not entitled to vote; check the attendance"
+            raise local_error(text, code="hands-not-entitled", name=name)
+        if places.setdefault(number, place) != place:
+            text = f"{quoted(name)} is counted for two choices; keep one"
+            raise local_error(text, code="hands-twice", name=name)
+    raised = [
+        [weight for number, weight in plan.weights.items() if places.get(number, others) == place]
+        for place in range(len(plan.question.choices) + 1)
+    ]
+    totals = {"heads": tuple(map(len, raised)), "weights": tuple(map(sum, raised))}
+    return Hands(**{measure: totals[measure] for measure in plan.measures})
 
 
 def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:
@@ -262,6 +309,44 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
             most=most,
         )
         raise MeetingRefused(ActionOutcome.TOO_MANY_HANDS, because)
+    if hands.weights and not plan.is_entered:
+        _check_possible(plan, hands)
+
+
+def _check_possible(plan: HandsPlan, hands: Hands) -> None:
+    weights, unit = sorted(plan.weights.values()), WeightUnit(plan.meeting.terms.weight_unit)
+    if plan.has_changed:  # the chair has added up the weights of that time
+        total = next((each for each in hands.weights if 0 < each < weights[0]), None)
+    else:
+        total = impossible_total(hands, weights)
+    if total is not None:
+        shown, least, most = (as_message(each, unit) for each in (total, weights[0], weights[-1]))
+        raise local_error(
+            f"these hands cannot add up to {shown}, since those entitled have from {least} to "
+            f"{most} each; give the sum of their {'shares' if unit else 'weights'}, or name them "
+            "with --member",
+            code="hands-impossible",
+            total=shown,
+            least=least,
+            most=most,
+        )
+
+
+def impossible_total(hands: Hands, ascending: Sequence[int]) -> int | None:
+    """Return a total that members with these weights plainly cannot have raised, or None.
+
+    Any k members weigh between the k lightest and the k heaviest. A total within those bounds
+    passes, since a chair may have rounded it.
+    """
+    least = list(accumulate(ascending, initial=0))
+    most = list(accumulate(reversed(ascending), initial=0))
+    counts = hands.heads or [bisect_left(most, each) for each in hands.weights]
+    everybody = sum(hands.weights)
+    together = max(sum(counts), bisect_left(most, everybody) * (not hands.heads))
+    for members, total in (*zip(counts, hands.weights, strict=True), (together, everybody)):
+        if members >= len(least) or not least[members] <= total <= most[members]:
+            return total
+    return None
 
 
 def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and the officer's files

@@ -11,7 +11,6 @@
 
 import re
 from collections.abc import Collection, Sequence
-from contextlib import suppress
 from typing import Literal
 
 from quorate_client import LocalError
@@ -23,7 +22,7 @@ from quorate_counting.naming import find_choice, find_grade
 from quorate_counting.paper import complete, offered
 from quorate_counting.questions import Question
 from quorate_office.paper.poll import Poll
-from quorate_office.roll.shares.reading import parse_share
+from quorate_office.roll.shares.reading import find_weight
 from quorate_proto.signing.encoding import to_json
 from quorate_record.offline_votes import MAX_MARKS, Papers
 
@@ -173,15 +172,11 @@ def read_weight(poll: Poll, text: str) -> int:
 
     Raises LocalError.
     """
-    weights, text = {each.weight for each in poll.marks} or {1}, "".join(text.split())
-    if len(weights) == 1 and (not text or not poll.uses_weights):
+    weights = {each.weight for each in poll.marks} or {1}
+    if len(weights) == 1 and (not text.strip() or not poll.uses_weights):
         return weights.pop()
-    for weight in weights:  # as it is printed, in any language
-        if text.replace(",", ".") == poll.unit.format(weight):
-            return weight
-    with suppress(LocalError):
-        if (weight := parse_share(text, poll.unit)) in weights:
-            return weight
+    if weight := find_weight(text, poll.unit, weights):
+        return weight
     listed = ", ".join(poll.unit.format(each) for each in sorted(weights)[:20])
     raise local_error(
         f"give the weight or share on the paper; those of the marked members are {listed}",

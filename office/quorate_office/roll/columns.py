@@ -12,7 +12,7 @@ from pathlib import Path
 from quorate_client import LocalError
 from quorate_common.messages import Message
 from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key, plain_digits
-from quorate_office.roll.shares.reading import is_share
+from quorate_office.roll.shares.notation import is_share
 from quorate_office.roll.similarity import first_name
 from quorate_proto.signing.confusables import name_key
 

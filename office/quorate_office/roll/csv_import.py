@@ -8,7 +8,7 @@ import re
 import sys
 import unicodedata
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date
 from pathlib import Path
@@ -52,9 +52,9 @@ from quorate_office.roll.eligibility import Filter, apply_filters, find_lapsed
 from quorate_office.roll.findings import Finding as Finding  # noqa: PLC0414
 from quorate_office.roll.findings import note
 from quorate_office.roll.memberships import one_row_each, rows_by_owner
-from quorate_office.roll.shares.column import Weights
+from quorate_office.roll.shares.column import ColumnScale, Weights
 from quorate_office.roll.shares.reading import MAX_WEIGHT as MAX_WEIGHT  # noqa: PLC0414
-from quorate_office.roll.shares.reading import ShareColumn
+from quorate_office.roll.shares.reading import Scale, ShareColumn
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, legibility_error, tidy, visual_form
 from quorate_proto.signing.ed25519 import is_voter_key
 
@@ -86,6 +86,8 @@ class ListOptions:
         weight_unit: the weights are shares of this unit. An import takes the store's for None.
         picks_unit: take the unit that the shares need, if they do not fit `weight_unit`.
         decimal_mark: "." or ",", for shares such as `1,250`.
+        share_meaning: 0 or 1, the officer's answer for shares that have two meanings.
+        find_scale: returns the scale of the shares on the roll. An import sets it.
         sums_weights: add up the lines of one owner. An import does as the last one for None.
         suggested: the fields of `named` whose columns a form has filled in by itself.
     """
@@ -99,6 +101,8 @@ class ListOptions:
     weight_unit: WeightUnit | None = None
     picks_unit: bool = False
     decimal_mark: str = ""
+    share_meaning: int | None = None
+    find_scale: Callable[[], Scale] = Scale
     sums_weights: bool | None = None
     suggested: Collection[str] = ()
 
@@ -153,10 +157,10 @@ class Entries(NamedTuple):
 
 
 class WholeList(NamedTuple):
-    """A file's voters, the unit of their weights, and their accounts by line."""
+    """A file's voters, the scale of their weights, and their accounts by line."""
 
     entries: Entries
-    unit: WeightUnit
+    shares: ColumnScale
     accounts: Mapping[int, str]
 
 
@@ -170,11 +174,12 @@ def read_member_list(data: bytes, path: Path, options: ListOptions) -> Entries:
 
 def read_with_unit(data: bytes, path: Path, options: ListOptions) -> tuple[Entries, WeightUnit]:
     """Like `read_member_list`, with the unit of the weights."""
-    return read_whole_list(data, path, options)[:2]
+    found = read_whole_list(data, path, options)
+    return found.entries, found.shares.scale.unit
 
 
 def read_whole_list(data: bytes, path: Path, options: ListOptions) -> WholeList:
-    """Like `read_with_unit`, with the accounts."""
+    """Like `read_with_unit`, with the whole scale and the accounts."""
     tables = parse_tables(data, path, options.encoding, options.sheet)
     lists = [table for table in tables if has_header(table.rows, options.named)]
     if len(lists) > 1:
@@ -226,7 +231,7 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
     passed, filter_notes = apply_filters(header, members, options.filters, path)
     left_out = _left_out(members, passed, columns)
     members, further, repeated = _first_rows(header, passed, columns, options)
-    weights, unit = _weights(header, passed, columns, options)
+    weights = _weights(header, passed, columns, options)
     findings += filter_notes + repeated
     readings = [columns["name"], *former_name_columns(header, columns["name"])]
     voters, mistakes = list[Entry](), 0
@@ -235,7 +240,7 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
         if mistakes >= MAX_MISTAKES:
             text = f"stopped after {MAX_MISTAKES:,} mistakes; is it the right file?"
             stopped = Finding(0, Message(text, code="csv-too-many-errors", most=MAX_MISTAKES))
-            return WholeList(Entries(voters, [stopped, *findings], titles), unit, {})
+            return WholeList(Entries(voters, [stopped, *findings], titles), weights.scale, {})
         before = len(findings)
         lines = further.get(row.line) or (row,)
         if wide := [each for each in lines if any(each.cells[len(header.cells) :])]:
@@ -263,7 +268,7 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
     if "weight" in columns and not options.sums_weights:
         findings = list(map(_offering_sum, findings))
     entries = Entries(voters, findings, titles, header.filled, left_out, guessed)
-    return WholeList(entries, unit, accounts)
+    return WholeList(entries, weights.scale, accounts)
 
 
 def _unused_note(
@@ -303,16 +308,22 @@ def _first_rows(
     return kept, {each[0].line: each for each in owners if each[1:]}, unsummable + repeated
 
 
-def _weights(
-    header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions
-) -> tuple[Weights, WeightUnit]:
-    """Return the weights' reader, and their unit. An export's `weight` is whole in any unit."""
+def _weights(header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions) -> Weights:
+    """Return the weights' reader. An export's `weight` is whole in any unit."""
     places, unit = columns.get("weight", ()), options.weight_unit or WeightUnit()
-    if unit and "roll number" in columns and header.text(places) == "weight":
-        return Weights(rows, places, WeightUnit()), unit
-    picks, mark = options.picks_unit, options.decimal_mark
-    weights = Weights(rows, places, unit, picks_unit=picks, decimal_mark=mark)
-    return weights, weights.unit
+    is_export = "roll number" in columns
+    if unit and is_export and header.text(places) == "weight":
+        return Weights(rows, places, unit, is_export=True, are_whole=True)
+    return Weights(
+        rows,
+        places,
+        unit,
+        picks_unit=options.picks_unit,
+        decimal_mark=options.decimal_mark,
+        meaning=options.share_meaning,
+        find_scale=options.find_scale,
+        is_export=is_export,
+    )
 
 
 def _with_all_lines(

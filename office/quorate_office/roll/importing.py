@@ -5,9 +5,11 @@ Rule 2. Nobody is removed, and no correction by hand is undone, unless the offic
 Rule 3. After an interruption, importing the same list again finishes the work with the same codes.
 """
 
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
+from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
@@ -45,7 +47,8 @@ from quorate_office.roll.matching import HalfMatch, leaves_address
 from quorate_office.roll.members import changing_accounts
 from quorate_office.roll.plan import Plan, compare, compare_accounts
 from quorate_office.roll.shares import units
-from quorate_office.roll.shares.reading import as_message
+from quorate_office.roll.shares.column import ColumnScale
+from quorate_office.roll.shares.reading import Scale, as_message
 from quorate_office.roll.shares.units import ShareSettings, share_settings
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -100,6 +103,7 @@ class Preview:
         shares: the unit of the plan's weights, and whether lines were added up.
         former_shares: what the store has.
         total_weight: of the file's members.
+        roll_weight: of all members after the import.
     """
 
     choices: ImportChoices
@@ -114,6 +118,7 @@ class Preview:
     shares: ShareSettings = field(default_factory=ShareSettings)
     former_shares: ShareSettings = field(default_factory=ShareSettings)
     total_weight: int = 0
+    roll_weight: int = 0
 
     @property
     def changes_unit(self) -> bool:
@@ -198,11 +203,20 @@ def preview_import(
     former, asked = share_settings(letters), file.options
     sums = former.sums if asked.sums_weights is None else asked.sums_weights
     unit = former.unit if asked.weight_unit is None else asked.weight_unit
-    options = replace(asked, weight_unit=unit, sums_weights=sums)
-    entries, unit, accounts = read_whole_list(file.content, file.path, options)
-    if letters is not None:
-        intents.settle_if_idle(client, letters)
-    roll = client.list_voters(page_size=_PAGE_SIZE)
+
+    @cache
+    def read_roll() -> list[Voter]:
+        if letters is not None:
+            intents.settle_if_idle(client, letters)
+        return client.list_voters(page_size=_PAGE_SIZE)
+
+    def find_scale() -> Scale:
+        return former.scale(Counter(() if former.is_changing else _weights(read_roll()).values()))
+
+    options = replace(asked, weight_unit=unit, sums_weights=sums, find_scale=find_scale)
+    entries, column, accounts = read_whole_list(file.content, file.path, options)
+    roll, unit = read_roll(), column.scale.unit
+    read_roll.cache_clear()
     replaced = {} if letters is None else replaced_values(letters)
     stored = stored_accounts(letters) if letters is not None and accounts else {}
     is_first = not roll and (letters is None or not letters.exists)
@@ -227,6 +241,7 @@ def preview_import(
     removing = replace(plan, absent=removed)
     if letters is not None:
         plan.exposed.extend(_still_exposed(letters, removing, roll))
+    scale = _settle_scale(plan, column, former, roll, removed)
     changes_unit = unit != former.unit or former.is_changing
     plan.findings.extend(_without_share(plan, unit, changes_unit=changes_unit))
     preview = Preview(
@@ -239,11 +254,38 @@ def preview_import(
         without_code=RollUpdater(client, letters).without_code(removing, roll, remove=True),
         settings=ImportSettings.of(entries, file.options),
         replaced=replaced,
-        shares=ShareSettings(unit, sums),
+        shares=ShareSettings(unit, sums, False, asked.decimal_mark or scale.mark, scale.whole),
         former_shares=former,
         total_weight=sum(entry.weight for entry in entries.voters),
+        roll_weight=scale.total,
     )
     return replace(preview, refusal=preview.refusal or _unit_refusal(client, letters, preview))
+
+
+def _weights(roll: Sequence[Voter]) -> dict[str, int]:
+    return {each.name: each.weight or 1 for each in roll if each.group != sample_members.GROUP}
+
+
+def _settle_scale(
+    plan: Plan,
+    column: ColumnScale,
+    former: ShareSettings,
+    roll: Sequence[Voter],
+    removed: Sequence[Voter],
+) -> Scale:
+    """Return the list's scale after the import. Shares that are still unclear become errors."""
+    if not (any(column.scale) or column.doubts or former.unit or former.whole):
+        return former.scale({})
+    weights = _weights(roll)
+    for voter in removed:
+        weights.pop(voter.name, None)
+    given = [each for each in (*plan.known, *plan.new) if each.weight]
+    stored = {it.line: (weights[it.name], it.weight) for it in given if it.name in weights}
+    has_everybody = len(stored) == len(weights)
+    scale, doubts = column.settle(former.scale({}), stored, has_everybody=has_everybody)
+    plan.findings.extend(doubts)
+    weights.update((each.name, each.weight) for each in given)
+    return scale._replace(total=sum(weights.values()))
 
 
 def _without_share(plan: Plan, unit: WeightUnit, *, changes_unit: bool) -> list[Finding]:

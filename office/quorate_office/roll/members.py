@@ -50,9 +50,10 @@ from quorate_office.roll.electorates.upkeep import Renewals, follow_roll, replac
 from quorate_office.roll.matching import Matcher, Person, leaves_address, person_of, typo_variants
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan
 from quorate_office.roll.roll_copy import search_text
-from quorate_office.roll.shares.reading import parse_share
+from quorate_office.roll.shares.reading import read_share
 from quorate_office.roll.shares.units import settled_unit
 from quorate_office.roll.stored_codes import Intent
+from quorate_office.roll.voter_counts import list_scale
 from quorate_office.store.locks import retrying
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.roll import Change, Remove
@@ -135,9 +136,12 @@ def count_by_group(members: Iterable[Member]) -> dict[str, int]:
     return dict(sorted(Counter(each.group for each in members).items()))
 
 
-def read_weight(letters: CodeList | None, text: str, *, decimal_mark: str = "") -> int:
-    """Return a typed share as a weight in the list's unit. Without a unit, an empty one is 1.
+def read_weight(
+    client: Client, letters: CodeList | None, text: str, *, page_mark: str = "", login: str = ""
+) -> int:
+    """Return a typed share as a weight in the list's scale. Without a unit, an empty one is 1.
 
+    `page_mark` is as in `read_share`. The share that a form shows for the member `login` stays.
     Raises MemberError, and LocalError while the unit is changing.
     """
     unit, text = settled_unit(letters), text.strip()
@@ -146,8 +150,12 @@ def read_weight(letters: CodeList | None, text: str, *, decimal_mark: str = "") 
     if not text:
         problem = Message("the members have shares; give one with --weight", code="share-empty")
         raise MemberError(problem, "weight")
+    directory = Directory(client, letters)
+    known = directory.get(login) if login else None
+    if known and text == unit.format(known.weight, page_mark or "."):
+        return known.weight
     try:
-        return parse_share(text, unit, decimal_mark=decimal_mark)
+        return read_share(text, list_scale(directory), page_mark=page_mark)
     except LocalError as error:
         raise MemberError(message_of(error), "weight") from None
 

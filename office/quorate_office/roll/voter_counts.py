@@ -7,8 +7,11 @@ from pathlib import Path
 
 from quorate_client import Client, LocalError
 from quorate_client.sealed.definition import VoterCounts, replay_roll, weights_in
+from quorate_common import sample_members
 from quorate_office.roll.credentials import CODES_FILE, open_codes
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.shares.reading import Scale
+from quorate_office.roll.shares.units import share_settings
 
 
 def count_voters(client: Client, folder: Path | None = None) -> VoterCounts:
@@ -24,3 +27,10 @@ def count_weights(
 ) -> Counter[int]:
     """Return how many voters of these groups have each weight, as `count_voters` finds them."""
     return weights_in(count_voters(client, folder), groups)
+
+
+def list_scale(directory: Directory) -> Scale:
+    """Return the scale of the member list's shares, with their total as it is now."""
+    counts = directory.count_signed(unsigned_too=True)
+    groups = {group for group, _ in counts} - {sample_members.GROUP}
+    return share_settings(directory.letters).scale(weights_in(counts, groups))

@@ -25,6 +25,7 @@ from quorate_client.validation import from_microseconds
 from quorate_common.files.cache import load_cached, save_cached
 from quorate_counting.publishing.export import TEMPLATES
 from quorate_counting.publishing.markup import FILTERS
+from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
@@ -178,6 +179,7 @@ def _environment(
         "mark_names": _mark_names,
         "moment": lru_cache(MAX_CACHED_TEXTS)(localizer.format_timestamp),
         "number": localizer.format_number,
+        "part_of": partial(percentage, gettext=gettext),
         "share": localizer.format_weight,
         "printed": format_fingerprint,
         "localize": partial(_render_text, localizer, hidden=hidden),

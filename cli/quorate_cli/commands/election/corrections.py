@@ -19,12 +19,15 @@ from quorate_cli.output import console
 from quorate_cli.output.codes import print_other_codes
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected, rejected
+from quorate_cli.output.roll import part_note
 from quorate_client import NotFound
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.elections import corrections
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CODES_FILE, CodeList
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.voter_counts import list_scale
 
 ElectionArgument = Annotated[str, name_argument("ELECTION", "The election's or meeting's name.")]
 MemberArgument = Annotated[
@@ -64,15 +67,20 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
     if not new and (namesake or {email, group, weight, member_number} != {None}):
         raise typer.BadParameter("details need --new; `quorate roll edit` changes a member")
     letters = load_codes(codes)
-    votes = members.read_weight(letters, weight or "") if new else 1
-    details = corrections.NewMember(email or "", group or "", votes, member_number or "", namesake)
     with settings.client() as client:
+        votes = members.read_weight(client, letters, weight or "") if new else 1
+        details = corrections.NewMember(
+            email or "", group or "", votes, member_number or "", namesake
+        )
         electorate = corrections.require_electorate(client, letters, election)
         try:
             login = name if new else corrections.find_login(electorate, name)
         except NotFound as error:
             hint = "for somebody who is not on it yet, add --new --email ADDRESS"
             raise NotFound(f"{error}; {hint}") from None
+        if weight:
+            scale = list_scale(Directory(client, letters))
+            console.print_note(part_note(votes, scale._replace(total=scale.total + votes)))
         if new or not any(electorate.entries([login])):
             confirm(f"Let {login} vote in {election}? This cannot be undone.", yes=yes)
         with changing_roll(settings):

@@ -1,32 +1,44 @@
 """`quorate meeting hands`: entering a show of hands."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from quorate_cli.commands.meeting.chair import readable_codes, repeat_hint, show_result
 from quorate_cli.options.common import Settings, with_settings
-from quorate_cli.options.meeting import CodesOption, MeetingArgument, VoteArgument, officer_folder
+from quorate_cli.options.meeting import (
+    CodesOption,
+    MeetingArgument,
+    VoteArgument,
+    find_members,
+    officer_folder,
+)
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json
 from quorate_cli.output.results import result_lines
-from quorate_client import LocalError, validation
+from quorate_client import Client, LocalError, validation
 from quorate_counting.display import quoted
+from quorate_counting.publishing.percentages import percentage
 from quorate_counting.questions import MOTION_CHOICES
 from quorate_counting.shares import WeightUnit
 from quorate_office.meetings.hands import (
     HandsPlan,
+    add_up,
     enter_hands,
     plan_hands,
     preview_hands,
     read_total,
+    scale_of,
 )
+from quorate_office.roll.shares.reading import Scale
 from quorate_proto.signing.confusables import name_key
 from quorate_record.offline_votes import Hands
 
 _MOTION_WORDS = ("for", "against", "abstain")
+_NO_VOTE = "none"
 _SECOND = {"heads": "--heads", "weights": "--weight"}
 
 
@@ -54,6 +66,23 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
     weight: Annotated[
         list[str] | None, _totals("--weight", "The weight, if a vote by heads needs it too.")
     ] = None,
+    member: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--member",
+            metavar="CHOICE=NAME",
+            help="One member's hand, in place of totals, such as against=Ann. Repeatable.",
+        ),
+    ] = None,
+    others: Annotated[
+        str | None,
+        typer.Option(
+            "--others",
+            metavar="CHOICE",
+            help="The choice of all who are entitled and not named. Default: `for` on a motion, "
+            "and else `none`, which is not voting.",
+        ),
+    ] = None,
     held: Annotated[
         str | None,
         typer.Option("--held", metavar="TIME", help="When it was held, with a zone. Default: now."),
@@ -64,9 +93,12 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
     """Enter a show of hands, and show its result.
 
     For the registrar. In a weighted vote the totals are weights or shares. One that you leave out
-    is 0. It shows the outcome, and asks. A vote that is open is annulled first. Safe to repeat.
+    is 0. With --member or --others, it adds them up for you. It shows the outcome, and asks. A vote
+    that is open is annulled first. Safe to repeat.
 
     Example: quorate meeting hands agm 2 --for 12 --against 3 --abstain 1
+
+    Example: quorate meeting hands agm 2 --member against=Ann --member abstain=Ben
 
     Example: quorate meeting hands agm 3 --total Ann=9 --total Ben=7 --held 2030-03-14T19:40+01:00
     """
@@ -75,9 +107,17 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
         plan = plan_hands(client, name, which, held_us=held_us)
         given = zip(_MOTION_WORDS, (in_favour, against, abstain), strict=True)
         first = [*(f"{word}={text}" for word, text in given if text is not None), *(total or ())]
-        totals = _read_hands(plan, first, {"heads": heads or [], "weights": weight or []})
+        if not member and others is None:
+            seconds = {"heads": heads or [], "weights": weight or []}
+            totals = _read_hands(plan, scale_of(plan, readable_codes(codes)), first, seconds)
+        elif first or heads or weight:
+            raise typer.BadParameter("give totals, or --member and --others, and not both")
+        else:
+            totals = _add_up(client, codes, plan, member or (), others)
         preview = preview_hands(plan, totals)
         if not plan.is_entered:
+            if totals.weights:
+                console.print_note(_describe_weights(plan, totals))
             if not yes:
                 console.print_preview(*result_lines(preview), "", as_json=settings.json)
             console.warn(*_warnings(plan, is_tied=bool(preview.results[0].ties) and not yes))
@@ -111,6 +151,16 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             )
 
 
+def _describe_weights(plan: HandsPlan, totals: Hands) -> str:
+    unit, entitled = WeightUnit(plan.meeting.terms.weight_unit), plan.presence.voting.weight
+    parts = (
+        f"{quoted(choice)} {unit.format(total)} ({percentage(total, entitled)})"
+        for choice, total in zip((*plan.question.choices, "blank"), totals.weights, strict=True)
+        if total
+    )
+    return f"note: of the {unit.format(entitled)} that those entitled hold: {', '.join(parts)}"
+
+
 def _warnings(plan: HandsPlan, *, is_tied: bool) -> Iterator[str]:
     if plan.annuls and (ballots := plan.vote.ballots + plan.vote.paper_marks):
         yield f"this annuls the open vote and its ballots ({ballots}); the minutes show both votes"
@@ -131,7 +181,9 @@ def _read_time(text: str | None) -> int:
     return max(1, validation.timestamp(moment, "--held").ToMicroseconds()) if moment else 0
 
 
-def _read_hands(plan: HandsPlan, first: Sequence[str], seconds: dict[str, list[str]]) -> Hands:
+def _read_hands(
+    plan: HandsPlan, scale: Scale, first: Sequence[str], seconds: dict[str, list[str]]
+) -> Hands:
     """Return the totals. `first` are those in the measure that the vote is counted in."""
     counted_in, *others = plan.measures
     if not first:
@@ -147,27 +199,49 @@ def _read_hands(plan: HandsPlan, first: Sequence[str], seconds: dict[str, list[s
                 f"this vote needs only one kind of total: its {counted_in}", param_hint=flag
             )
     typed = seconds | {counted_in: first}
-    return Hands(*(_read_totals(plan, each, typed[each]) for each in Hands._fields))
+    return Hands(*(_read_totals(plan, scale, each, typed[each]) for each in Hands._fields))
 
 
-def _read_totals(plan: HandsPlan, measure: str, pairs: Iterable[str]) -> tuple[int, ...]:
-    choices, unit = plan.question.choices, WeightUnit(plan.meeting.terms.weight_unit)
-    places = {"abstain": len(choices)}
+def _add_up(
+    client: Client, codes: Path | None, plan: HandsPlan, pairs: Sequence[str], others: str | None
+) -> Hands:
+    def place_of(choice: str, form: str) -> int:
+        return _place(plan, choice, form, {_NO_VOTE: len(plan.question.choices) + 1})
+
+    given = [pair.rpartition("=") for pair in pairs]
+    places = [place_of(it[0], f"{quoted(''.join(it))} is not CHOICE=NAME") for it in given]
+    _, members = find_members(client, codes, plan.meeting.name, [it[2] for it in given])
+    named = [(at, it.number, it.display_name) for at, it in zip(places, members, strict=True)]
+    if others is None:
+        return add_up(plan, named, 0 if plan.question.counting_method.is_motion else None)
+    return add_up(plan, named, place_of(others, f"{quoted(others)} is no choice"))
+
+
+def _place(plan: HandsPlan, choice: str, problem: str, more: dict[str, int]) -> int:
+    """Return a choice's place in the totals. `more` has further words."""
+    choices = plan.question.choices
+    places = more | {"abstain": len(choices)}
     if plan.question.counting_method.is_motion:
         for words in (MOTION_CHOICES, _MOTION_WORDS):
             places |= {name_key(word): at for at, word in enumerate(words)}
     places |= {name_key(choice): at for at, choice in enumerate(choices)}
-    totals = dict[int, int]()
+    at = choices.index(choice) if choice in choices else places.get(name_key(choice))
+    if at is None:
+        raise typer.BadParameter(f"{problem}; the choices are {', '.join(map(quoted, choices))}")
+    return at
+
+
+def _read_totals(
+    plan: HandsPlan, scale: Scale, measure: str, pairs: Iterable[str]
+) -> tuple[int, ...]:
+    choices, totals = plan.question.choices, dict[int, int]()
     for pair in pairs:
         choice, _, text = pair.rpartition("=")
-        at = choices.index(choice) if choice in choices else places.get(name_key(choice))
-        if at is None:
-            known = ", ".join(map(quoted, choices))
-            raise typer.BadParameter(f"{quoted(pair)} is not CHOICE=N; the choices are {known}")
+        at = _place(plan, choice, f"{quoted(pair)} is not CHOICE=N", {})
         if at in totals:
             raise typer.BadParameter(f"{quoted(choice)} has two totals")
         try:
-            totals[at] = read_total(text, measure, unit)
+            totals[at] = read_total(text, measure, scale)
         except LocalError as error:
             raise typer.BadParameter(f"{quoted(choice)}: {error}") from None
     return tuple(totals.get(at, 0) for at in range(len(choices) + 1)) if totals else ()

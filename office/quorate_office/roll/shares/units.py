@@ -1,6 +1,6 @@
 """The unit of the member list's weights, and its way into drafts and meetings.
 
-Rule 1. All weights of a list have one unit, which the store keeps.
+Rule 1. All weights of a list have one unit, which the store keeps with the rest of its scale.
 Rule 2. An import that changes the unit marks the list before it changes any weight, and unmarks it
         after the last. Until then nothing else reads or writes a share.
 Rule 3. A definition that uses weights states the list's unit. If the list is not here, or has
@@ -8,7 +8,7 @@ Rule 3. A definition that uses weights states the list's unit. If the list is no
 Rule 4. The unit changes only for the whole list at once, and not while votes are counted by it.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -20,6 +20,7 @@ from quorate_counting.formats.model import listing
 from quorate_counting.rules import Quorum
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.shares.reading import Scale
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_record.meetings import MeetingTerms, VoteDraft
@@ -32,11 +33,21 @@ class UnitError(LocalError):
 
 
 class ShareSettings(NamedTuple):
-    """A list's unit, whether imports add up an owner's lines, and the mark of rule 2."""
+    """A list's unit, whether imports add up an owner's lines, and the mark of rule 2.
+
+    `decimal_mark` and `whole` are those of `Scale`. Earlier releases stored neither.
+    """
 
     unit: WeightUnit = WeightUnit()
     sums: bool = False
     is_changing: bool = False
+    decimal_mark: str = ""
+    whole: int = 0
+
+    def scale(self, holders: Mapping[int, int]) -> Scale:
+        """Return the scale of a list that has so many members of each weight."""
+        total = sum(weight * members for weight, members in holders.items())
+        return Scale(self.unit, self.decimal_mark, self.whole, total, max(holders, default=0))
 
     def save(self, letters: CodeList) -> None:
         """Keep them with the list."""
@@ -44,6 +55,8 @@ class ShareSettings(NamedTuple):
             row = (letters.rows.name, self.unit.text, int(self.sums), int(self.is_changing))
             with letters.saving(), letters.store.transaction() as database:
                 database.execute("REPLACE INTO share_settings VALUES (?, ?, ?, ?)", row)
+                scale = (letters.rows.name, self.decimal_mark, self.whole)
+                database.execute("REPLACE INTO share_scales VALUES (?, ?, ?)", scale)
 
 
 def share_settings(letters: CodeList | None) -> ShareSettings:
@@ -52,11 +65,14 @@ def share_settings(letters: CodeList | None) -> ShareSettings:
 
 
 def _stored(letters: CodeList | None) -> ShareSettings | None:
-    sql = "SELECT unit, sums, is_changing FROM share_settings WHERE list = ?"
-    for unit, sums, mark in (
+    sql = """SELECT unit, sums, is_changing, mark, whole
+        FROM share_settings LEFT JOIN share_scales USING (list) WHERE list = ?"""
+    for unit, sums, is_changing, mark, whole in (
         () if letters is None else letters.store.query(sql, (letters.rows.name,))
     ):
-        return ShareSettings(WeightUnit(unit), bool(sums), bool(mark))
+        return ShareSettings(
+            WeightUnit(unit), bool(sums), bool(is_changing), mark or "", whole or 0
+        )
     return None
 
 

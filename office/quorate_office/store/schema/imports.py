@@ -24,6 +24,16 @@ SHARES = Table(
     """,
     key=("list",),
 )
+SCALES = Table(
+    "share_scales",
+    Holds.PLAIN,
+    """
+    CREATE TABLE share_scales (  -- how the list writes its shares; see `roll.shares.reading.Scale`
+        list TEXT NOT NULL, mark TEXT NOT NULL, whole INTEGER NOT NULL, UNIQUE (list)
+    );
+    """,
+    key=("list",),
+)
 CORRECTIONS = Table(
     "corrections",
     Holds.PERSONAL,
@@ -48,4 +58,4 @@ EXPOSED_CODES = Table(
     key=("login", "list"),
 )
 
-TABLES = (SETTINGS, SHARES, CORRECTIONS, EXPOSED_CODES)
+TABLES = (SETTINGS, SHARES, SCALES, CORRECTIONS, EXPOSED_CODES)

@@ -8,16 +8,15 @@ from collections.abc import Collection, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
 from quorate_client import Client, LocalError, NotFound
 from quorate_office.elections import corrections
-from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.members import MemberError, RollRefused
+from quorate_office.roll.voter_counts import list_scale
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.desk.elections.elections import ask_to_confirm, show_error, submit
@@ -25,6 +24,7 @@ from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.mail.new_codes import once, send_new_codes, show_unreplaced
+from quorate_web.desk.members.member import typed_weight
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -160,6 +160,7 @@ async def _show_member(
         is_mailed=bool(ctx.query("mailed")),
         it=status,
         person=found[0],
+        scale=await ctx.desk.members(list_scale) if ctx.query("done") == "admitted" else None,
         problem=problem,
         renewed_in=ctx.query("renewed").splitlines(),
         used_in=ctx.query("used").splitlines(),
@@ -187,11 +188,6 @@ def _member_page(
     return redirect("/election/member", name=name, member=login, done=done, mailed=mailed, **names)
 
 
-def _typed_weight(ctx: DeskContext) -> int:
-    text, mark = form_value(ctx.filled, "weight").strip(), get_decimal_symbol(ctx.language)
-    return members.read_weight(ctx.desk.codes(), text, decimal_mark=mark)
-
-
 @desk_page
 async def admit(ctx: DeskContext) -> Response:
     """Add a forgotten member, first to the member list if they are new, and invite them."""
@@ -201,7 +197,7 @@ async def admit(ctx: DeskContext) -> Response:
     )
     try:
         namesake = bool(form_value(ctx.filled, "namesake"))
-        weight = 1 if login else await asyncio.to_thread(_typed_weight, ctx)
+        weight = 1 if login else await ctx.desk.run(partial(typed_weight, ctx))
         new = corrections.NewMember(email, group, weight, namesake=namesake)
         work = partial(
             corrections.admit, election=name, name=login or person, new=None if login else new

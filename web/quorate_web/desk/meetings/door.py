@@ -24,6 +24,7 @@ from quorate_office.qr_code import qr_svg
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.shares.units import weight_unit
+from quorate_office.roll.voter_counts import list_scale
 from quorate_proto.signing.codes import format_code
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import mailer_for
@@ -83,6 +84,7 @@ async def door(ctx: DeskContext) -> Response:
             "is_weighted": directory.counts(meeting.terms.groups).is_weighted,
             "names": members.names({n for pair in pairs if shown.intersection(pair) for n in pair}),
             "page": page,
+            "scale": list_scale(directory) if added else None,
             "unit": weight_unit(directory.letters).text,
             "voted": who_has_voted(directory.client, meeting, page.rows),
         }

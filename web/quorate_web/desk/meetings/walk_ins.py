@@ -81,7 +81,7 @@ def _add(ctx: DeskContext, directory: Directory, meeting: Meeting) -> int | list
     name, group, number = (
         form_value(ctx.filled, field) for field in ("display_name", "group", "member_number")
     )
-    groups, weight = meeting.terms.groups, typed_weight(ctx, directory.letters)
+    groups, weight = meeting.terms.groups, typed_weight(ctx, directory.client)
     new = WalkIn(name, groups[0] if len(groups) == 1 else group, number, weight)
     seen = ctx.filled.get("none_of", ())
     ruled_out = {int(each[:18]) for each in seen if each.isdecimal()}

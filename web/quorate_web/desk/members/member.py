@@ -19,8 +19,9 @@ from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_office.roll.shares.units import weight_unit
+from quorate_office.roll.voter_counts import list_scale
 from quorate_proto.v1.election_pb2 import Election
-from quorate_web.desk.fields import FieldError, FormError, read_number
+from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.mail.new_codes import once, report_on_member
 from quorate_web.desk.members.roll import frozen_until
 from quorate_web.desk.paging import current_elections
@@ -91,6 +92,9 @@ async def _form(
         pin=pin,
         renewed_in=ctx.query("renewed").splitlines(),
         used_in=ctx.query("used").splitlines(),
+        scale=await ctx.desk.members(list_scale)
+        if member and (unit or member.weight > 1)
+        else None,
         unit=unit.text,
         usual_group=max(groups, key=groups.__getitem__, default=DEFAULT_GROUP),
     )
@@ -160,12 +164,10 @@ async def _save_account(ctx: DeskContext, member: Member) -> Renewals:
     return await _with_codes(ctx, change)
 
 
-def typed_weight(ctx: DeskContext, letters: CodeList) -> int:
-    """Return the weight in a form's `weight_field`. Raises FormError and MemberError."""
-    text = form_value(ctx.filled, "weight").strip()
-    if not weight_unit(letters):
-        return read_number("weight", text or "1")
-    return members.read_weight(letters, text, decimal_mark=get_decimal_symbol(ctx.language))
+def typed_weight(ctx: DeskContext, client: Client, login: str = "") -> int:
+    """Return the weight in a form's `weight_field`, in a thread. Raises MemberError."""
+    text, mark = form_value(ctx.filled, "weight"), get_decimal_symbol(ctx.language)
+    return members.read_weight(client, ctx.desk.codes(), text, page_mark=mark, login=login)
 
 
 def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited:
@@ -174,7 +176,7 @@ def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited
         for field in ("display_name", "email", "member_number", "account", "group")
     )
     members.check_account(client, letters, form_value(ctx.filled, "name"), account)
-    weight = typed_weight(ctx, letters)
+    weight = typed_weight(ctx, client, form_value(ctx.filled, "name"))
     details: dict[str, Any] = {
         "email": email,
         "member_number": number,

@@ -34,6 +34,7 @@ from quorate_office.roll.inspection import (
     possible_readings,
 )
 from quorate_office.roll.plan import DEFAULT_GROUP
+from quorate_office.roll.shares.reading import UNCLEAR
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.mail.new_codes import problem_text
@@ -118,6 +119,7 @@ class _Upload:
             reads_key_files=not desk.hosted,
             picks_unit=True,
             decimal_mark={"point": ".", "comma": ","}.get(form_value(filled, "mark"), ""),
+            share_meaning={"first": 0, "second": 1}.get(form_value(filled, "meaning")),
             sums_weights={"yes": True, "no": False}.get(form_value(filled, "sum")),
         )
         return importing.MemberList(self.content, self.path, options)
@@ -259,13 +261,14 @@ async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview
     asked_later = {each.finding for each in plan.doubts}
     found = summarize(f for f in plan.findings if f not in asked_later and f.code not in hidden)
     codes = {each.code: each.text for each in reversed(found)}
-    unclear = codes.get("share-ambiguous")
+    unclear, twofold = codes.get("share-ambiguous"), codes.get(UNCLEAR)
     return ctx.render_desk(
         "members/plan.html",
         422 if plan.wrong else 200,
         can_sum="weight" in plan.columns and not preview.shares.sums and codes.keys() & SUMMABLE,
         has_summed="weights-summed" in codes,
         unclear=str(unclear.params["share"]).strip("'") if isinstance(unclear, Message) else "",
+        twofold=twofold.params if isinstance(twofold, Message) else None,
         file=file.name,
         findings=[(each, error_text(each.text)) for each in found if each.code not in _ROUTINE],
         remarks=[error_text(each.text) for each in found if each.code in _ROUTINE],

@@ -6,6 +6,9 @@ TEXTS = {
     # A member's share
     "share-decimal": lazy("%(whole)s.%(decimals)s"),
     "share-ambiguous": lazy("The share %(share)s may have decimals or thousands."),
+    "share-unclear": lazy(
+        "Does the share %(share)s mean %(first)s or %(second)s? Write the one that you mean."
+    ),
     "share-invalid": lazy("%(share)s is not a valid share. Write a number such as %(example)s."),
     "share-too-fine": lazy(
         "The share %(share)s cannot be kept exactly in steps of %(unit)s, and is never rounded. "
@@ -25,6 +28,13 @@ TEXTS = {
         "%(name)s is also on line %(line)s. To add them up, give both lines a share and the same "
         "group."
     ),
+    # The totals of a show of hands
+    "hands-impossible": lazy(
+        "These hands cannot add up to %(total)s, since those entitled have from %(least)s to "
+        "%(most)s each. Enter the sum of what they hold, or tick the members."
+    ),
+    "hands-not-entitled": lazy("%(name)s was not entitled to vote. Check the attendance."),
+    "hands-twice": lazy("%(name)s is ticked for two choices. Keep one."),
     # The list's unit
     "weight-unit-changing": lazy(
         "An import of new shares has not finished. Import the whole member list again."
