@@ -96,6 +96,26 @@ def test_an_address_that_changes_hands_takes_no_ballot_along(office):
     assert office.attempt("successor").login == "Ada"
 
 
+@pytest.mark.parametrize(
+    ("member", "name", "is_shown"),
+    [("Una Ulm", "Udo Ulm", True), ("Vera Voss", "VOSS, Vera M.", False), ("Wim Witt", "", False)],
+)
+def test_the_officer_sees_a_first_sign_in_under_another_name(office, member, name, is_shown):
+    members.add_member(office.client, office.codes, member, email=f"{member[:3]}@example.org")
+    successor = office.identity(f"holder of {member}", member[:3])._replace(name=name)
+
+    def pin():
+        with office.codes.store.transaction():
+            assert pins.put_pin(office.codes, successor, member, lasting=False)
+
+    pin()
+    shown = [(it.login, it.account, it.other_name) for it in sign_in.list_other_names(office.codes)]
+    assert shown == [(member, successor.shown, name)] * is_shown
+    sign_in.accept_name(office.codes, member)
+    pin()
+    assert sign_in.count_other_names(office.codes) == 0
+
+
 def test_hidden_addresses_do_not_mean_that_somebody_is_not_on_the_list(office):
     hidden = office.identity("shy")._replace(addresses=(), hides_addresses=True)
     assert office.gets(hidden) == office.attempt("shy").reason == Reason.NO_ADDRESSES

@@ -42,6 +42,12 @@ def may_be_relatives(one: str, other: str) -> bool:
     )
 
 
+def is_same_name(given: str, listed: str) -> bool:
+    """Return whether a name that somebody has given is the listed one, or only leaves out words."""
+    is_part = set(_words(given)) <= set(_words(listed))
+    return is_part or (are_similar(given, listed) and not may_be_relatives(given, listed))
+
+
 def first_name(name: str) -> str:
     """Return the first of several words, as it is compared. A name with digits has none."""
     words = _words(name)

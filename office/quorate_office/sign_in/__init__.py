@@ -12,7 +12,16 @@ from quorate_office.sign_in.attempts import (
 )
 from quorate_office.sign_in.errors import Cause, SignInError
 from quorate_office.sign_in.flow import public_link, redirect_address
-from quorate_office.sign_in.pins import Pin, Reason, count_pins, pin_of, unpin
+from quorate_office.sign_in.pins import (
+    Pin,
+    Reason,
+    accept_name,
+    count_other_names,
+    count_pins,
+    list_other_names,
+    pin_of,
+    unpin,
+)
 from quorate_office.sign_in.relying_party import check_provider
 from quorate_office.sign_in.settings import (
     Kind,
@@ -33,14 +42,17 @@ __all__ = [
     "Reason",
     "SignInError",
     "Tested",
+    "accept_name",
     "check_provider",
     "count_attempts",
+    "count_other_names",
     "count_pins",
     "dismiss_attempts",
     "get_attempt",
     "last_test",
     "link_attempt",
     "list_attempts",
+    "list_other_names",
     "load_provider",
     "pin_of",
     "public_link",

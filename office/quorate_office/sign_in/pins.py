@@ -8,6 +8,8 @@ Rule 4. A member has one account, and an account one member, also when two desks
 Rule 5. A pin is void once the list names another account or address, since the former one may have
         been a mistake. An officer's own choice stays.
 Rule 6. Removing or replacing a pin replaces the codes that its account could have got.
+Rule 7. An address can change hands before its first sign-in. So a pin keeps the provider's name for
+        the person, if that is not the member's, until an officer has checked it.
 """
 
 import time
@@ -22,6 +24,7 @@ from quorate_office.roll import intents
 from quorate_office.roll.accounts import account_key, account_of, logins_with
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.upkeep import Renewals, replacing_codes
+from quorate_office.roll.similarity import is_same_name
 from quorate_office.sign_in.identity import Identity
 from quorate_office.sign_in.settings import read_settings
 from quorate_office.store.locks import retrying
@@ -48,10 +51,12 @@ class Pin(NamedTuple):
     at: float
     by_officer: bool
     is_valid: bool = True
+    other_name: str = ""
+    """By rule 7. It is a stranger's text."""
 
 
 class StoredPin(NamedTuple):
-    """A row of `sign_in_pins`."""
+    """A row of `sign_in_pins`. A second line of `account` is the name of rule 7."""
 
     login: str
     issuer: str
@@ -145,11 +150,20 @@ def put_pin(
     is_chosen = by_officer or (own is not None and own.listed is None)
     listed = None if is_chosen else _list_value(codes, login)
     lasting |= bool(own and own.got_lasting)
-    row = login, issuer, subject, identity.shown, listed, lasting, int(time.time())
+    other_name = own.account.partition("\n")[2] if own else _other_name(codes, identity, login)
+    shown = f"{identity.shown}\n{other_name}" if other_name and not is_chosen else identity.shown
+    row = login, issuer, subject, shown, listed, lasting, int(time.time())
     codes.store.query("REPLACE INTO sign_in_pins VALUES (?, ?, ?, ?, ?, ?, ?)", row)
     guard = int(identity.id[:3], 16), token_bytes(8)
     codes.store.query("REPLACE INTO sign_in_guards VALUES (?, ?)", guard)
     return True
+
+
+def _other_name(codes: CodeList, identity: Identity, login: str) -> str:
+    """Return the provider's name for a person, if it differs. A handle is no name to compare."""
+    member = letter.display_name if (letter := codes.get(login)) else login
+    is_handle = account_key(member) in map(account_key, identity.accounts)
+    return "" if is_handle or is_same_name(identity.name, member) else identity.name
 
 
 def remove_pin(client: Client, codes: CodeList, pin: StoredPin) -> Renewals:
@@ -172,7 +186,34 @@ def current_issuer(codes: CodeList) -> str:
 def pin_of(codes: CodeList, login: str) -> Pin | None:
     """Return the account that a member has signed in with, or that an officer has chosen."""
     pin = pin_of_login(codes, current_issuer(codes), login)
-    return pin and Pin(login, pin.account, pin.at, pin.listed is None, _is_valid(codes, pin))
+    return pin and _shown(codes, pin)
+
+
+def _shown(codes: CodeList, pin: StoredPin) -> Pin:
+    account, _, name = pin.account.partition("\n")
+    return Pin(pin.login, account, pin.at, pin.listed is None, _is_valid(codes, pin), name)
+
+
+def list_other_names(codes: CodeList) -> list[Pin]:
+    """Return the pins whose name no officer has checked (rule 7), newest first."""
+    sql = (
+        "SELECT * FROM sign_in_pins WHERE issuer = ? AND instr(account, char(10)) ORDER BY at DESC"
+    )
+    rows = codes.store.query(sql, (current_issuer(codes),))
+    return [_shown(codes, StoredPin._make(row)) for row in rows]
+
+
+def count_other_names(codes: CodeList) -> int:
+    """Count what `list_other_names` returns."""
+    sql = "SELECT count(*) FROM sign_in_pins WHERE issuer = ? AND instr(account, char(10))"
+    return int(codes.store.query(sql, (current_issuer(codes),))[0][0])
+
+
+def accept_name(codes: CodeList, login: str) -> None:
+    """Note that the person who has signed in under another name is the member."""
+    sql = """UPDATE sign_in_pins SET account = substr(account, 1, instr(account, char(10)) - 1)
+        WHERE login = ? AND issuer = ? AND instr(account, char(10))"""
+    retrying(lambda: codes.store.query(sql, (login, current_issuer(codes))))
 
 
 def count_pins(codes: CodeList) -> int:

@@ -102,3 +102,24 @@ async def dismiss(ctx: DeskContext) -> Response:
     ids = ctx.filled.get("attempt", [])
     await asyncio.to_thread(lambda: sign_in.dismiss_attempts(ctx.desk.codes(), ids))
     return redirect("/roll/attempts")
+
+
+@desk_page
+async def show_other_names(ctx: DeskContext) -> Response:
+    """List the members whose account has another person's name."""
+
+    def read(directory: Directory) -> dict[str, Any]:
+        page = paginate(ctx, sign_in.list_other_names(directory.letters))
+        members = {each.login: directory.get(each.login) for each in page.rows}
+        names = {login: it.display_name if it else login for login, it in members.items()}
+        return {"names": names, "page": page}
+
+    return ctx.render_desk("sign_in/other_names.html", time_of=time_of, **await ctx.members(read))
+
+
+@desk_page
+async def accept_name(ctx: DeskContext) -> Response:
+    """Take a member off that list."""
+    login = form_value(ctx.filled, "member")
+    await asyncio.to_thread(lambda: sign_in.accept_name(ctx.desk.codes(), login))
+    return redirect("/roll/other-names")

@@ -29,8 +29,18 @@ def public_link(desk: DeskSite, name: str, groups: Sequence[str]) -> PublicLink 
     return PublicLink(url, _picture_of(url))
 
 
-async def count_attempts(ctx: DeskContext) -> int:
-    """Return how many people have signed in, and could not vote."""
-    if not ctx.desk.organisation.sign_in:
-        return 0
-    return await asyncio.to_thread(lambda: sign_in.count_attempts(ctx.desk.codes()))
+class Waiting(NamedTuple):
+    """How many people have signed in and could not vote, and how many under another name."""
+
+    refused: int = 0
+    other_names: int = 0
+
+
+async def count_attempts(ctx: DeskContext) -> Waiting:
+    """Count the sign-ins that an officer should look at."""
+
+    def count() -> Waiting:
+        codes = ctx.desk.codes()
+        return Waiting(sign_in.count_attempts(codes), sign_in.count_other_names(codes))
+
+    return await asyncio.to_thread(count) if ctx.desk.organisation.sign_in else Waiting()

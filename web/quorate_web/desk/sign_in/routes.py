@@ -13,5 +13,7 @@ ROUTES = [
     Route("/roll/attempts/dismiss", attempts.dismiss, methods=_POST),
     Route("/roll/attempt", attempts.show),
     Route("/roll/attempt/link", attempts.link, methods=_POST),
+    Route("/roll/other-names", attempts.show_other_names),
+    Route("/roll/other-names", attempts.accept_name, methods=_POST),
     Route("/voter/unpin", attempts.unpin, methods=_POST),
 ]
