@@ -150,6 +150,15 @@ def set_up(window: Window, desk: Desk, provider: StandIn) -> None:
     assert not page.locator("#preflight-mail").count()
 
 
+def check_the_name(window: Window) -> None:
+    window.open("/election?name=council")
+    window.press("#attempts a:text('Check the names')")
+    expect(window.page.locator("tbody")).to_contain_text(re.compile("Ada Ash.*Abe Ash"))
+    check(window, "other names")
+    window.press("tbody button")
+    expect(window.page.locator("main")).to_contain_text("There are no names to check")
+
+
 def deal_with_attempts(window: Window, desk: Desk, sign_in: Callable[..., str]) -> None:
     page, main = window.page, window.page.locator("main")
     first = sign_in("2", "bbirch", "Bob Birch", "bob@uni.example")
@@ -188,12 +197,7 @@ def deal_with_attempts(window: Window, desk: Desk, sign_in: Callable[..., str]) 
     assert sign_in("3", "newbob", "Bob") == "unlisted"
 
     assert sign_in("1", "ada", "Abe Ash").startswith(SITE)
-    window.open("/election?name=council")
-    window.press("#attempts a:text('Check the names')")
-    expect(page.locator("tbody")).to_contain_text(re.compile("Ada Ash.*Abe Ash"))
-    check(window, "other names")
-    window.press("tbody button")
-    expect(main).to_contain_text("There are no names to check")
+    check_the_name(window)
     window.open("/voter?name=Ada Ash").fill("#account", "Ada")
     window.press("[action='/voter/save'] button")
     expect(page.locator("#pin")).to_contain_text("No other account can sign in")
