@@ -24,10 +24,10 @@ from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.mail.new_codes import once, send_new_codes, show_unreplaced
-from quorate_web.desk.members.member import typed_weight
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.weights import typed_weight
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect

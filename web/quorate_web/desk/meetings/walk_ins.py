@@ -13,10 +13,10 @@ from quorate_office.roll.members import MemberError, RollRefused
 from quorate_office.roll.shares.units import weight_unit
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.meetings.meeting_request import back_to, read_meeting, refusal_text, show
-from quorate_web.desk.members.member import typed_weight
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent
+from quorate_web.desk.weights import typed_weight
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect

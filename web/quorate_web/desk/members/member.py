@@ -5,7 +5,6 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, TypeVar
 
-from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
 from quorate_client import Client
@@ -28,6 +27,7 @@ from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.attempts import link_to, record_link, time_of
+from quorate_web.desk.weights import typed_weight
 from quorate_web.server.forms import form_value
 from quorate_web.server.request import redirect
 
@@ -162,12 +162,6 @@ async def _save_account(ctx: DeskContext, member: Member) -> Renewals:
         return done
 
     return await _with_codes(ctx, change)
-
-
-def typed_weight(ctx: DeskContext, client: Client, login: str = "") -> int:
-    """Return the weight in a form's `weight_field`, in a thread. Raises MemberError."""
-    text, mark = form_value(ctx.filled, "weight"), get_decimal_symbol(ctx.language)
-    return members.read_weight(client, ctx.desk.codes(), text, page_mark=mark, login=login)
 
 
 def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited:
