@@ -136,6 +136,8 @@ def test_latecomers_and_later_files_are_read_in_the_lists_scale(tmp_path, monkey
         assert "2 as before" in imported("Name;Shares\nAnn;12,5%\nBen;72,5%\n")
         assert weights() == [125, 725, 50, 50]
         assert '"share": "0.125"' in roll("list", "--json")
+        assert main(["roll", "export", "--json"]) == 0
+        assert '"share": "0.125"' in capsys.readouterr().out
 
         with officer_at_desk(tmp_path) as desk:
             desk.open("/voter/new")

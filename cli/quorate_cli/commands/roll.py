@@ -46,7 +46,7 @@ from quorate_office.roll.importing import (
 )
 from quorate_office.roll.members import remove_members
 from quorate_office.roll.shares.reading import parse_unit
-from quorate_office.roll.shares.units import settled_unit
+from quorate_office.roll.shares.units import settled_unit, weight_unit
 from quorate_proto.v1.roll_pb2 import Voter
 
 PAGE = 1000
@@ -377,7 +377,10 @@ def export(
     if file is not None:  # Excel looks for the byte order mark
         write_file(file, _as_csv(roll).encode("utf-8-sig"), mode=None, replace=False)
     if settings.json:
-        console.print_json([dict(zip(COLUMNS, voter_row(voter), strict=True)) for voter in roll])
+        rows = [dict(zip(COLUMNS, voter_row(voter), strict=True)) for voter in roll]
+        if unit := weight_unit(codes_here()):
+            rows = [row | {"share": unit.format(int(row["weight"]))} for row in rows]
+        console.print_json(rows)
     elif file is None:
         sys.stdout.write(_as_csv(roll).replace("\r\n", "\n"))
     else:

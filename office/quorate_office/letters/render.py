@@ -19,6 +19,7 @@ from quorate_client.errors import local_error
 from quorate_client.files.io import write_error
 from quorate_common.files.writing import atomic_write, folder_entries, sync_folder
 from quorate_counting.publishing.markup import FILTERS
+from quorate_counting.shares import WeightUnit
 from quorate_office.letters.mailing import PAPERS, Mailing
 from quorate_office.letters.wording import Wording
 from quorate_office.qr_code import qr_svg
@@ -124,7 +125,9 @@ def write_table(mailing: Mailing, letters: Iterable[Letter]) -> Iterator[str]:
             mailing.local(time).isoformat(" ", "minutes") if time else ""
             for time in (ballot.opens_us, ballot.ends_us)
         ]
-    yield _BOM + _row(COLUMNS)
+    has_shares = ballot is not None and (ballot.weighted or ballot.meeting)
+    unit = WeightUnit(ballot.weight_unit if ballot and has_shares else "")
+    yield _BOM + _row((*COLUMNS, "share") if unit else COLUMNS)
     for letter in letters:
         code = letter.code and format_code(letter.code)
         personal = [
@@ -137,6 +140,7 @@ def write_table(mailing: Mailing, letters: Iterable[Letter]) -> Iterator[str]:
         common = [letter.salt, mailing.organisation, mailing.contact, title, e, *times]
         link = mailing.link(letter) if code else ""
         later = [letter.email, letter.display_name, mailing.small_print_url]
+        later += [unit.format(letter.weight)] if unit else []
         yield _row(escape_formulas([*personal, *common, " ".join(pages), link, *later]))
 
 

@@ -48,6 +48,7 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
             "disputed": election in each.disputed_in,
         }
         | ({"on_paper": each.number in marked} if has_paper else {})
+        | ({"share": unit.format(each.weight or 1)} if unit else {})
         for each in entries
     ]
     if settings.json:
@@ -85,8 +86,9 @@ def codes_(
     Example: quorate election codes board --output board-codes.csv
     """
     with settings.client() as client:
-        letters = corrections.require_electorate(client, load_codes(codes), election).letters()
-    write_file(output, export.format_codes(letters), replace=False)
+        electorate = corrections.require_electorate(client, load_codes(codes), election)
+        letters = electorate.letters()
+    write_file(output, export.format_codes(letters, weight_unit(electorate.codes)), replace=False)
     _print_written(settings, election, output, len(letters))
 
 
@@ -99,8 +101,10 @@ def electorate_(settings: Settings, election: ElectionArgument, output: OutputOp
     Example: quorate election electorate board --output board-voters.csv
     """
     with settings.client() as client:
-        entries = list(corrections.require_electorate(client, load_codes(None), election).entries())
-    write_file(output, export.format_for_auditors(entries), replace=False)
+        electorate = corrections.require_electorate(client, load_codes(None), election)
+        entries = list(electorate.entries())
+    unit = weight_unit(electorate.codes)
+    write_file(output, export.format_for_auditors(entries, unit), replace=False)
     _print_written(settings, election, output, len(entries))
 
 

@@ -5,6 +5,7 @@ import io
 from collections.abc import Iterable, Sequence
 from urllib.parse import quote
 
+from quorate_counting.shares import WeightUnit
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.csv_table import escape_formulas, format_roll_number
 from quorate_proto.signing.codes import format_code
@@ -12,7 +13,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.roll_pb2 import Voter
 
 
-def format_codes(letters: Iterable[Letter]) -> bytes:
+def format_codes(letters: Iterable[Letter], unit: WeightUnit) -> bytes:
     """Return a CSV file for a mail merge. Erasure knows it, and it passes for no code list."""
     rows = (
         (
@@ -26,16 +27,18 @@ def format_codes(letters: Iterable[Letter]) -> bytes:
         )
         for each in letters
     )
-    return _format(("name", "display_name", "email", "number", "weight", "code", "salt"), rows)
+    return _format(
+        ("name", "display_name", "email", "number", "weight", "code", "salt"), rows, unit
+    )
 
 
-def format_for_auditors(entries: Iterable[Voter]) -> bytes:
+def format_for_auditors(entries: Iterable[Voter], unit: WeightUnit) -> bytes:
     """Return the CSV file that `quorate audit --roll` compares with a record's electorate."""
     rows = (
         (format_roll_number(each.number), each.name, each.salt.hex(), str(each.weight or 1))
         for each in entries
     )
-    return _format(("number", "name", "salt", "weight"), rows)
+    return _format(("number", "name", "salt", "weight"), rows, unit)
 
 
 def read_link(site: str, name: str, read_token: bytes) -> str:
@@ -44,7 +47,10 @@ def read_link(site: str, name: str, read_token: bytes) -> str:
     return f"{site.rstrip('/')}/result?name={quote(name, safe='')}{fragment}"
 
 
-def _format(header: Sequence[str], rows: Iterable[Sequence[str]]) -> bytes:
-    content = io.StringIO()
-    csv.writer(content).writerows([header, *(escape_formulas([*row]) for row in rows)])
+def _format(header: Sequence[str], rows: Iterable[Sequence[str]], unit: WeightUnit) -> bytes:
+    """Return a CSV file. Its last column is `share`, if the weights stand for shares."""
+    content, table, at = io.StringIO(), [[*row] for row in rows], header.index("weight")
+    if unit and any(row[at] != "1" for row in table):  # in a vote by heads, all are 1
+        header, table = [*header, "share"], [[*row, unit.format(int(row[at]))] for row in table]
+    csv.writer(content).writerows([header, *map(escape_formulas, table)])
     return content.getvalue().encode("utf-8-sig")  # Excel looks for the byte order mark

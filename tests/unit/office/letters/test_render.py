@@ -185,6 +185,13 @@ def test_the_roll_says_who_gets_a_letter_and_which() -> None:
     assert list(found.others.values()) == [["e", "f"], ["c"], ["f"]]
 
 
+def test_the_table_has_each_share_beside_its_weight() -> None:
+    ballot = LetterElection.of_sealed(replace(SEALED, weight_unit="0.1"))
+    text = "".join(write_table(occasion(ballot), [ADA._replace(weight=125)]))
+    [row] = csv.DictReader(StringIO(text, newline=""))
+    assert (row["weight"], row["share"]) == ("125", "12.5")
+
+
 def test_the_table_has_the_same_and_no_cell_is_a_formula() -> None:
     ballot = LetterElection.of_sealed(SEALED)
     text = "".join(
