@@ -9,6 +9,7 @@ from quorate_counting import Question
 from quorate_counting.registry import METHODS
 from quorate_proto.signing.encoding import to_json
 from quorate_record.audit.audit import audit
+from quorate_record.audit.report import as_json
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from support import second_reader
@@ -22,7 +23,7 @@ from support.sealed.insiders import (
     forge,
     with_revoked_proxy,
 )
-from support.trust.versions import FOLDER, MAKERS
+from support.trust.versions import FOLDER, INVALID, MAKERS, OF_OUTCOME, parties_of
 
 pytestmark = pytest.mark.long
 
@@ -38,6 +39,20 @@ const texts = notices.map(({ text }) => text);
 const { lateMarks, ...papers } = paper ?? {};
 const made = { ...counts, disputed_weight: disputedWeight, notices: texts };
 return [findings, made, paper && { ...papers, late_marks: lateMarks }];
+"""
+OF_OUTCOME_IN_BROWSER = """
+const { assessments, definition, doubts } = await t.verifyElection(given.record);
+const ids = definition.questions.map(({ id }) => id);
+const byId = (has, what) =>
+  Object.fromEntries(has ? assessments.map((each, at) => [ids[at], each[what]]) : []);
+const uncounted = (measure) => (doubts.isPaperDone ? 0 : Number(doubts.papers[measure]));
+return {
+  undecided: ids.filter((_, at) => assessments[at]?.undecided),
+  uncounted: uncounted("voters"),
+  uncounted_weight: uncounted("weight"),
+  missing_could_change: byId(doubts.isPaperDone && doubts.papers.voters, "papers"),
+  disputed_could_change: byId(doubts.disputed.voters, "disputed"),
+};
 """
 HALF = {"more_than": "1/2"}
 FIELDS = {
@@ -89,6 +104,10 @@ def test_three_readers_accept_an_honest_electorate(booth: Booth, name: str) -> N
     assert (report.findings, second_reader.wrong(record)) == ([], "")
     numbers = report.corrections.as_json(), report.paper and report.paper.as_json()
     assert booth.run(CORRECTIONS, record=record) == [[], *numbers]
+    expected = {name: as_json(report)[name] for name in OF_OUTCOME}
+    assert booth.run(OF_OUTCOME_IN_BROWSER, record=record) == expected
+    if report.outcomes:
+        assert second_reader.undecided(record) == expected["undecided"]
 
 
 def test_the_booth_says_what_became_of_a_mark(booth: Booth) -> None:
@@ -126,6 +145,17 @@ def test_the_browser_refuses_a_revoked_proxy_too(booth: Booth, how: str) -> None
 @pytest.mark.parametrize("name", MAKERS)
 def test_the_browser_verifies_the_test_vectors(booth: Booth, name: str) -> None:
     assert booth.run(AUDIT, record=(FOLDER / f"{name}.qrecord").read_bytes()) == [[], True]
+    values = json.loads((FOLDER / f"{name}.json").read_text())
+    found = booth.run(OF_OUTCOME_IN_BROWSER, record=(FOLDER / f"{name}.qrecord").read_bytes())
+    assert found == {each: values[each] for each in OF_OUTCOME}
+
+
+@pytest.mark.parametrize("name", INVALID)
+def test_three_readers_refuse_an_invalid_row_after_the_outcome(booth: Booth, name: str) -> None:
+    record = (FOLDER / f"{name}.qrecord").read_bytes()
+    assert parties_of(record) == json.loads((FOLDER / f"{name}.json").read_text())
+    assert booth.run(AUDIT, record=record) == [["action-wrong"], False]
+    assert second_reader.wrong(record)
 
 
 def is_valid(definition: str) -> bool:

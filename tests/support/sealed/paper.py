@@ -144,6 +144,12 @@ def unmarked(deviate: Deviation) -> Deviation:
     return with_own_keys
 
 
+def ties_roof(it: WithPaper) -> None:
+    """Tie the first motion by shares and by heads, without Ada."""
+    roof = {"bob": 0, "cyd": 1, "dan": 0, card_name(99): 1, "flo": 0, "gil": 1, HALS_CARD: 2}
+    it.board_rows = [it.ballot_of(name, [choice], [1]) for name, choice in roof.items()]
+
+
 def forgets_spoilt(it: WithPaper) -> dict[str, Any]:
     roof, lift = it.counted.questions
     return {"questions": (roof, lift | {"heads": lift["heads"] | {"void": 0}})}
@@ -181,6 +187,9 @@ HONEST: dict[str, tuple[dict[str | int, Deviation], dict[str, Any]]] = {
     "a spoilt answer without paper is invalid": ({"setup": casts("ada", [0], SPOILT, [0])}, OWN),
     "false is no spoilt answer": ({"announcement": marks("ada", [0], False, [0])}, PAPER),
     "paper in the hall": ({"announcement": IN_THE_HALL}, CONDO),
+    "a casting vote beside an uncounted paper": (
+        {"announcement": each_of(marks("ada"), ties_roof, NOT_DONE),
+         "publish": signs("casting-vote", DEADLINE, question="roof", vote="yes")}, CONDO),
     "a meeting's vote without marks": ({"announcement": sets(done=None, closes_us=ENDS)}, CONDO),
     "a guest returns with new keys": (
         {"draft": each_of(plans(Remove(GUEST_NUMBER)), plans(Change(GUEST_NUMBER, GUEST, 1))),

@@ -7,10 +7,10 @@ signatures and lists, the quorum and the withdrawals, not at the count.
 Read it as a record is made: `beginning.py` has definition and roll, `ballots.py` the board and the
 layers, `deeds.py` the log of actions, `ending.py` what all sign. `rules.py` decides a question,
 `meeting.py` has the rules for a meeting's vote, `electorate.py` those for an electorate, and
-`paper.py` those for marks.
+`paper.py` those for marks. `doubts.py` finds the undecided questions.
 """
 
 from support.second_reader.basis import root
-from support.second_reader.ending import wrong
+from support.second_reader.ending import undecided, wrong
 
-__all__ = ["root", "wrong"]
+__all__ = ["root", "undecided", "wrong"]

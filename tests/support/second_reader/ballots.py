@@ -51,6 +51,7 @@ class Ballots(Beginning):
             if who["group"] in self.groups and self.weight(who) in weights
         }
         entitled = meeting.ballots(d["meeting"]) if "meeting" in d else entitled
+        self.entitled = entitled
         marks = paper.keys_of(self.rows) if "paper" in d else {}
         if "paper" in d:
             markable = {each for each in entitled if self.people[each]["group"] != "own-keys"}

@@ -23,6 +23,7 @@ from support.second_reader.basis import (
     u,
 )
 from support.second_reader.deeds import Deeds
+from support.second_reader.doubts import Doubt
 from support.second_reader.rules import COUNTED_HERE, People, quorum_of, result_of
 from support.second_reader.shapes import BY_NODE, BY_TRUSTEE, HEAD, ROW
 
@@ -36,6 +37,23 @@ def wrong(archive: bytes) -> str:
     except (KeyError, IndexError, TypeError, ValueError, AttributeError, tarfile.TarError) as flaw:
         return repr(flaw)
     return ""
+
+
+def undecided(archive: bytes) -> list[str]:
+    """Return the ids of the undecided questions of a valid record with an outcome."""
+    record = Record(files_of(archive))
+    record.check()
+    own = [row for row in record.rows if row["object"].get("election") == b64(record.e)]
+    marks = {row["object"]["number"] for row in own if row["what"] == "paper"}
+    marks -= {row["number"] for row in record.ballots}
+    is_done = any(row["what"] == "paper-done" for row in own)
+    uncounted = [] if is_done else [record.entitled[number] for number in marks]
+    withheld = [row["weight"] for row in record.ballots if row["weight"] in record.withheld]
+    people = [People(len(each), sum(each)) for each in (withheld, uncounted)]
+    counted = zip(
+        record.d["questions"], parse(record.files["outcome.json"])["questions"], strict=True
+    )
+    return [it["id"] for it, result in counted if Doubt(it, result, *people).is_undecided()]
 
 
 def files_of(archive: bytes) -> dict[str, bytes]:

@@ -1,6 +1,6 @@
 """Test vectors for the definition versions after the first.
 
-`python -m support.trust.versions` writes those that are missing. A written one never changes.
+`python -m support.trust.versions` writes those that are missing. A written record never changes.
 """
 
 import json
@@ -18,13 +18,14 @@ from quorate_proto.signing.encoding import digest, from_base64, to_json
 from quorate_record.audit.audit import audit
 from quorate_record.audit.layers import step_hashes
 from quorate_record.audit.reader import Record
-from quorate_record.audit.report import Report
+from quorate_record.audit.report import Report, as_json
 from quorate_record.formats import archive
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import PADDED_STEP, WeightClass, max_ballot_bytes
 from support import trust
 from support.forging import record
 from support.sealed import SealedElection, electorates, paper
+from support.sealed.insiders import forge, signs
 from support.sealed.memory_cluster import VOTERS
 from support.sealed.secret_vote import honest_record
 
@@ -107,7 +108,27 @@ MAKERS = {
     "version-4-electorate-meeting": lambda: electorates.honest_record("corrections in a meeting"),
     "version-4-paper": lambda: paper.honest_record("paper by post"),
     "version-4-paper-meeting": lambda: paper.honest_record("paper in the hall"),
+    "version-4-paper-uncounted": lambda: paper.honest_record("the deadline for paper passes"),
+    "version-4-paper-casting-vote": lambda: paper.honest_record(
+        "a casting vote beside an uncounted paper"
+    ),
 }
+INVALID = {
+    "invalid-row-signed": lambda: forge(
+        {"publish": signs("lengthen", opening_days=0)}, by=paper.WithPaper
+    ),
+    "invalid-row-unsigned": lambda: forge(
+        {"publish": signs("disputed", number=50)}, by=paper.WithPaper
+    ),
+}
+"""Records with an invalid row between the outcome and the final attestation."""
+OF_OUTCOME = (
+    "undecided",
+    "uncounted",
+    "uncounted_weight",
+    "missing_could_change",
+    "disputed_could_change",
+)
 
 
 def values_of(written: bytes) -> dict[str, object]:
@@ -124,7 +145,13 @@ def values_of(written: bytes) -> dict[str, object]:
         "outcome_hash": read.outcome.hash.hex(),
         **(electorate_values(read, report) if d.codes and not d.paper_s else {}),
         **({"paper": report.paper.as_json()} if report.paper else {}),
+        **{name: as_json(report)[name] for name in OF_OUTCOME},
     }
+
+
+def parties_of(written: bytes) -> dict[str, object]:
+    [finding] = audit(archive.read(written))[0].findings
+    return {"where": finding.where, "parties": list(finding.parties)}
 
 
 def electorate_values(read: Record, report: Report) -> dict[str, object]:
@@ -158,11 +185,11 @@ def electorate_values(read: Record, report: Report) -> dict[str, object]:
 
 def main() -> None:
     FOLDER.mkdir(exist_ok=True)
-    for name, make in MAKERS.items():
+    for name, make in (MAKERS | INVALID).items():
         if not (path := FOLDER / f"{name}.qrecord").exists():
-            written = make()
-            path.with_suffix(".json").write_text(json.dumps(values_of(written), indent=1) + "\n")
-            path.write_bytes(written)
+            path.write_bytes(make())
+        values = (values_of if name in MAKERS else parties_of)(path.read_bytes())
+        path.with_suffix(".json").write_text(json.dumps(values, indent=1) + "\n")
 
 
 if __name__ == "__main__":

@@ -19,6 +19,8 @@ from quorate_counting.publishing.verdict import announcement
 from quorate_counting.registry import METHODS
 from quorate_office.publishing import write_certificate
 from support.results import EXAMPLES, counted, published
+from support.second_reader.doubts import Doubt
+from support.second_reader.rules import People
 from support.uncounted import UncountedCase
 
 NO_DECISION = "No decision: uncounted paper ballots could change the outcome."
@@ -55,6 +57,16 @@ def test_no_paper_changes_a_decided_question_and_some_paper_changes_most_others(
             seen[changes] += 1
     assert min(seen[each.short_name] for each in METHODS.values()) > 10
     assert seen[True] > 10 * seen[False]
+
+
+@pytest.mark.long
+def test_a_reader_of_the_manual_finds_the_same_questions_undecided():
+    rng = random.Random(2)  # noqa: S311 - repeatable cases
+    for _ in range(3000):
+        case = UncountedCase(rng)
+        written = case.question.as_json(), case.result.as_json(case.question)
+        doubt = Doubt(*written, People(*case.doubts.withheld), People(*case.doubts.papers))
+        assert doubt.is_undecided() == (case.shown.decision == "undecided"), vars(doubt)
 
 
 @pytest.mark.parametrize("method", METHODS.values(), ids=METHODS)
@@ -109,7 +121,7 @@ def test_a_disputed_mark_is_no_stolen_ballot_and_may_have_cost_the_quorum():
     made = Corrections(disputed=Headcount(short, short), disputed_marks=short)
     shown = replace(with_marks((question, result), short, done=True), corrections=made)
     [said] = describe_corrections(shown)
-    assert "did not vote on paper" in said
+    assert "did not ask to vote on paper" in said
     assert "somebody else" not in said
     assert shown.results[0].decision == "no-quorum"
     effect = describe_dispute(shown, *shown.counted[0])
