@@ -383,6 +383,29 @@ class ElectionDetails:
             if question.quorum is not None
         }
 
+    @property
+    def missing_papers(self) -> Headcount:
+        """The marks without a ballot, once it is over, with their weight or an upper bound."""
+        paper, turnout = self.election.paper, self.election.turnout
+        marks = paper.marks - paper.ballots if paper.HasField("missing") else 0
+        if not (marks and self.definition.uses_weights):
+            return Headcount(marks, marks)
+        others = turnout.eligible - turnout.voted - marks  # each has a weight of at least 1
+        most = max(marks, turnout.eligible_weight - turnout.voted_weight - others)
+        return Headcount(marks, paper.missing.weight or most)
+
+    @property
+    def open_quorums(self) -> list[str]:
+        """The ids of the questions whose quorum awaited or uncounted papers could still reach."""
+        paper, checks = self.election.paper, self.quorums
+        uncounted = Headcount() if paper.missing.confirmed else self.missing_papers
+        return [
+            each.id
+            for each in self.definition.questions
+            if each.quorum and each.quorum.counts == "ballots" and (check := checks.get(each.id))
+            if not check.met and (paper.awaited or check.is_met_with(uncounted))
+        ]
+
 
 @dataclass(frozen=True, slots=True)
 class Results:

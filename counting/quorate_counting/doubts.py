@@ -81,7 +81,7 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
         if is_undecided:
             could_change = None
         elif result.decision == "no-quorum":
-            could_change = _could_reach_quorum(question, result, doubts.papers)
+            could_change = _meets_quorum(question, result, doubts.papers)
         else:
             further = Further(withheld, absent), Further(heads, marks)
             could_change = margins.could_add_up(question, result, *further)
@@ -114,11 +114,10 @@ def _could_withheld_change(question: Question, result: Result, votes: int, heads
     return margins.could_add_up(question, result, Further(votes), Further(heads)) is not False
 
 
-def _could_reach_quorum(question: Question, result: Result, more: Headcount) -> bool:
-    if not (question.quorum and question.quorum.counts == "ballots" and result.quorum):
-        return False
-    checks = zip((result.quorum.heads, result.quorum.weight), more, strict=True)
-    return all(check.voted + each >= check.needed for check, each in checks if check)
+def _meets_quorum(question: Question, result: Result, more: Headcount) -> bool:
+    """Return whether the quorum would be met with these ballots. Attendance stays as it was."""
+    counts_ballots = question.quorum and question.quorum.counts == "ballots"
+    return not result.quorum or result.quorum.is_met_with(more if counts_ballots else _NOBODY)
 
 
 def _effect_of_disputes(
@@ -128,12 +127,10 @@ def _effect_of_disputes(
     if result.decision == "no-quorum":  # a false mark may have kept its member from voting
         absent = papers.marks if papers and doubts.disputed_marks else _NOBODY
         kept = Headcount(*map(min, absent, (doubts.disputed_marks, disputed.weight)))
-        return Effect(_could_reach_quorum(question, result, kept))
-    quorum = result.quorum
-    if question.quorum and question.quorum.counts == "ballots" and quorum and quorum.met:
-        for check, lost in zip((quorum.heads, quorum.weight), disputed, strict=True):
-            if check and check.voted - lost < check.needed:
-                return Effect(could_change=True)
+        return Effect(_meets_quorum(question, result, kept))
+    without = Headcount(-disputed.voters, -disputed.weight)
+    if _meets_quorum(question, result, _NOBODY) and not _meets_quorum(question, result, without):
+        return Effect(could_change=True)
     if result.decision == "undecided":
         return Effect(could_change=None)
     votes = (disputed.weight if weighted else disputed.voters) + result.withheld

@@ -72,6 +72,11 @@ class QuorumCheck:
         """Whether enough ballots were returned."""
         return all(each.voted >= each.needed for each in (self.heads, self.weight) if each)
 
+    def is_met_with(self, more: Headcount) -> bool:
+        """Return whether it would be met with these further ballots, which may be negative."""
+        checks = zip((self.heads, self.weight), more, strict=True)
+        return all(each.voted + added >= each.needed for each, added in checks if each)
+
     def as_json(self) -> dict[str, object]:
         """Return the canonical form."""
         fields: dict[str, object] = {"met": self.met}

@@ -111,7 +111,7 @@ def read_publication(
         found = replace(found, electorate=electorate, voted_weight=turnout.voted_weight)
     if now.election.sealed and not needs_weights(now.definition.questions):
         found = replace(found, voted_weight=None)  # such a board may have every ballot at weight 1
-    found = apply_doubts(found, now.election, sealed)
+    found = apply_doubts(found, now, sealed)
     starts = (now.election.open_time, now.election.announce_time)
     return replace(
         found,

@@ -554,7 +554,7 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         since=DataFormat.SEALED_V4,
     ),
     "disputed": ActionType(
-        _("recorded that voter %(number)s disputes the ballot cast in their name in %(name)s"),
+        _("recorded that voter %(number)s disputes their ballot or paper mark in %(name)s"),
         lambda f: Dispute(_name(f), f.integer("number", 1)),
         sealed=True,
         since=DataFormat.SEALED_V4,

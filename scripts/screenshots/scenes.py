@@ -149,6 +149,7 @@ def secret_ballot(club: Club) -> None:
     desk.press("form[action='/secret/open'] button")
     page.wait_for_selector(".result")
     save(page, "desk-result", HEADER, ".result", _card("exports"))
+    page.click("summary:has-text('Confirm the result')")
     _confirm(desk, "/election/confirm")
 
     auditor = club.visit(page.locator("#auditors-link").input_value(), COLUMN)

@@ -240,6 +240,12 @@ def test_a_secretary_cures_every_mishap_and_counts_with_the_backup_of_a_lost_key
     desk.press("form[action='/election/disclose'] button")
     assert not council.office(lambda client: client.get_election(TITLE)).members_only
 
+    expect(page.locator("#next-step")).to_have_text("Tell the members")
+    assert (
+        page.locator(".result").first.bounding_box()["y"]
+        < page.locator("#next-step").bounding_box()["y"]
+    )
+    unfold(desk, "Confirm the result")
     page.check("form[action='/election/confirm'] [name=sure]")
     desk.press("form[action='/election/confirm'] button")
     sees(desk, "Certificate to print")

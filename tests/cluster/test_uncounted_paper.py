@@ -1,8 +1,15 @@
 """Results after the deadline for paper has passed, or with a mistaken mark, on a real node."""
 
+import re
+from datetime import UTC, datetime, timedelta
+
 import pytest
 
+from quorate_cli.main import main
+from quorate_cli.output.times import format_time
 from quorate_client import ActionOutcome, Client
+from quorate_office.organisation.settings import Organisation
+from quorate_office.paper import printing
 from quorate_office.publishing import find_publication
 from support import paper_club as club
 from support.cli_user import Desk
@@ -80,6 +87,9 @@ def test_a_secret_ballot_and_its_audit_agree_on_uncounted_papers(client, officer
     )
     assert NO_DECISION in officer.type("election", "result", "secret")
     assert client.give_casting_vote("secret", "roof", yes=True).outcome == ActionOutcome.NOT_TIED
+    with officer_at_desk(HERE.absolute()) as her:
+        page = her.open("/election?name=secret")
+    assert page.index(NO_DECISION) < page.index("Next step Tell the members")
     fingerprint = client.get_sealed_election("secret").fingerprint
     officer.type("record", "fetch", "secret", "--output", "secret.qrecord")
     audited = officer.ask("audit", "secret.qrecord", "--fingerprint", fingerprint)
@@ -100,3 +110,42 @@ def test_a_mistaken_mark_is_certified_as_one_also_after_deletion(client, officer
         assert "1 paper mark is disputed" in said
         assert "somebody else" not in said
         client.delete_election("mistake")
+
+
+def test_the_quorum_has_no_verdict_while_papers_could_reach_it(client, officer):
+    kind = f"{WEIGHTED}\nquorum = {{ at_least = 3 }}"
+    club.announce(client, "waiting", kind=kind)
+    club.mark_and_close(client, "waiting", ADA, BEN, CYN)
+    for name, marked in (("reachable", [BEN, CYN]), ("unreachable", [BEN])):
+        miss_deadline(client, name, {ADA: 0}, marked, kind)
+        club.result_of(client, name)
+    expected = {
+        "waiting": ("waits for paper", "Waiting for paper ballots"),
+        "reachable": ("depends on uncounted paper", "Depends on uncounted papers"),
+        "unreachable": ("not reached", "Not reached"),
+    }
+    with officer_at_desk(HERE.absolute()) as her:
+        for name, (typed, shown) in expected.items():
+            assert f"{typed}: " in officer.type("election", "show", name)
+            assert f"Quorum {shown} Ballots" in her.open(f"/election?name={name}")
+    assert NO_DECISION in officer.type("election", "result", "reachable")
+    assert "No quorum" in officer.type("election", "result", "unreachable")
+
+
+def test_ending_early_names_the_new_deadline_first(client, capsys):
+    club.announce(client, "early", paper='"3d"')
+    with officer_at_desk(HERE.absolute()) as her:
+        page = her.open("/election?name=early")
+    new, old = (datetime.now(UTC) + timedelta(days=days) for days in (3, 4))
+    assert re.search(rf"moves forward to \D*{new.day}\b.* from \D*{old.day}\b", page)
+    assert main(["election", "close", "early", "--yes"]) == 0
+    deadline = client.get_election("early").paper.deadline.ToDatetime(UTC)
+    assert f"deadline for paper ballots to {format_time(deadline)[:10]}" in capsys.readouterr().err
+
+
+def test_a_printed_paper_has_the_notices_and_the_rules(client, officer):
+    club.announce(client, "printed", club.MOTION + 'majority = { at_least = "2/3" }')
+    officer.type("election", "notice", "printed", "It is the <east> roof.", "--yes")
+    paper = printing.ballots(club.poll_of(client, "printed"), Organisation("Club"), [0]).decode()
+    assert "It is the &lt;east&gt; roof." in paper
+    assert "two thirds" in paper.lower()

@@ -305,6 +305,7 @@ def election_json(now: ElectionDetails) -> dict[str, object]:
         "cluster_time": None if now.cluster_time is None else format_iso(now.cluster_time),
         "turnout": turnout_json(election),
         "quorums": {key: check.as_json() for key, check in now.quorums.items()},
+        **({"open_quorums": now.open_quorums} if now.definition.paper_s else {}),
         "withdrawn": withdrawn_names(definition.questions, now.withdrawn),
         "definition": definition.as_json(),
         "definition_hash": election.definition_hash.hex() or None,
@@ -388,7 +389,9 @@ def _correction_rows(election: Election, unit: str) -> Iterator[tuple[str, str]]
     if made.disputed:
         weight = f", {'shares' if unit else 'weight'}: {_weight(made.disputed_weight, unit)}"
         weight *= made.disputed_weight > made.disputed
-        yield "disputed", f"ballots: {made.disputed:,}{weight}; they still count"
+        what = "ballots or paper marks" if made.disputed_marks else "ballots"
+        effect = "no ballot is taken out" if made.disputed_marks else "they still count"
+        yield "disputed", f"{what}: {made.disputed:,}{weight}; {effect}"
     for end in made.extensions:
         yield "extended", f"to {format_time(end.ToDatetime(UTC))}"
     if made.closed_early:
@@ -434,7 +437,12 @@ def _quorum_lines(now: ElectionDetails) -> Iterator[str]:
             if of
         )
         which = "" if len(ids) == len(now.definition.questions) else f" ({', '.join(ids)})"
-        yield f"{'reached' if check.met else 'not reached'}: {counts}{which}"
+        state = "reached" if check.met else "not reached"
+        if ids[0] in now.open_quorums:
+            state = (
+                "waits for paper" if now.election.paper.awaited else "depends on uncounted paper"
+            )
+        yield f"{state}: {counts}{which}"
 
 
 def withdrawn_names(

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 from quorate_client.api.voting import VotingApi
 from quorate_client.errors import LocalError
+from quorate_client.models import ElectionDetails
 from quorate_client.sealed.verify_election import SealedElection
 from quorate_client.sealed.voting import SealedVotingApi
 from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.rules import Headcount
-from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.tally import Outcome
 
 
@@ -32,25 +32,20 @@ class WithheldApi(SealedVotingApi, VotingApi):
             counted = Publication.read(name, now.definition, result, committed=True)
         except (ValueError, KeyError) as error:
             raise LocalError(f"{name}: {error}; a newer quorate may know it") from error
-        return [question.id for question in apply_doubts(counted, now.election, sealed).undecided]
+        return [question.id for question in apply_doubts(counted, now, sealed).undecided]
 
 
 def apply_doubts(
-    publication: Publication, election: Election, sealed: SealedElection | None
+    publication: Publication, now: ElectionDetails, sealed: SealedElection | None
 ) -> Publication:
     """Return the publication with the ballots that it lacks. Fetch the other two after it."""
-    doubts = _withheld(publication, sealed) if sealed else Doubts()
-    if (paper := election.paper).HasField("missing"):
-        marks, turnout = paper.marks - paper.ballots, election.turnout
-        weight = paper.missing.weight if publication.definition.uses_weights else marks
-        others = turnout.eligible - turnout.voted - marks  # each has a weight of at least 1
-        most = max(marks, turnout.eligible_weight - turnout.voted_weight - others)
-        doubts = replace(
-            doubts,
-            papers=Headcount(marks, weight or most),
-            papers_at_most=not weight,
-            is_paper_done=paper.missing.confirmed,
-        )
+    missing = now.election.paper.missing
+    doubts = replace(
+        _withheld(publication, sealed) if sealed else Doubts(),
+        papers=now.missing_papers,
+        papers_at_most=now.definition.uses_weights and not missing.weight,
+        is_paper_done=missing.confirmed,
+    )
     return publication.doubting(doubts)
 
 

@@ -71,12 +71,12 @@ def _disputes(made: Corrections, gettext: Translate) -> Iterator[str]:
         yield (one if ballots == 1 else several).format(ballots)
     if marks := made.disputed_marks:
         one = gettext(
-            "1 paper mark is disputed: the member says that they did not vote on paper. The mark "
-            "kept them from voting online."
+            "1 paper mark is disputed: the member says that they did not ask to vote on paper. "
+            "The mark kept them from voting online."
         )
         several = gettext(
-            "{} paper marks are disputed: the members say that they did not vote on paper. The "
-            "marks kept them from voting online."
+            "{} paper marks are disputed: the members say that they did not ask to vote on "
+            "paper. The marks kept them from voting online."
         )
         yield (one if marks == 1 else several).format(marks)
 
@@ -151,6 +151,12 @@ def describe_effect(words: CountWording, effect: Effect, *, of_marks: bool) -> s
         votes = words.figure(effect.margin)
         sentence += " " + gettext("At least {} votes would have had to differ.").format(votes)
     return sentence
+
+
+def swayed_by_disputes(publication: Publication) -> list[Question]:
+    """Return the questions whose outcome disputed ballots may have changed."""
+    counted = publication.counted if publication.corrections.disputed.voters else ()
+    return [it[0] for it in counted if _effect(publication, *it).could_change is not False]
 
 
 def _effect(publication: Publication, question: Question, result: Result) -> Effect:

@@ -6,9 +6,18 @@ that scripts go on.
 
 from collections.abc import Collection, Sequence
 from contextlib import suppress
+from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
 
-from quorate_client import Client, MeetingVote, NotFound, SealedStage, VoteState
+from quorate_client import (
+    Client,
+    ElectionDetails,
+    ElectionState,
+    MeetingVote,
+    NotFound,
+    SealedStage,
+    VoteState,
+)
 from quorate_common.messages import Message
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.anonymity import ONLINE_CODES
@@ -38,6 +47,15 @@ def closing_warnings(election: Election) -> list[Message]:
     return warnings_of(
         election, ONLINE_CODES if _awaits_post(election) else ("would-withhold", *ONLINE_CODES)
     )
+
+
+def paper_deadline_after_closing(now: ElectionDetails) -> datetime | None:
+    """Return until when papers would count if voting ended now; None if it would await none."""
+    election = now.election
+    takes_paper = _awaits_post(election) or election.paper.marks
+    if not takes_paper or election.state != ElectionState.OPEN:
+        return None
+    return (now.cluster_time or datetime.now(UTC)) + timedelta(seconds=now.definition.paper_s)
 
 
 def warnings_of(election: Election, codes: Collection[str]) -> list[Message]:

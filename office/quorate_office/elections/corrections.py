@@ -197,6 +197,14 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
     return NewCode(here, done, kept)
 
 
+def is_marked(client: Client, electorate: Electorate, election: str, login: str) -> bool:
+    """Return whether a member is marked for paper in an election, or in a meeting's vote."""
+    if not client.get_election(election, as_officer=True).paper.marks:
+        return False
+    numbers = {each.number for each in electorate.entries([login])}
+    return any(each.member in numbers for each in client.list_paper_marks(election))
+
+
 def record_dispute(client: Client, codes: CodeList, election: str, login: str) -> ActionResult:
     """Record that a member disowns their ballot. The outcome is HAS_NOT_CAST if there is none."""
     act = require_electorate(client, codes, election).dispute(login, election)

@@ -74,7 +74,12 @@ def find_tied_motions(client: Client, name: str, question_id: str | None = None)
         tied = (it for it in publication.counted if it[1].casting_vote or awaits_casting_vote(*it))
         motions = [question.id for question, _ in tied] or motions
     if len(motions) == 1 and motions[0] in client.get_undecided(name):
-        problem = "no decision: withheld or uncounted ballots could break the tie; repeat the vote"
+        if (paper := client.get_election(name).paper).HasField(
+            "missing"
+        ) and not paper.missing.confirmed:
+            problem = "no decision: uncounted paper ballots could break the tie; repeat the vote"
+            raise Refused("NOT_TIED", Message(problem, code="tie-uncounted"))
+        problem = "no decision: withheld ballots could break the tie; repeat the vote"
         raise Refused("NOT_TIED", Message(problem, code="tie-undecided"))
     return motions
 

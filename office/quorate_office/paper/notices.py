@@ -139,8 +139,7 @@ def _to_officer(poll: Poll, organisation: Organisation, kind: int) -> Mail:
             gettext("Marks: %(marks)s. Papers counted: %(papers)s."),
             gettext(
                 "The other papers were missing, or were not confirmed before the deadline. The "
-                "result states their number. If they could change it, annul the vote and hold it "
-                "again."
+                "result says whether they could change the outcome."
             ),
         ]
     button = gettext("Open the desk"), AccountStore(poll.store.folder).current().public_url

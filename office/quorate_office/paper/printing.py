@@ -16,6 +16,7 @@ from markupsafe import Markup
 from quorate_client.validation import from_microseconds
 from quorate_counting.paper import offered
 from quorate_counting.publishing.markup import FILTERS
+from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.i18n import format_time, translations
@@ -77,6 +78,13 @@ def ballots(poll: Poll, organisation: Organisation, weights: Sequence[int]) -> b
             "question": offered(each, poll.withdrawn(each.id)),
             "names": display_names(each, gettext),
             "grades": grade_names(each, gettext),
+            "rules": describe_rules(
+                each,
+                weighted=bool(each.weighted),
+                gettext=gettext,
+                names=display_names(each, gettext),
+                weight_unit=poll.unit.text,
+            ),
             "withdrawn": poll.withdrawn(each.id),
         }
         for each in poll.definition.questions

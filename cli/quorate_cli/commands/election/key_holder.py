@@ -13,7 +13,7 @@ from quorate_cli.options.codes import warn_if_empty
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
-from quorate_cli.output.console import command_line
+from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.elections import sealed_definition_lines
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.progress import electorate_progress
@@ -230,6 +230,8 @@ def open_(  # noqa: PLR0913 - one argument per option
     lines.append(f"See it: {command_line('quorate', *settings.election_command('result', name))}")
     if election.stage != SealedStage.FINAL:
         confirm_it = command_line("quorate", *settings.election_command("confirm", name))
+        tell = command_line("quorate", "mail", "results", *with_names(settings.flags(), name))
+        lines.append(f"Tell the members, and give them time to object: {tell}")
         lines.append(f"Make it final, which also deletes the key: {confirm_it}")
     document = {
         "election": name,

@@ -36,13 +36,16 @@ from quorate_client import (
     ActionResult,
     Client,
     ExtendElectionOutcome,
+    NotFound,
     QuorateError,
     UsageError,
     new_request_id,
 )
+from quorate_counting.publishing.corrections import swayed_by_disputes
 from quorate_office.elections import manage
-from quorate_office.elections.closing import doubt_about_closing
+from quorate_office.elections.closing import doubt_about_closing, paper_deadline_after_closing
 from quorate_office.elections.drafting import election_or_empty
+from quorate_office.publishing import find_publication
 from quorate_office.refusal import describe_awaited_paper
 from quorate_proto.signing.actions import ID_BYTES
 
@@ -132,6 +135,7 @@ def close(
         with settings.client() as client:
             if doubt := doubt_about_closing(client, name):
                 console.warn(*doubt.messages)
+            _name_paper_deadline(client, name)
     confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
         act = manage.close(client, name, despite_objection=True, act_id=repeated)
@@ -142,6 +146,17 @@ def close(
                 lines.append(f"next: {describe_awaited_paper(election)}")
                 document["paper_deadline"] = format_iso(election.paper.deadline.ToDatetime(UTC))
     console.print_result(document, *lines, as_json=settings.json)
+
+
+def _name_paper_deadline(client: Client, name: str) -> None:
+    with suppress(NotFound):  # closing it reports that
+        now = client.get_election_details(name, as_officer=True)
+        if early := paper_deadline_after_closing(now):
+            planned = format_time(now.election.paper.deadline.ToDatetime(UTC))
+            console.print_note(
+                f"note: ending it now moves the deadline for paper ballots to "
+                f"{format_time(early)}, from {planned}"
+            )
 
 
 @with_settings
@@ -227,6 +242,9 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
                 f"note: the motion {question} is tied, and stays so unless you first run "
                 "`quorate election casting-vote`"
             )
+        publication = find_publication(client, name)
+        for swayed in swayed_by_disputes(publication) if publication else ():
+            console.print_note(f"note: disputed votes may have changed the outcome of {swayed.id}")
         confirm(f"Confirm the outcome of {name}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
             ended = manage.confirm(client, Path(), name)

@@ -28,7 +28,7 @@ from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
 from quorate_office.elections import manage, restores
-from quorate_office.elections.closing import closing_warnings
+from quorate_office.elections.closing import closing_warnings, paper_deadline_after_closing
 from quorate_office.elections.decisions import standing
 from quorate_office.elections.runoff import default_name
 from quorate_office.jobs.turnout import history
@@ -98,6 +98,7 @@ async def _show(
         error=None if isinstance(error, FieldError) else error,
         errors=[error] if isinstance(error, FieldError) else [],
         closing_warnings=list(map(error_text, closing_warnings(now.election))),
+        early_deadline=paper_deadline_after_closing(now),
         filled=ctx.filled,
         is_practice=is_practice(now.election.groups),
         is_stuck=is_stuck,

@@ -11,6 +11,7 @@ from quorate_client import (
     SealedElection,
 )
 from quorate_common.sample_members import is_practice
+from quorate_counting.publishing.corrections import swayed_by_disputes
 from quorate_counting.publishing.publication import Publication
 from quorate_office.elections.runoff import default_name, needs_runoff
 from quorate_office.elections.state import AnnouncedElection
@@ -36,6 +37,7 @@ NextStep = Literal[
     "trustees",
     "publish",
     "casting-vote",
+    "tell",
     "confirm",
     "runoff",
     "certificate",
@@ -75,6 +77,16 @@ class ElectionStatus(AnnouncedElection):
         return self.mail.invited and not self.details.election.meeting
 
     @property
+    def is_told(self) -> bool:
+        """Whether the members have been sent the result. A meeting hears it in the hall."""
+        return self.mail.results_sent or bool(self.details.election.meeting)
+
+    @property
+    def is_disputed(self) -> bool:
+        """Whether disputed ballots may have changed an outcome."""
+        return self.publication is not None and bool(swayed_by_disputes(self.publication))
+
+    @property
     def has_cures(self) -> bool:
         """Whether it is running, and takes corrections. A meeting's are on the meeting's pages."""
         election = self.details.election
@@ -104,6 +116,7 @@ class ElectionStatus(AnnouncedElection):
             "publish": "publish" in self.allowed,
             "counting": self.publication is None,
             "casting-vote": bool(self.tied),
+            "tell": self.stage == "PROVISIONAL" and not self.is_told,
             "confirm": self.stage == "PROVISIONAL",
             "runoff": self.needs_runoff and not self.has_runoff,
         }

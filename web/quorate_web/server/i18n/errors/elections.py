@@ -18,7 +18,8 @@ TEXTS = {
     "not-a-candidate": lazy("No candidate on the ballot has this name."),
     "question-unknown": lazy("The election has no such question."),
     "no-casting-vote": lazy("The rules do not give the chair a casting vote here."),
-    "tie-undecided": lazy("Withheld or uncounted ballots could break the tie. Repeat the vote."),
+    "tie-undecided": lazy("Withheld ballots could break the tie. Repeat the vote."),
+    "tie-uncounted": lazy("Uncounted paper ballots could break the tie. Repeat the vote."),
     "runoff-file-taken": lazy("This name is taken by the file %(file)s. Choose another one."),
     # A field of the election form, or a name
     "text-missing": lazy("Fill in this field."),
