@@ -34,6 +34,7 @@ from quorate_office.store.schema.mail import (
     unusable_queue,
 )
 from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.folding import fold
 
 # ruff: noqa: S608 - only constants are put into statements
 
@@ -246,8 +247,8 @@ class MailQueue:
     ) -> Listing:
         """Return a page of a batch, with `added` in place of the `hidden` voters' deliveries."""
         words = name_key(search.text).split()[:_MAX_SEARCH_WORDS]
-        where = " AND instr(search_text, ?)" * len(words)
-        shown: list[object] = [*words]
+        where = " AND (instr(search_text, ?) OR instr(search_text, ?))" * len(words)
+        shown: list[object] = [each for word in words for each in (word, fold(word))]
         if search.category:
             where += " AND category = ?"
             shown.append({name: at for at, name in enumerate(CATEGORIES)}.get(search.category))

@@ -13,7 +13,7 @@ from quorate_client import (
     AttendanceKind,
 )
 from quorate_office.roll.directory import Member
-from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.folding import fold
 from quorate_record.meetings import MeetingTerms
 
 
@@ -99,9 +99,7 @@ def _end_proxy(given: list[Representation], at_us: int) -> None:
 
 def by_name(members: Iterable[Member]) -> list[Member]:
     """Return members in the order of the roll's pages."""
-    return sorted(
-        members, key=lambda it: (list(map(name_key, it.display_name.split())), it.login_id)
-    )
+    return sorted(members, key=lambda it: (list(map(fold, it.display_name.split())), it.login_id))
 
 
 def unnamed_member(number: int) -> Member:

@@ -15,6 +15,7 @@ from quorate_office.roll.directory import Directory, Found, Member, spell_out, s
 from quorate_office.roll.electorates.announced import guests_of
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.folding import fold
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.meetings import MeetingTerms, guest_name
 
@@ -154,6 +155,7 @@ class MeetingMembers:
         return (
             [each for each in near if key == name_key(_with_addition(each))]
             or [each for each in near if key == name_key(each.display_name)]
+            or [each for each in near if fold(text) == fold(each.display_name)]
             or [each for each in near if key in self._identifiers(each)]
             or self.search(text, limit=MAX_SUGGESTIONS).members
         )
@@ -189,8 +191,8 @@ def _with_addition(member: Member) -> str:
 
 
 def _has_words(guest: Member, text: str) -> bool:
-    known = f"{name_key(guest.display_name)} {spell_out(guest.display_name)}"
-    return all(name_key(word) in known or spell_out(word) in known for word in split_words(text))
+    known = f"{fold(guest.display_name)} {spell_out(guest.display_name)}"
+    return all(fold(word) in known or spell_out(word) in known for word in split_words(text))
 
 
 def as_guest(entry: Voter) -> Member:

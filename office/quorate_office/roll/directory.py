@@ -18,6 +18,7 @@ from quorate_office.roll.matching import LoginIds, Person
 from quorate_office.roll.roll_copy import PAGE_SIZE, CodeState, RollCopy, trait_hashes
 from quorate_office.roll.stored_codes import ENTRY
 from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.folding import fold
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
 
 # ruff: noqa: S608 - only constants are put into statements
@@ -26,6 +27,7 @@ MAX_SEARCH_WORDS = 20
 _MEMBER = "display_name, email, member_number, code_state, voter"
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
 _UMLAUTS = {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "ae", "Ö": "oe", "Ü": "ue", "ß": "ss"}
+_UMLAUTS |= {"ø": "oe", "Ø": "oe"}
 _NAME_WITHOUT_UMLAUTS = reduce(
     lambda sql, pair: "replace({}, '{}', '{}')".format(sql, *pair),
     _UMLAUTS.items(),
@@ -247,7 +249,7 @@ def _matching(text: str, *, addresses: bool) -> tuple[str, list[Any]]:
 
 def _tests(word: str, *, addresses: bool) -> Iterator[tuple[str, list[str]]]:
     """Yield the ways in which a word may match. Each tries the index's columns first."""
-    key = name_key(word)
+    key = fold(word)
     for each in dict.fromkeys((key, spell_out(word))):
         if addresses:
             yield "instr(search_text, ?)", [each]
@@ -272,8 +274,8 @@ def split_words(text: str) -> list[str]:
 
 
 def spell_out(name: str) -> str:
-    """Return the `name_key` of a name whose umlauts are written as ae, oe and ue."""
-    return name_key(name.translate(str.maketrans(_UMLAUTS)))
+    """Return the `fold` of a name whose umlauts are written as ae, oe and ue."""
+    return fold(name.translate(str.maketrans(_UMLAUTS)))
 
 
 def _member(name: str, email: str, member_number: str, state: str, written: bytes) -> Member:

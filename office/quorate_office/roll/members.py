@@ -56,6 +56,7 @@ from quorate_office.roll.stored_codes import Intent
 from quorate_office.roll.voter_counts import list_scale
 from quorate_office.store.locks import retrying
 from quorate_proto.signing.confusables import name_key, tidy
+from quorate_proto.signing.folding import fold
 from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -122,7 +123,7 @@ def get_member(client: Client, letters: CodeList | None, login: str) -> Member:
 
 def search_members(members: Iterable[Member], text: str = "", *, group: str = "") -> list[Member]:
     """Return those who have every word of `text` in a name, number or address, in any case."""
-    words = name_key(text).split()
+    words = fold(text).split()
 
     def matches(each: Member) -> bool:
         known = search_text(each.display_name, each.login_id, each.email, each.member_number)
@@ -451,7 +452,7 @@ def _check_is_new(entry: Entry, voters: Iterable[Person], *, namesake: bool) -> 
             )
             raise MemberError(Message(text, code="member-exists", name=entry.name), "name")
         is_close = email and has_email and typo_variants(name) & typo_variants(person.display_name)
-        if has_name or (number and has_number) or is_close:
+        if fold(name) == fold(person.display_name) or (number and has_number) or is_close:
             doubtful = doubtful or person
     if doubtful and not namesake:
         message = Message(

@@ -22,7 +22,8 @@ from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.csv_import import member_number_key
 from quorate_office.roll.stored_codes import ENTRY, StoredCodes
 from quorate_proto.signing.codes import check_of_lookup, derive_lookup, derive_seeds
-from quorate_proto.signing.confusables import name_key, visual_form
+from quorate_proto.signing.confusables import visual_form
+from quorate_proto.signing.folding import fold
 from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
 from quorate_proto.signing.roll_checksum import checksum_term
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
@@ -33,6 +34,8 @@ _MAX_FOLLOWED_ROWS = 50  # each may have 500 changes, and all are read at once
 _ATTEMPTS = 3
 _INDEXED_AT_ONCE = 10_000  # a transaction rewrites most pages of each index, however few its rows
 _CACHE_KIB = 16_000
+_KEYS_VERSION = b"2"
+"""Stored behind the cluster's id, so that a copy whose keys were folded otherwise is made again."""
 _LISTING = Lock()
 """Only saves work: a desk's pages and jobs would each list the same long import."""
 
@@ -89,12 +92,12 @@ def voters_by_number(client: Client, numbers: Iterable[int]) -> Iterator[Voter]:
 
 def search_text(name: str, login: str, email: str, member_number: str) -> str:
     """Return the text in which a search looks for words."""
-    return name_key(f"{name} {login} {email} {member_number}")
+    return fold(f"{name} {login} {email} {member_number}")
 
 
 def trait_hashes(name: str, email: str, member_number: str, login: str) -> list[int | None]:
     """Return the index keys by which one person may be recognised as another."""
-    keys = name_key(name), email.lower(), member_number_key(member_number), visual_form(login)
+    keys = fold(name), email.lower(), member_number_key(member_number), visual_form(login)
     return [
         int.from_bytes(blake2b(key.encode(), digest_size=5).digest()) if key else None
         for key in keys
@@ -144,7 +147,7 @@ class RollCopy:
 
     def _followed(self) -> list[tuple[int]]:
         sql = "SELECT log_rows FROM roll_heads WHERE list = ? AND cluster = ?"
-        return self._store.query(sql, (self._list, self._head.cluster))
+        return self._store.query(sql, (self._list, self._head.cluster + _KEYS_VERSION))
 
     def _has_checksum(self) -> bool:
         sql = "SELECT coalesce(sum(checksum), 0) FROM member_counts WHERE list = ?"
@@ -232,14 +235,14 @@ class RollCopy:
             *(self._list, who.name, who.number, who.group, who.weight or 1, name, email, number),
             code_state(voter, letter, self._head.cluster),
             *((voter.SerializeToString(), _checksum_term(voter)) if voter else (None, 0)),
-            "\x01".join(map(name_key, name.split())),
+            "\x01".join(map(fold, name.split())),
             search_text(name, who.name, email, number),
             *trait_hashes(name, email, number, who.name),
         )
 
     def _set_rows(self, rows: int) -> None:
         with self._store.transaction(sync=False) as database:
-            values = self._list, self._head.cluster, rows
+            values = self._list, self._head.cluster + _KEYS_VERSION, rows
             database.execute("REPLACE INTO roll_heads VALUES (?, ?, ?)", values)
 
 

@@ -4,7 +4,7 @@ import re
 from difflib import SequenceMatcher
 from functools import partial
 
-from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.folding import fold
 
 MIN_RESEMBLANCE = 0.75
 """Of a corrected spelling, by difflib's ratio. Jon and John have 0.86, Jon and Jan 0.67."""
@@ -57,7 +57,7 @@ def first_name(name: str) -> str:
 def _words(name: str) -> list[str]:
     """Return a name's words without case and accents, beginning with the first name."""
     last, _, first = NAMESAKE_SUFFIX.sub("", name).partition(",")
-    return list(filter(None, map(name_key, re.split(r"[\s.,-]+", f"{first} {last}"))))
+    return list(filter(None, map(fold, re.split(r"[\s.,-]+", f"{first} {last}"))))
 
 
 def _differ_in_generation(one: list[str], other: list[str]) -> bool:

@@ -11,7 +11,7 @@ from pathlib import Path
 from quorate_client.errors import LocalError, local_error
 from quorate_client.files.io import read_file
 from quorate_office.store.schema.table import Holds, Table
-from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.folding import fold
 
 RELEASED_QUEUE, RELEASED_RUNS = "mail/queue.sqlite", "mail/running.json"
 DELIVERY_COLUMNS = "voter, name, address, code_hash, token, state, reply, attempts, changed"
@@ -197,7 +197,7 @@ CATEGORY_OF = {state: at for at, states in enumerate(CATEGORIES.values()) for st
 
 def listing(name: str, address: str, state: str) -> tuple[int, str]:
     """Return a delivery's `category` and `search_text`, by which lists are also ordered."""
-    return CATEGORY_OF[state], f"{name.casefold()}\n" + name_key(f"{name} {address}")
+    return CATEGORY_OF[state], f"{name.casefold()}\n" + fold(f"{name} {address}")
 
 
 def import_released(database: sqlite3.Connection, folder: Path) -> None:

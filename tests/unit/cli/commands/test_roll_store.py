@@ -9,6 +9,7 @@ from quorate_client import Client, LocalError, Unknown
 from quorate_common.files.writing import AtomicFile
 from quorate_office.jobs import code_list
 from quorate_office.jobs.runner import Runner
+from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.roll import credentials, intents, members, roll_copy
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList, open_codes
@@ -18,6 +19,7 @@ from quorate_office.roll.plan import Plan
 from quorate_office.roll.stored_codes import Intent, StoredCodes
 from quorate_office.store.database import Store
 from quorate_proto.signing.codes import derive_lookup
+from quorate_proto.signing.confusables import name_key
 from quorate_proto.v1.roll_pb2 import ListVotersRequest, VoterDetails
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.signed import BatchValidator
@@ -329,3 +331,31 @@ def test_the_desk_writes_a_long_file_in_the_background_and_when_it_stops(
     runner.close()
     assert b",Cy," in FILE.read_bytes()
     assert b"Bob@" in FILE.read_bytes()
+
+
+@pytest.mark.parametrize(
+    ("listed", "typed"),
+    [
+        ("Łukasz Żak", "lukasz zak"),
+        ("Lukasz Nowak", "ŁUKASZ NOWAK"),
+        ("Søren Đurić", "duric soren"),
+        ("Iş\N{LATIN SMALL LETTER DOTLESS I}l Þórsdóttir", "isil thorsdottir"),
+    ],
+)
+def test_letters_without_a_decomposition_are_found_and_asked_about(client, listed, typed):
+    member = members.add_member(client, open_codes(FILE), listed)
+    for word in typed.split():
+        assert directory(client).search(word).members == [member]
+    assert look_alikes(directory(client), typed) == [member]
+    with pytest.raises(members.MemberError, match="may be the same person"):
+        members.add_member(client, open_codes(FILE), typed)
+    assert members.add_member(client, open_codes(FILE), typed, namesake=True) != member
+
+
+def test_a_copy_with_the_keys_of_an_older_version_is_made_again(client, monkeypatch):
+    with monkeypatch.context() as older:
+        older.setattr(roll_copy, "fold", name_key)
+        older.setattr(roll_copy, "_KEYS_VERSION", b"")
+        members.add_member(client, open_codes(FILE), "Łukasz")
+        assert not directory(client).search("lukasz").members
+    assert directory(client).search("lukasz").total == 1
