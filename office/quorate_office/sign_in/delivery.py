@@ -36,7 +36,7 @@ from quorate_office.store.replication.errors import StoreConflictError, conflict
 from quorate_proto.signing.electorate import OWN_KEYS
 
 ALONE = "&alone=1"
-"""Ends the fragment. The site then ends the browser's other logins, which it keeps for a family."""
+"""Ends the fragment. Without it, a web server of version 0.4 keeps the browser's other logins."""
 REMEMBER_S = 30.0
 """An election's terms and the site's address are read again after this time."""
 RECONNECT_S = 600.0
