@@ -146,7 +146,7 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
     assert "<few>" not in page
     for text in (
         "In the old mill.",
-        "Members 40 Attended in person 18 Only by proxy 4",
+        "Members 40 Attended in person 18 Only by proxy 2",
         "1. Approve the accounts? Adopted: 2 yes, 1 no",
         "Present in person 17 Represented by proxy 3 Excluded Member 02 Entitled to vote 19",
         f"Result hash {first['result']['digest']}",

@@ -22,7 +22,7 @@ _LOGGED = tuple(
         *(b"withdraw-candidate", b"casting-vote"),
         *b"delete erase retention".split(),
         *b"meeting meeting-begin meeting-vote meeting-proxy meeting-revoke".split(),
-        *b"meeting-show paper paper-ballots paper-done".split(),
+        *b"meeting-end meeting-show paper paper-ballots paper-done".split(),
     )
 )
 
@@ -93,9 +93,9 @@ def relayed(content: bytes) -> Fact:
     return Fact(ROLL, "is relayed", content)
 
 
-def moved(member: int, times: int) -> Fact:
+def moved(member: int, times: int, meeting: str) -> Fact:
     """Return the fact that a member has arrived at a meeting or left it so many times."""
-    return Fact(ROLL, f"member {member} has moved {times} times")
+    return Fact(ROLL, f"member {member} has moved {times} times at {meeting}")
 
 
 def acted(act_id: bytes) -> Fact:
@@ -154,12 +154,12 @@ def of_roll(state: Elections) -> frozenset[Fact]:
 
 
 def _moves(state: Elections) -> Iterator[Fact]:
-    times = Counter[int]()
     for meeting in state.meetings.by_name.values():
+        times = Counter[int]()
         for event in meeting.attendance.journal:
             if not event.card:
                 times[event.member] += 1
-                yield moved(event.member, times[event.member])
+                yield moved(event.member, times[event.member], meeting.name)
 
 
 def _relays(state: Elections) -> Iterator[Fact]:

@@ -2,13 +2,14 @@
 
 Everybody tries every ballot that they ever could have had: their own although they are absent, and
 a card's although its proxy has ended. At most one may count for each member. These votes are roll
-calls. Every third is a show of hands instead.
+calls. Every third is a show of hands instead. A second meeting ends early, and its show of hands is
+then annulled and entered again.
 """
 
 import asyncio
 import json
 import random
-from collections.abc import Callable, Collection
+from collections.abc import Awaitable, Callable, Collection
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -47,6 +48,7 @@ MEMBERS, CARDS = range(9001, 9007), range(9101, 9113)
 QUORUM = Quorum(Threshold(1, 2), counts="represented")
 TERMS = MeetingTerms(b"m" * 16, "Meeting", (GROUP,), QUORUM, max_proxies=2, weighted=False)
 DRAFT = VoteDraft("Motion", (Question("1", "Shall we?", commands.CHOICES, "motion"),))
+PAST, PAST_TERMS = "past", replace(TERMS, meeting_id=b"p" * 16)
 ROLL_CALL = replace(DRAFT, roll_call=True)
 LATE_S = 20  # two members come late, so that their proxies count for a while
 _NOT_NOW = {Outcome.ATTENDANCE_DIFFERS, Outcome.NOBODY_ENTITLED, Outcome.END_TIME_INVALID}
@@ -85,7 +87,41 @@ class SimMeeting:
         terms = {"name": NAME, "replaces": "", "terms": to_base64(TERMS.digest)}
         if await self._done(act("meeting", TERMS.written, act_id=self._id(), **terms)):
             await self._done(self._act("meeting-begin"))
-            await asyncio.gather(self._chair(), self._door(), *map(self._come_and_go, MEMBERS))
+            members = map(self._come_and_go, MEMBERS)
+            await asyncio.gather(self._chair(), self._door(), self._correct_hands(), *members)
+
+    async def _correct_hands(self) -> None:
+        """The copy is refused until the cluster has enabled data format 7."""
+        act_in, first, copy = partial(self._act, name=PAST), f"{PAST}-1", f"{PAST}-1-hands"
+        put = {"draft": to_base64(DRAFT.digest), "replaces": "", "position": 0}
+        terms = {"name": PAST, "replaces": "", "terms": to_base64(PAST_TERMS.digest)}
+        for command in (
+            act("meeting", PAST_TERMS.written, act_id=self._id(), **terms),
+            act_in("meeting-begin"),
+            act_in("meeting-vote", DRAFT.written, vote=first, **put),
+        ):
+            if not await self._done(command):
+                return
+        arrival = pb.CheckIn(
+            request_id=self._requests.fresh_id(), meeting=PAST, present=True, member=MEMBERS[0]
+        )
+        fact = facts.moved(MEMBERS[0], 1, PAST)
+        await self._requests.insist(pb.Command(check_in=arrival), arrival.request_id, fact, 1000)
+        await self._until(partial(self._open, first, DRAFT, PAST))
+        await self._done(act_in("meeting-end"))
+        annulment = act("annul", act_id=self._id(), name=first, reason="Mistyped")
+        fact = facts.withdrawn(first, annulment.act.id)
+        await self._done(annulment, {Outcome.ANNULLED}, fact)
+        await self._until(
+            lambda: self._done(
+                act_in("meeting-vote", DRAFT.written, vote=copy, **put), {Outcome.MEETING_ENDED}
+            )
+        )
+        await self._until(partial(self._open, copy, DRAFT, PAST))
+
+    async def _until(self, attempt: Callable[[], Awaitable[bool]]) -> None:
+        while not self._requests.over and not await attempt():  # noqa: ASYNC110 - virtual time
+            await asyncio.sleep(0.5)
 
     async def _come_and_go(self, member: int) -> None:
         """Arrive and leave in turn. A repeated request must not move the member again."""
@@ -98,7 +134,7 @@ class SimMeeting:
                 request.member = member
             else:
                 request.bearer.CopyFrom(pb.Bearer(voter_name=_login(member), key_version=1))
-            command, fact = pb.Command(check_in=request), facts.moved(member, move)
+            command, fact = pb.Command(check_in=request), facts.moved(member, move, NAME)
             outcome = await self._requests.insist(command, request.request_id, fact, tries=1000)
             if not self._expect(outcome, f"the check-in of {member}"):
                 return
@@ -125,16 +161,15 @@ class SimMeeting:
             if not await self._done(self._act("meeting-vote", draft.written, **put)):
                 return
             await self._done(self._act("meeting-show", vote=name))
-            while not self._requests.over and not await self._open(name, draft):  # noqa: ASYNC110
-                await asyncio.sleep(0.5)
+            await self._until(partial(self._open, name, draft))
             if draft.roll_call:
                 await self._take_vote(name)
 
-    async def _open(self, name: str, draft: VoteDraft) -> bool:
+    async def _open(self, name: str, draft: VoteDraft, meeting: str = NAME) -> bool:
         """Sign the entitled set that any node shows. Check-ins go on meanwhile."""
 
         def look(state: Elections) -> EntitledSet:
-            return entitled_set(state, state.meetings.by_name[NAME])
+            return entitled_set(state, state.meetings.by_name[meeting])
 
         if (entitled := await self._see(look)) is None:
             return False
@@ -150,6 +185,7 @@ class SimMeeting:
             definition=to_base64(digest(to_json(terms.as_json()))),
             draft=to_base64(draft.digest),
             entitled=to_base64(entitled.digest),
+            name=meeting,
             revision=entitled.revision,
             vote=name,
             **fields,
@@ -189,9 +225,11 @@ class SimMeeting:
                 problems.append(f"the roll call has {called}")
         self._history.expectations += (f"{name}: {problem}" for problem in problems)
 
-    def _act(self, what: str, attachment: bytes = b"", **fields: object) -> pb.Command:
-        meeting = to_base64(TERMS.meeting_id)
-        command = act(what, attachment, act_id=self._id(), meeting=meeting, name=NAME, **fields)
+    def _act(
+        self, what: str, attachment: bytes = b"", name: str = NAME, **fields: object
+    ) -> pb.Command:
+        meeting = to_base64((TERMS if name == NAME else PAST_TERMS).meeting_id)
+        command = act(what, attachment, act_id=self._id(), meeting=meeting, name=name, **fields)
         command.act.officer = "Zoë"  # as at a hosted desk
         return command
 

@@ -26,7 +26,7 @@ from quorate_client import (
     validation,
 )
 from quorate_client.errors import local_error
-from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
+from quorate_common.data_format import NEEDS_FORMAT_6, NEEDS_FORMAT_7, DataFormat
 from quorate_common.messages import Message
 from quorate_counting.counter import count
 from quorate_counting.decision import Context
@@ -38,16 +38,17 @@ from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
 from quorate_office.elections.drafting import election_or_empty
-from quorate_office.meetings import guards, votes
+from quorate_office.meetings import exclusions, guards, votes
 from quorate_office.meetings.codes import follow_members
-from quorate_office.meetings.minutes import count_changes
+from quorate_office.meetings.later_changes import changes_since, have_members_changed
+from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.reading import Scale, as_message, read_share
 from quorate_office.roll.shares.units import share_settings
-from quorate_proto.signing.encoding import to_base64
-from quorate_record.meetings import MAX_MEETING_VOTES, EntitledSet
+from quorate_record.meetings import MAX_MEETING_VOTES, EntitledSet, Proxy
 from quorate_record.offline_votes import Hands, measures_of
 
 _MINUTE_US = 60_000_000
@@ -63,6 +64,7 @@ class HandsPlan:
         held_us: when that was; 0 for now.
         has_changed: the members or their weights have changed since. Today's count.
         weights: of those entitled, by member number.
+        lost: the proxies that do not count, because their holders are excluded.
     """
 
     meeting: Meeting
@@ -71,6 +73,7 @@ class HandsPlan:
     held_us: int = 0
     has_changed: bool = False
     weights: Mapping[int, int] = field(default_factory=dict[int, int])
+    lost: Sequence[Proxy] = ()
 
     @property
     def definition(self) -> Definition:
@@ -134,14 +137,14 @@ def objection_to_hands(meeting: Meeting, vote: MeetingVote) -> Message | None:
 def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) -> HandsPlan:
     """Check that a vote can be a show of hands, or is one. Raises MeetingRefused and LocalError.
 
-    A `held_us` without seconds means the end of that minute.
+    A `held_us` without seconds means the end of that minute. After the meeting's end, its default
+    is `first_held_us`.
     """
     found = client.get_meeting(meeting)
     vote = votes.find_vote(found, which)
     if objection := objection_to_hands(found, vote):
         raise MeetingRefused(ActionOutcome.VOTE_INVALID, objection)
-    if vote.state == VoteState.ANNULLED:
-        vote = found.vote(hands_name(vote.name)) or vote
+    vote = _with_copies(found, vote)[-1]
     if _is_entered(vote) and vote.presence:
         weights = dict[int, int]()
         with suppress(NotFound):  # the attendance is deleted
@@ -157,28 +160,46 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
     if not votes.is_unopened(vote):
         _check_room_for_copy(client, found, vote)
     now_us = validation.timestamp(client.cluster_clock(), "now").ToMicroseconds()
-    held_us = _check_time(found, held_us, now_us)
+    held_us = _check_time(found, held_us or first_held_us(found, which), now_us)
     entitled = client.get_entitled(meeting, vote.name, held_us=held_us or now_us)
-    has_changed = _has_changed(client, found, held_us)
-    return HandsPlan(found, vote, entitled.presence, held_us, has_changed, _weights(entitled))
+    lost = exclusions.lost_proxies(entitled.proxies, vote.draft.excluded)
+    has_changed = have_members_changed(client, found, held_us)
+    return HandsPlan(found, vote, entitled.presence, held_us, has_changed, _weights(entitled), lost)
+
+
+def _with_copies(meeting: Meeting, vote: MeetingVote) -> list[MeetingVote]:
+    """Return the annulled votes that a vote replaces, itself, and the copies that replace it."""
+    found = [vote]
+    while before := [each for each in meeting.votes if hands_name(each.name) == found[0].name]:
+        found[:0] = before
+    while found[-1].state == VoteState.ANNULLED and (
+        copy := meeting.vote(hands_name(found[-1].name))
+    ):
+        found.append(copy)
+    return found
+
+
+def first_held_us(meeting: Meeting, which: str) -> int:
+    """Return the time of the show of hands that an entry after the meeting corrects, or 0."""
+    found = _with_copies(meeting, votes.find_vote(meeting, which))
+    times = [each.opened_us for each in found if each.hands_us and each.state == VoteState.ANNULLED]
+    return times[-1] if times and meeting.ended_us else 0
+
+
+def cautions(client: Client, letters: CodeList | None, plan: HandsPlan) -> list[Message]:
+    """Return what the chair must know before confirming: lost proxies, and later changes."""
+    meeting, found = plan.meeting, list[Message]()
+    if plan.lost:
+        members = MeetingMembers(Directory(client, letters), meeting.terms)
+        found += exclusions.describe(members, plan.lost).values()
+    if plan.held_us and not plan.is_entered:
+        first = _with_copies(meeting, plan.vote)[0]
+        found += changes_since(client, letters, meeting, first, plan.held_us)
+    return found
 
 
 def _weights(entitled: EntitledSet) -> dict[int, int]:
     return {member: entitled.weights.get(member, 1) for member in entitled.voters.values()}
-
-
-def _has_changed(client: Client, meeting: Meeting, held_us: int) -> bool:
-    if not held_us:
-        return False
-    electorate = meeting.terms.meeting_id if meeting.terms.has_electorate else b""
-    own, held = to_base64(electorate), validation.from_microseconds(held_us)
-    early = {
-        row.object.get("seq")
-        for row in client.read_audit_log().actions
-        if row.what == "roll" and row.object.get("electorate", "") == own and row.at <= held
-    }
-    changes = count_changes(client, electorate, early)
-    return bool(changes.added or changes.removed or changes.reweighted)
 
 
 def _is_entered(vote: MeetingVote) -> bool:
@@ -192,7 +213,11 @@ def _over(vote: MeetingVote) -> MeetingRefused:
 
 def _check_room_for_copy(client: Client, meeting: Meeting, vote: MeetingVote) -> None:
     if meeting.state == MeetingState.ENDED:
-        raise MeetingRefused(ActionOutcome.MEETING_ENDED)
+        if not vote.hands_us or meeting.is_attendance_deleted:
+            raise MeetingRefused(ActionOutcome.MEETING_ENDED)
+        if client.get_roll_head().data_format < DataFormat.HANDS_AGAIN:
+            because = Message(NEEDS_FORMAT_7, code="hands-needs-upgrade")
+            raise MeetingRefused(ActionOutcome.MEETING_ENDED, because)
     if len(meeting.votes) >= MAX_MEETING_VOTES:
         raise MeetingRefused(ActionOutcome.MEETING_FULL)
     if election_or_empty(client, hands_name(vote.name)).name:

@@ -175,10 +175,10 @@ def _corrections(client: Client, meeting: Meeting, log: AuditLog) -> Corrections
     begin = "meeting-begin", own
     before = takewhile(lambda row: (row.what, row.object.get("meeting")) != begin, log.actions)
     early = {it.object.get("seq") for it in before if it.object.get("electorate") == own}
-    return count_changes(client, meeting.terms.meeting_id, early)
+    return _count_changes(client, meeting.terms.meeting_id, early)
 
 
-def count_changes(client: Client, electorate: bytes, early: Collection[object]) -> Corrections:
+def _count_changes(client: Client, electorate: bytes, early: Collection[object]) -> Corrections:
     """Count new codes, and other changes outside the batches `early`, but no cards or guests."""
     counts, struck, guests = Counter[type](), set[int](), set[int]()
     for batch in map(json.loads, client.get_roll_log(electorate=electorate)):

@@ -11,11 +11,11 @@ Rule 4. A meeting's rows are deleted once the cluster has deleted its attendance
 import json
 import math
 import os
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from itertools import dropwhile
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from quorate_client import AttendanceEvent, AuditLog, Client, Meeting, NotFound, PermissionDenied
 from quorate_counting.rules import Headcount, Presence
@@ -27,6 +27,7 @@ from quorate_office.store.database import STORE_FILE, Store
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import from_json, to_base64, to_json
 from quorate_proto.signing.roll import Add, Change, Remove, parse_change
+from quorate_record.meetings import MeetingTerms
 
 
 class Participants(NamedTuple):
@@ -44,7 +45,7 @@ def numbers_in(meeting: Meeting, events: Iterable[AttendanceEvent]) -> set[int]:
 
 def keep_names(client: Client, folder: Path, letters: CodeList | None, meeting: Meeting) -> None:
     """Store the names of a meeting that is about to end. Raises LocalError."""
-    names = _names(client, letters, numbers_in(meeting, client.list_attendance(meeting.name)))
+    names = names_of(client, letters, numbers_in(meeting, client.list_attendance(meeting.name)))
     cluster = client.get_roll_head().cluster
     with _open(folder) as store, store.transaction() as database:
         key = meeting_row(store, cluster, meeting)
@@ -67,7 +68,7 @@ def fixed_participants(
         select += " AND ended_us = ?"  # a restored meeting may end a second time
         which = cluster, meeting.terms.meeting_id, meeting.ended_us
         if not store.query(select, which):
-            names = _names(client, letters, numbers_in(meeting, events))
+            names = names_of(client, letters, numbers_in(meeting, events))
             totals, weights = _weigh(client, meeting, events)
             with store.transaction() as database:
                 if not store.query(select, which):  # or another officer was faster
@@ -136,7 +137,7 @@ def meeting_row(store: Store, cluster: bytes, meeting: Meeting) -> int:
     return int(key)
 
 
-def _names(
+def names_of(
     client: Client, letters: CodeList | None, numbers: Collection[int]
 ) -> list[tuple[int, str, str, str]]:
     """Return the rows of `meeting_names`. Those of former members come from the code list."""
@@ -151,20 +152,12 @@ def _names(
     return list(rows.values())
 
 
-def _weigh(
-    client: Client, meeting: Meeting, events: Sequence[AttendanceEvent]
-) -> tuple[Presence, list[tuple[int, int]]]:
-    """Return the totals at the meeting's end, and each participant's last weight until then."""
-    terms = meeting.terms
-    groups: Collection[str]
-    if terms.has_electorate:  # which ends with the meeting
-        rows, groups = client.get_roll_log(electorate=terms.meeting_id), (MEMBER, OWN_KEYS)
-        later: object = math.inf
-    else:
-        rows = client.get_roll_log()  # before the audit log, which then has all of its batches
-        later, groups = _first_batch_after(client.read_audit_log(), meeting), terms.groups
-    batches = (each for each in map(json.loads, rows) if "acts" in each and each["seq"] < later)
-    last, roll = dict[int, int](), dict[int, int]()
+def replay_weights(
+    terms: MeetingTerms, batches: Iterable[Mapping[str, Any]]
+) -> tuple[dict[int, int], dict[int, int]]:
+    """Return the weights of a meeting's members after these batches, and everybody's last one."""
+    groups = (MEMBER, OWN_KEYS) if terms.has_electorate else terms.groups
+    roll, last = dict[int, int](), dict[int, int]()
     for act in (parse_change(to_json(act)) for batch in batches for act in batch["acts"]):
         if isinstance(act, Add | Change | Remove):
             roll.pop(act.number, None)
@@ -172,6 +165,22 @@ def _weigh(
             last[act.number] = act.weight
             if act.group in groups:
                 roll[act.number] = act.weight
+    return roll, last
+
+
+def _weigh(
+    client: Client, meeting: Meeting, events: Sequence[AttendanceEvent]
+) -> tuple[Presence, list[tuple[int, int]]]:
+    """Return the totals at the meeting's end, and each participant's last weight until then."""
+    terms = meeting.terms
+    if terms.has_electorate:  # which ends with the meeting
+        rows = client.get_roll_log(electorate=terms.meeting_id)
+        later: object = math.inf
+    else:
+        rows = client.get_roll_log()  # before the audit log, which then has all of its batches
+        later = _first_batch_after(client.read_audit_log(), meeting)
+    batches = (each for each in map(json.loads, rows) if "acts" in each and each["seq"] < later)
+    roll, last = replay_weights(terms, batches)
 
     def total(numbers: Collection[int]) -> Headcount:
         return Headcount(len(numbers), sum(roll[each] for each in numbers))

@@ -27,6 +27,7 @@ from quorate_counting.shares import WeightUnit
 from quorate_office.meetings.hands import (
     HandsPlan,
     add_up,
+    cautions,
     enter_hands,
     plan_hands,
     preview_hands,
@@ -85,7 +86,11 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
     ] = None,
     held: Annotated[
         str | None,
-        typer.Option("--held", metavar="TIME", help="When it was held, with a zone. Default: now."),
+        typer.Option(
+            "--held",
+            metavar="TIME",
+            help="When it was held, with a zone. Default: now, or as first entered.",
+        ),
     ] = None,
     yes: YesOption = False,
     codes: CodesOption = None,
@@ -120,6 +125,7 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
                 console.print_note(_describe_weights(plan, totals))
             if not yes:
                 console.print_preview(*result_lines(preview), "", as_json=settings.json)
+            console.warn(*cautions(client, readable_codes(codes), plan))
             console.warn(*_warnings(plan, is_tied=bool(preview.results[0].ties) and not yes))
             confirm("Enter this result?", yes=yes)
         entered = enter_hands(
@@ -164,11 +170,6 @@ def _describe_weights(plan: HandsPlan, totals: Hands) -> str:
 def _warnings(plan: HandsPlan, *, is_tied: bool) -> Iterator[str]:
     if plan.annuls and (ballots := plan.vote.ballots + plan.vote.paper_marks):
         yield f"this annuls the open vote and its ballots ({ballots}); the minutes show both votes"
-    if plan.has_changed:
-        yield (
-            "the members or their weights have changed since that time; the quorum and the "
-            "majorities are reckoned with today's"
-        )
     if is_tied and plan.question.ties == "lot":
         yield "the computer will draw lots to break the tie"
 

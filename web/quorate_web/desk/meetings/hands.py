@@ -19,7 +19,9 @@ from quorate_counting.publishing.sentences import display_names
 from quorate_office.meetings.hands import (
     HandsPlan,
     add_up,
+    cautions,
     enter_hands,
+    first_held_us,
     plan_hands,
     preview_hands,
     read_total,
@@ -41,6 +43,7 @@ from quorate_web.desk.meetings.meeting_request import (
 )
 from quorate_web.desk.request import DeskContext
 from quorate_web.server.forms import form_value
+from quorate_web.server.i18n.errors import error_text
 
 MAX_TICKED = 2000
 """The most members who are listed for ticking."""
@@ -99,8 +102,9 @@ async def _plan(ctx: DeskContext, held_us: int) -> HandsPlan:
 
 
 async def _latest_plan(ctx: DeskContext) -> HandsPlan:
-    """Return the plan with today's attendance, or with that at the meeting's end."""
-    return await _plan(ctx, (await read_meeting(ctx)).ended_us)
+    """Return the plan with today's attendance, or that of an annulled entry, or of the end."""
+    meeting = await read_meeting(ctx)
+    return await _plan(ctx, first_held_us(meeting, _vote_name(ctx)) or meeting.ended_us)
 
 
 def _read_time(ctx: DeskContext) -> int:
@@ -165,13 +169,16 @@ async def _show(  # noqa: PLR0913 - the form, and its outcome
         ((names.get(n, str(n)), n) for n in plan.weights), key=lambda it: it[0].casefold()
     )
     rows = display_names(plan.question, ctx.gettext)
+    warned = await ctx.desk.run(lambda it: cautions(it, letters_of(ctx), plan)) if preview else []
     return show(
         ctx,
         "hands.html",
         plan.meeting,
         422 if errors else 200,
         can_tick=0 < len(plan.weights) <= MAX_TICKED,
+        cautions=[error_text(each) for each in warned],
         checked=checked,
+        corrects=first_held_us(plan.meeting, plan.vote.name),
         draws_lots=preview and plan.question.ties == "lot" and preview.results[0].ties,
         errors=errors,
         filled=ctx.filled,

@@ -1,0 +1,150 @@
+"""What the chair and the minutes say of exclusions, proxies, rewordings and late totals."""
+
+import json
+import shlex
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from quorate_cli.main import main
+from quorate_client import Client, VoteState
+from support.cluster import LocalCluster
+from support.pages.scriptless_officer import officer_at_desk
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+SHARES = {"Alma": 200, "Bruno": 150, "Carl": 250, "Dora": 400, "Emil": 100, "Fay": 50}
+FILE = """\
+name = "{name}"
+title = "Owners' meeting"
+groups = ["members"]
+max_proxies = 3
+codes = "election"
+weighted = true
+"""
+DORA = "has no vote"
+
+
+class Hall:
+    """Alma, Bruno and Carl are present, and Carl represents Dora."""
+
+    def __init__(self, client, desk, capsys):
+        self.name = f"agm{len(client.list_meetings())}"
+        self.client, self.desk, self._capsys = client, desk, capsys
+        self.create()
+        for line in ("begin", "check-in Alma Bruno Carl", "proxy Dora --to Carl"):
+            self.run(line)
+
+    def create(self, more="", *flags):
+        Path("agm.toml").write_text(FILE.format(name=self.name) + more)
+        assert main(["meeting", "create", "agm.toml", *flags]) == 0
+
+    def run(self, line, exit_code=0):
+        command, *words = shlex.split(line)
+        self._capsys.readouterr()
+        code = main(["meeting", command, self.name, *words])
+        out, err = self._capsys.readouterr()
+        assert code == exit_code, out + err
+        return json.loads(out) if "--json" in words else " ".join((out + err).split())
+
+    def page(self, path="", query=""):
+        text = self.desk.open(f"/meeting{path}?name={self.name}{query}")
+        return text.replace("\u2068", "").replace("\u2069", "")
+
+    def states(self):
+        return [each.state for each in self.client.get_meeting(self.name).votes]
+
+
+@pytest.fixture(scope="module")
+def office(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("history")
+    rows = (f"{name},members,{share}" for name, share in SHARES.items())
+    (folder / "members.csv").write_text("\n".join(("name,group,weight", *rows)))
+    with LocalCluster(folder / "cluster", nodes=1), pytest.MonkeyPatch.context() as patch:
+        patch.chdir(folder)
+        patch.setenv("QUORATE_CLUSTER", str(folder / "cluster"))
+        assert main(["roll", "import", "members.csv", "--codes", "letters.csv"]) == 0
+        with Client(folder / "cluster") as client, officer_at_desk(folder) as desk:
+            yield client, desk
+
+
+@pytest.fixture
+def hall(office, capsys):
+    return Hall(*office, capsys)
+
+
+def test_commands_and_the_minutes_name_the_member_whose_proxy_is_excluded(hall):
+    assert f"Dora {DORA}" in hall.run("add Contract? --exclude Carl")
+    assert DORA not in hall.run("add Both? --exclude Carl --exclude Dora")
+    assert f"Dora {DORA}" in hall.run("open")
+    hall.run("close")
+    assert "because their proxy was excluded Dora (Carl)" in hall.page("/minutes")
+    lost = [each["lost_proxies"] for each in hall.run("minutes --json")["votes"]]
+    assert lost == [[{"member": "Dora", "holder": "Carl"}], []]
+
+
+def test_the_desk_opens_no_vote_before_it_has_named_them(hall):
+    hall.run("add Contract? --exclude Carl")
+    assert f"Dora {DORA}" in hall.page()
+    hall.run("proxy Emil --to Carl")  # at the door, after the chair's page was loaded
+    assert "That was not done" in hall.desk.press("Open the vote")
+    assert ("Emil" in hall.desk.text, hall.states()) == (True, [VoteState.PREPARED])
+    hall.desk.press("Open the vote")
+    assert hall.states() == [VoteState.OPEN]
+
+
+def test_the_minutes_count_each_member_once(hall):
+    for line in ("proxy Emil --to Alma", "check-in Emil", "proxy Fay --to Alma"):
+        hall.run(line)
+    assert "Attended in person 4 Only by proxy 2" in hall.page("/minutes")
+
+
+def test_the_minutes_keep_a_motions_earlier_wordings(hall):
+    for text in ("Buy the field?", "Buy half the field?"):
+        hall.create(f'[[questions]]\ntext = "{text}"\nmethod = "motion"\n', "--replace")
+    hall.run("reword 1 'Rent the field?'")
+    hall.run("reword 1 --majority 'at least 2/3'")
+    earlier = "First wording: Buy the field? Later wording: Buy half the field?"
+    assert earlier in hall.page("/minutes")
+    hall.page("/notes")
+    hall.desk.press("Save and show", {f"earlier-{hall.name}-1": "Buy the field?"})
+    assert hall.run("minutes --json")["votes"][0]["earlier_wordings"] == ["Buy the field?"]
+
+
+def test_an_annulled_show_of_hands_is_entered_again_after_the_end(hall):
+    hall.run("add Build?")
+    hall.run("hands 1 --for 250 --against 750 --yes")
+    for line in ("check-out Carl", "end --yes", "annul 1 --reason Swapped --yes"):
+        hall.run(line)
+    assert "Rejected" in hall.run("hands 1 --for 350 --against 650 --yes")  # Carl was there then
+    hall.run("annul 2 --reason Again --yes")
+    hall.page()
+    hall.desk.follow(next(each for each in hall.desk.page.links if "Enter it again" in each))
+    assert "Adopted" in hall.desk.press("Show the outcome", {"weights0": "750", "weights1": "250"})
+    hall.desk.press("Enter the result", times=2)
+    assert hall.run("hands 1 --for 750 --against 250 --yes --json")["outcome"] == "UNCHANGED"
+    assert hall.states() == [VoteState.ANNULLED, VoteState.ANNULLED, VoteState.PUBLISHED]
+    minutes = hall.page("/minutes")
+    for text in ("Swapped", "by weight: Yes 250, No 750, Abstain 0.", "It replaces vote 2"):
+        assert text in minutes
+    hall.run("audit")
+
+
+def test_a_late_entry_names_what_has_changed_since(hall):
+    hall.run("add Build? --exclude Carl")
+    line = f"hands 1 --for 350 --held {datetime.now(UTC).isoformat()}"
+    said = hall.run(line, 2)  # it asks
+    assert (f"Dora {DORA}" in said, "since" in said) == (True, False)
+    hall.create('quorum = { at_least = "2/3", counts = "present" }\n', "--replace")
+    hall.run("reword 1 --majority 'at least 2/3'")
+    for words in ("edit Fay --weight 60", "add Gil --group members --weight 5"):
+        assert main(["roll", *words.split(), "--codes", "letters.csv"]) == 0
+    said = hall.run(line, 2)
+    for text in (
+        "settings have changed",
+        "has been edited",
+        "Fay had 50, and now has 60",
+        "Gil was",
+    ):
+        assert text in said
