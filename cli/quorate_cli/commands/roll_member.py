@@ -11,7 +11,7 @@ from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.codes import load_codes
 from quorate_cli.options.common import Settings, file_option, name_option, with_settings
 from quorate_cli.output import console
-from quorate_cli.output.codes import print_renewals
+from quorate_cli.output.codes import print_renewals, warn_of_kept_ballots
 from quorate_cli.output.outcomes import Rejected, outcome_message
 from quorate_cli.output.roll import (
     describe_weight,
@@ -143,6 +143,8 @@ def edit(  # noqa: PLR0913 - a member has that many properties
         if weight:
             console.print_note(part_note(member.weight, list_scale(Directory(client, letters))))
         print_renewals(edited.renewed)
+        if group is not None:
+            warn_of_kept_ballots(client, member.login_id)
         for late in find_latecomers(client, [member.login_id] * (group is not None)):
             console.print_note(latecomers_warning(late))
         if edited.is_code_exposed:

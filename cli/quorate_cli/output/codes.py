@@ -1,14 +1,16 @@
-"""What became of the codes that a command was to replace."""
+"""What became of the codes that a command was to replace, and the ballots that a member keeps."""
 
 from collections.abc import Iterable
 
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
+from quorate_client import Client
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_office.elections.corrections import NewCode
 from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.electorates.upkeep import Renewal
+from quorate_office.roll.latecomers import kept_ballots
 
 
 def print_renewals(renewals: Iterable[Renewal]) -> None:
@@ -39,3 +41,12 @@ def _note(renewal: Renewal) -> str:
         return f"warning: {whose} has voted, and that ballot stays. If they did not: {dispute}"
     invite = command_line("quorate", "mail", "invite", *with_names([], name))
     return f"note: {whose} is replaced" + f"; to send the new one: {invite}" * bool(name)
+
+
+def warn_of_kept_ballots(client: Client, login: str) -> None:
+    """Name the ballots that a member has in elections for other groups than theirs."""
+    if kept := [quoted(each.name) for each in kept_ballots(client, login)]:
+        console.warn(
+            f"{login} keeps their ballot in {', '.join(kept)}, though they are in another group "
+            "now; a ballot in that group's election is a second one"
+        )

@@ -1,4 +1,4 @@
-"""Members who were added too late for an election that has fixed its voters."""
+"""Members who were added too late for an election that has fixed its voters, or moved since."""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -32,3 +32,26 @@ def find_latecomers(client: Client, logins: Iterable[str]) -> list[Latecomers]:
             if late := asked & excluded:
                 found.append(Latecomers(election, sorted(late)))
     return found
+
+
+def kept_ballots(client: Client, login: str, *, group: str | None = None) -> list[Election]:
+    """Return the current elections in which a member keeps a ballot, though not of their groups.
+
+    Their list of voters has the member, or the member has voted. `group` is the member's, by
+    default as on the roll, and empty for somebody who leaves. It fails as little as
+    `find_latecomers`.
+    """
+    kept = list[Election]()
+    with suppress(NotDone, NotFound):
+        voter = client.get_voter(login)
+        group = voter.group if group is None else group
+        for each in client.list_elections(page_size=1000):
+            if each.state not in _CURRENT or each.meeting or group in each.groups:
+                continue
+            if each.electorate:
+                has_ballot = any(client.list_entries(each.electorate, names=[login]))
+            else:
+                numbers = [voter.number] if voter.number else []
+                has_ballot = login in (client.who_has_voted(each.name, numbers=numbers) or ())
+            kept += [each] * has_ballot
+    return kept

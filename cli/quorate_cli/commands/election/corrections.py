@@ -16,7 +16,7 @@ from quorate_cli.options.codes import CodesOption, load_codes
 from quorate_cli.options.common import RequestIdOption, Settings, name_argument, with_settings
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
-from quorate_cli.output.codes import print_other_codes
+from quorate_cli.output.codes import print_other_codes, warn_of_kept_ballots
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_cli.output.roll import part_note
@@ -82,6 +82,7 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
             scale = list_scale(Directory(client, letters))
             console.print_note(part_note(votes, scale._replace(total=scale.total + votes)))
         if new or not any(electorate.entries([login])):
+            warn_of_kept_ballots(client, login)
             confirm(f"Let {login} vote in {election}? This cannot be undone.", yes=yes)
         with changing_roll(settings):
             member, is_new = corrections.admit(
