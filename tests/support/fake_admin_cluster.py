@@ -16,6 +16,7 @@ from quorate_client import (
     ElectionDetails,
     GetResultsOutcome,
     NotFound,
+    Profile,
     PutRollBatchOutcome,
     QuorateError,
     Results,
@@ -42,6 +43,8 @@ from quorate_web.server.settings import Settings
 
 class OfficeStandIn:
     """Its answers are its members. `error`: raised by the next act, once it is done."""
+
+    profile = Profile.from_endpoints(["127.0.0.1:7401"], plaintext=True)
 
     def __init__(self) -> None:
         self.data_format = 0
