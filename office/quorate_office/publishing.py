@@ -189,6 +189,10 @@ def write_ballots(
         title = f"{title}: {' '.join(question.text.split())}"
     if result.decision == "undecided":
         title = f"{title} ({capitalized(describe_outcome(question, result))})"
+    if (unit := publication.definition.weight_unit) and publication.definition.is_weighted(
+        question
+    ):
+        title = f"{title} (each vote is a share of {unit})"
     slate = Slate(replace(question, none_of_the_above=""), result.withdrawn)
     standing, void = slate.translate(profile)
     candidates = tuple(

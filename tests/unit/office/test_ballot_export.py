@@ -1,5 +1,6 @@
 """Exported ballots give another program the count that the cluster made."""
 
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import cast
 
@@ -25,3 +26,7 @@ def test_a_withdrawn_candidate_is_marked_and_struck_from_the_ballots() -> None:
     publication = Publication("board", define(ORDER), (result,), 10)
     blt = write_ballots(cast("Client", client), publication, "order", in_abif=False)
     assert blt.startswith(b"3 1\n-1\n3 0\n3 2 0\n4 3 0\n0\n")
+    shares = replace(publication.definition, weighted=True, weight_unit="0.1")
+    publication = replace(publication, definition=shares)
+    blt = write_ballots(cast("Client", client), publication, "order", in_abif=False)
+    assert blt.endswith(b'(each vote is a share of 0.1)"\n')

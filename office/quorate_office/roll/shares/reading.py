@@ -296,10 +296,11 @@ def too_large(share: str, unit: WeightUnit, most: int = MAX_WEIGHT) -> LocalErro
 
 
 def _denominator(it: Written) -> int:
-    """Return the parts that a share needs: as written in a fraction, and else in lowest terms."""
-    if it.is_cell or it.sign > 1 or not it.denominator:
+    """Return the parts that a share needs: as written, or in lowest terms for a cell or a sign."""
+    if it.is_cell or it.sign > 1:
         return it.exact.denominator
-    return int(it.denominator * 10 ** _decimals(it.value * it.denominator))
+    below = it.denominator or 1
+    return int(below * 10 ** _decimals(it.value * below))
 
 
 def _plain(value: Fraction) -> str:

@@ -421,6 +421,12 @@ def test_a_sum_with_an_unknown_label_is_not_counted_unasked() -> None:
     assert ballots(held("No.,A,B\n1,1,2\n2,1,2\n3,2,1\nYhteensä,4,5")) == {"A>B": 2, "B>A": 1}
 
 
+@pytest.mark.parametrize("how", [{}, {"decimal_mark": "comma"}])
+def test_a_number_cell_is_no_ambiguous_weight(how: Any) -> None:
+    book = xlsx({"Votes": [["weight", "A", "B"], [1.125, "x", None], [700, None, "x"]]})
+    assert CountRules().count(held(book, "plurality", **how), b"")[1].elected == (1,)
+
+
 def test_an_ambiguous_weight_never_decides() -> None:
     def winner(rival: int, **how: Any) -> tuple[int, ...]:
         found = held(f"weight;A;B\n1.500;x;\n{rival};;x", "plurality", **how)
