@@ -23,6 +23,11 @@ class Member(NamedTuple):
     def name(self):
         return f"{self.first} {self.last}"
 
+    @property
+    def percent(self):
+        """Those of the first list add up to 100."""
+        return 20 + 2.5 * (self.number - 104)
+
 
 class Layout(NamedTuple):
     """Each heading with the format of its cells, and the flags that the list needs."""
@@ -62,7 +67,8 @@ LAYOUTS = {
     "unread shares": Layout({"Name": _NAME, "MEA": "{0.votes}2,125"}),
     "decimal points": Layout({"Name": _NAME, "Shares": "{0.votes}2.5"}, ("--weight-unit=0.1",)),
     "decimal commas": Layout({"Name": _NAME, "MEA": "{0.votes}2,25"}, ("--weight-unit=0.01",)),
-    "percentages": Layout({"Name": _NAME, "Shares": "{0.votes}.5%"}, ("--weight-unit=0.1",)),
+    "percentages": Layout({"Name": _NAME, "Shares": "{0.percent}%"}, ("--weight-unit=0.1",)),
+    "some percentages": Layout({"Name": _NAME, "Shares": "{0.votes}.5%"}, ("--weight-unit=0.1",)),
     "fractions": Layout({"Name": _NAME, "Shares": "{0.votes}7/1000"}, ("--weight-unit=1/1000",)),
     "thousandths": Layout({"Name": _NAME, "Shares": "{0.votes}7"}, ("--weight-unit=1/1000",)),
 }

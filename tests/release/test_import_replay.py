@@ -58,6 +58,9 @@ class Correction(NamedTuple):
     applies: Callable[[Case], bool]
     like: str = REFUSED
 
+    def covers(self, case, commit):
+        return commit in self.releases and self.applies(case)
+
 
 def _has(case, *fields):
     return all(map(LAYOUTS[case.layout].has, fields))
@@ -103,6 +106,15 @@ CORRECTIONS = (
         like=V0_4,
     ),
 )
+AFTER_AN_UPGRADE = (
+    Correction("[half matches]", [V0_2], lambda case: case.is_voting and case.change in _RENAMES),
+    Correction(
+        "a latecomer's `5%` can mean 5 or 0.05",
+        [V0_4],
+        lambda case: (case.layout, case.change) == ("some percentages", "a latecomer alone"),
+    ),
+)
+"""Second lists that may be refused, because the release kept too little of the first."""
 
 _IDENTIFYING = ("names", "numbers", "addresses", "everything", "user names")
 CASES = [
@@ -219,8 +231,7 @@ def is_refused(outcomes):
 @pytest.mark.parametrize(("case", "commit"), list(pairs()))
 def test_two_imports_end_as_they_did(replay, case, commit):
     was, now = replay.outcomes(case, commit, commit), replay.outcomes(case, TODAY, TODAY)
-    found = (each for each in CORRECTIONS if commit in each.releases and each.applies(case))
-    like = next((each.like for each in found), commit)
+    like = next((each.like for each in CORRECTIONS if each.covers(case, commit)), commit)
     if like == REFUSED:
         assert is_refused(now)
     elif like == V0_2:  # it kept no addresses
@@ -230,13 +241,17 @@ def test_two_imports_end_as_they_did(replay, case, commit):
     assert now[0].people or like == REFUSED
 
     upgraded = replay.outcomes(case, commit, TODAY)
-    if is_refused(now) and (commit != V0_2 or upgraded[1].status):
-        assert is_refused(upgraded)
-    else:  # the release may have kept too few details to recognise somebody by
-        assert without_addresses(upgraded)[1] in [without_addresses(it)[1] for it in (now, was)]
+    if is_refused(upgraded):
+        assert is_refused(now) or any(each.covers(case, commit) for each in AFTER_AN_UPGRADE)
+        return
+    assert like != REFUSED or commit == V0_2  # it kept no numbers to recognise somebody by
+    allowed = [now, was]
+    if like == V0_4:
+        allowed.append(replay.outcomes(case, commit, like))
+    assert without_addresses(upgraded)[1] in [without_addresses(each)[1] for each in allowed]
 
 
-@pytest.mark.parametrize("correction", CORRECTIONS, ids=lambda each: each.listed)
+@pytest.mark.parametrize("correction", CORRECTIONS + AFTER_AN_UPGRADE, ids=lambda each: each.listed)
 def test_each_correction_is_listed_for_users(correction):
     assert correction.listed in (REPOSITORY / "docs/reference/versions.md").read_text("utf-8")
     assert any(map(correction.applies, CASES))
