@@ -36,6 +36,7 @@ from quorate_office.roll.similarity import (
     may_be_relatives,
 )
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy, visual_form
+from quorate_proto.signing.folding import fold
 from quorate_proto.v1.roll_pb2 import Voter
 
 MIN_TYPO_CHECK_LENGTH = 8
@@ -276,6 +277,30 @@ def with_login_ids(
         if (name, number) != (entry.name, entry.member_number):
             entry = entry._replace(name=name, member_number=number)  # noqa: PLW2901
         yield entry.with_login_id(person.login_id)
+
+
+def is_listed_as(entry: Entry, person: Person) -> bool:
+    """Return whether nothing tells somebody who is added by hand from a person."""
+    mine, theirs = _Traits(entry), _Traits(person)
+    has_details = mine.number == theirs.number and bool(mine.number or mine.email == theirs.email)
+    return has_details and mine.loose_name == theirs.loose_name
+
+
+def is_in_doubt(entry: Entry, person: Person, voting: Callable[[], AbstractSet[str]]) -> bool:
+    """Return whether somebody who is added by hand may be a person whom they have not matched.
+
+    `voting` gives the groups that have something to vote on (rule 5).
+    """
+    mine, theirs = _Traits(entry), _Traits(person)
+    has_number = bool(mine.number) and mine.number == theirs.number
+    has_email = bool(mine.email) and mine.email == theirs.email
+    is_close = has_email and typo_variants(entry.name) & typo_variants(person.display_name)
+    agrees = bool(fold(mine.loose_name) == fold(theirs.loose_name) or has_number or is_close)
+    if person.voter and agrees:
+        return True
+    is_relative = person.voter and not (mine.first_name and mine.first_name == theirs.first_name)
+    is_half_match = agrees or (has_email and not is_relative)
+    return is_half_match and not voting().isdisjoint((entry.group, person.group))
 
 
 class LoginIds:

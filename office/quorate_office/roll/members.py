@@ -9,7 +9,7 @@ import re
 from collections import Counter
 from collections.abc import Generator, Iterable, Mapping
 from contextlib import contextmanager
-from functools import partial
+from functools import cache, partial
 from typing import NamedTuple, TypedDict, Unpack
 
 from quorate_client import (
@@ -33,21 +33,27 @@ from quorate_office.roll.accounts import (
     is_account,
     logins_with,
 )
-from quorate_office.roll.apply import RollUpdater, open_elections
+from quorate_office.roll.apply import RollUpdater, open_elections, voting_groups
 from quorate_office.roll.corrections import record_corrections
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import (
     MAX_WEIGHT,
     Entry,
     is_email,
-    member_number_key,
     text_problem,
 )
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.directory import Member as Member  # noqa: PLC0414
 from quorate_office.roll.electorates.announced import open_electorates
 from quorate_office.roll.electorates.upkeep import Renewals, follow_roll, replacing_codes
-from quorate_office.roll.matching import Matcher, Person, leaves_address, person_of, typo_variants
+from quorate_office.roll.matching import (
+    Matcher,
+    Person,
+    is_in_doubt,
+    is_listed_as,
+    leaves_address,
+    person_of,
+)
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan
 from quorate_office.roll.roll_copy import search_text
 from quorate_office.roll.shares.reading import read_share
@@ -55,7 +61,7 @@ from quorate_office.roll.shares.units import settled_unit
 from quorate_office.roll.stored_codes import Intent
 from quorate_office.roll.voter_counts import list_scale
 from quorate_office.store.locks import retrying
-from quorate_proto.signing.confusables import name_key, tidy
+from quorate_proto.signing.confusables import tidy
 from quorate_proto.signing.folding import fold
 from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter
@@ -175,7 +181,8 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
     """Put a member on the roll, and save their code in the code list.
 
     Somebody with the name or the member number of a voter is refused with the code "namesake",
-    unless `namesake` confirms that they are another person. `group` may be left out while the roll
+    unless `namesake` confirms that they are another person. While they could vote, so is a half
+    match with a removed member ("namesake-removed"). `group` may be left out while the roll
     has only the default group. `weight` is whole; see `read_weight`.
     """
     settled_unit(letters)
@@ -189,8 +196,7 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
             raise MemberError(Message(text, code="group-missing", name=name), "group")
         entry = Entry(0, name, group or DEFAULT_GROUP, weight, member_number=number, email=email)
         people = directory.similar(name, email, number)
-        _check_is_new(entry, [person for person in people if person.voter], namesake=namesake)
-        former = Matcher([entry], [person for person in people if not person.voter]).found.get(0)
+        former = _former_self(client, letters, entry, people, namesake=namesake)
         login = former.login_id if former else directory.unused_login_id(name)
         entry = entry.with_login_id(login)
         _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
@@ -314,7 +320,7 @@ def changing_accounts(
                 if login in accounts
                 if by_hand or listed is not None
                 if account_key(accounts[login])
-                not in map(account_key, (account, account_of(letters, login)))
+                not in map(account_key, (account.partition("\n")[0], account_of(letters, login)))
             }
             if accounts
             else {}
@@ -437,28 +443,33 @@ def _check_no_samples(*groups: str) -> None:
         raise MemberError(Message(text, code="practice-group"), "group")
 
 
-def _check_is_new(entry: Entry, voters: Iterable[Person], *, namesake: bool) -> None:
-    """Raise MemberError if the entry may be one of the voters."""
-    name, number, email = name_key(entry.name), member_number_key(entry.member_number), entry.email
-    doubtful = None
-    for person in voters:
-        has_name = name == name_key(person.display_name)
-        has_number = number == member_number_key(person.member_number)
-        has_email = email.lower() == person.email.lower()
-        if has_name and has_number and (number or has_email):
-            text = (
-                f"{quoted(entry.name)} is on the roll already; another member of that name needs "
-                "another member number or e-mail address"
-            )
-            raise MemberError(Message(text, code="member-exists", name=entry.name), "name")
-        is_close = email and has_email and typo_variants(name) & typo_variants(person.display_name)
-        if fold(name) == fold(person.display_name) or (number and has_number) or is_close:
-            doubtful = doubtful or person
-    if doubtful and not namesake:
-        message = Message(
-            f"{quoted(doubtful.display_name)} is on the roll already, and may be the same person; "
-            "if this is another person, confirm with --namesake",
-            code="namesake",
-            other=doubtful.display_name,
+def _former_self(
+    client: Client, letters: CodeList, entry: Entry, similar: Iterable[Person], *, namesake: bool
+) -> Person | None:
+    """Return the removed member who returns. Raises MemberError if the entry may be another."""
+    people = [it._replace(group=(it.voter or letters[it.login_id]).group) for it in similar]
+    if any(each.voter and is_listed_as(entry, each) for each in people):
+        text = (
+            f"{quoted(entry.name)} is on the roll already; another member of that name needs "
+            "another member number or e-mail address"
         )
-        raise MemberError(message, "name")
+        raise MemberError(Message(text, code="member-exists", name=entry.name), "name")
+    voters, removed = ([it for it in people if bool(it.voter) == on] for on in (True, False))
+    former = Matcher([entry], removed).found.get(0)
+    voting = cache(partial(voting_groups, client))
+    for person in () if namesake else voters if former else voters + removed:
+        if is_in_doubt(entry, person, voting):
+            raise MemberError(_namesake_question(person), "name")
+    return former
+
+
+def _namesake_question(person: Person) -> Message:
+    other, confirm = person.display_name, "if this is another person, confirm with --namesake"
+    if person.voter:
+        text = f"{quoted(other)} is on the roll already, and may be the same person; {confirm}"
+        return Message(text, code="namesake", other=other)
+    text = (
+        f"{quoted(other)} was removed, and may be the same person, who would get a second ballot; "
+        f"if so, add them with their former name and number, and then correct those; {confirm}"
+    )
+    return Message(text, code="namesake-removed", other=other)

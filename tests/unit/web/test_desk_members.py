@@ -142,6 +142,15 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     assert "Anne Lee" in cluster.voters
 
 
+def test_the_desk_warns_of_its_guesses_and_offers_no_supervisor(desk):
+    listed = "Name,Supervisor email,Parts,Username\nLea Larch,b1@x.org,2,ll\nMo Maple,b2@x.org,3,mm"
+    filled = form(desk.post("/roll/upload", files={"file": ("members.csv", listed)}), "/roll/look")
+    assert filled["column-email"] == [""]
+    plan = text(desk.post("/roll/look", data=filled))
+    assert "The column Parts decides how much each ballot counts" in plan
+    assert "an account under Username gets that member's ballot" in plan
+
+
 def preview(desk, lines):
     return desk.post("/roll/look", files={"file": ("members.csv", f"ID,Name,Email\n{lines}")})
 

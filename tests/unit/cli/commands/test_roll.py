@@ -385,6 +385,24 @@ def test_a_script_cannot_import_a_new_surname_during_an_election(terminal, answe
     )
 
 
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("detail", "is_removed"),
+    [("--member-number=101", True), ("--email=a@x.org", True), ("--email=a@x.org", False)],
+)
+def test_a_half_match_that_is_added_by_hand_needs_an_answer_too(terminal, detail, is_removed):
+    put("ID,name,email\n101,Ann Alder,a@x.org\n102,Ben Birch,\n")
+    imported(terminal)
+    lunch = ("lunch", "--group", "members", "--choice", "soup", "--for", "1h")
+    terminal.ask("election", "create", *lunch, *AS_ALICE)
+    if is_removed:
+        terminal.ask("roll", "remove", "Ann Alder")
+    add = "roll", "add", "Ann Zeller", detail, "--codes", "letters.csv"
+    assert "--namesake" in terminal.ask(*add, exit_code=6)[1]
+    terminal.ask(*add, "--namesake")
+    assert "Ann Zeller" in voters(terminal)
+
+
 def test_only_a_chosen_column_of_accounts_renames_a_member(terminal):
     put("Name,Username\nJohn Smith,jsmith\n")
     imported(terminal)

@@ -208,7 +208,7 @@ async def admit(ctx: DeskContext) -> Response:
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
     except MemberError as error:
-        is_namesake = getattr(error.args[0], "code", "") == "namesake"
+        is_namesake = getattr(error.args[0], "code", "").startswith("namesake")
         field = "namesake" if is_namesake else _NEW_MEMBER_FIELDS.get(error.field, "display_name")
         return await show_error(ctx, FieldError(field, describe_error(error)))
     except LocalError as error:

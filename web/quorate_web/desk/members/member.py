@@ -124,7 +124,7 @@ async def save(ctx: DeskContext) -> Response:
         errors, is_namesake = failure.errors, False
     except MemberError as failure:
         field = "display_name" if failure.field == "name" else failure.field
-        is_namesake = getattr(failure.args[0], "code", "") == "namesake"
+        is_namesake = getattr(failure.args[0], "code", "").startswith("namesake")
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
         login, affected = edited.member.login_id, "\n".join(edited.elections)

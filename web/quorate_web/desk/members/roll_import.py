@@ -102,10 +102,11 @@ class _Upload:
 
     def read(self, desk: DeskSite) -> importing.MemberList:
         """Return it with the options of its form. `keep` has "column.value" by position."""
-        filled = self.filled
+        filled, named, suggested = self.filled, _named(self.filled), list[str]()
         filters = [Filter.parse(t) for t in form_value(filled, "where").split(";") if t.strip()]
         if "chosen" in filled:
             (overview, last), kept = self.inspect(desk), filled.get("keep", ())
+            suggested += (key for key, at in overview.fields.items() if [named.get(key)] == at)
             filters += (each for at, each in enumerate(last.filters) if f"last.{at}" in kept)
             for at, column in enumerate(overview.columns):
                 values = enumerate(column.values)
@@ -113,7 +114,8 @@ class _Upload:
         options = ListOptions(
             encoding=form_value(filled, "encoding") or None,
             sheet=form_value(filled, "sheet").strip(),
-            named=_named(filled),
+            named=named,
+            suggested=suggested,
             filters=filters,
             number_namesakes=bool(form_value(filled, "namesakes")),
             reads_key_files=not desk.hosted,

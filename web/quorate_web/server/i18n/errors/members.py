@@ -165,6 +165,10 @@ TEXTS = {
         "one by hand. Then upload the list again."
     ),
     "namesake": lazy("%(other)s is already a member. Is this really another person?"),
+    "namesake-removed": lazy(
+        "%(other)s was removed, and may have voted. If this is the same person, add them with "
+        "their former name and number, and then correct those. Is this really another person?"
+    ),
     "member-exists": lazy(
         "%(name)s is already a member. Another member of that name needs another member number or"
         " e-mail address."
