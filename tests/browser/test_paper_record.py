@@ -27,6 +27,7 @@ from support.sealed.hall import NUMBERS, Hall, enroll
 from support.sealed.memory_cluster import ELECTION_ID
 from support.sealed.paper import LIFT, ROOF, at_the_board, mark_key
 from support.sealed.people import public, seed
+from support.trust.versions import FOLDER
 from support.web_app import web_app
 
 pytestmark = pytest.mark.long
@@ -118,6 +119,16 @@ def test_every_reader_accepts_a_real_vote_with_paper(chromium, tmp_path):
             assert barriers(page, "booth/verify-paper", "phone") == []
             verdict = page.evaluate(VERDICT, [list(record), NUMBERS["eve"]])
             assert verdict.startswith("You are marked for paper. Not all papers were entered")
+            expect(page.locator("main")).to_contain_text("Marks for paper among them: 1.")
+            expect(page.locator(".answer").first).to_contain_text("tellers report as missing: 1.")
+
+            uncounted = (FOLDER / "version-4-paper-casting-vote.qrecord").read_bytes()
+            page.route("**/sealed/record?*", lambda route: route.fulfill(body=uncounted))
+            other, _ = audit(archive.read(uncounted))
+            page.goto(f"{site}/booth/?verify={to_base64(other.e)}")
+            roof = page.locator(".answer").first
+            expect(roof).to_contain_text("No decision: uncounted paper ballots could change")
+            expect(roof).to_contain_text("The chair's casting vote decides nothing.")
 
 
 def test_a_trustee_sees_the_paper_and_the_warning_before_opening(chromium):

@@ -99,7 +99,7 @@ def test_a_secret_ballot_and_its_audit_agree_on_uncounted_papers(client, officer
 def test_a_mistaken_mark_is_certified_as_one_also_after_deletion(client, officer):
     club.announce(client, "mistake")
     club.mark_and_close(client, "mistake", ADA, BEN)
-    officer.type("election", "dispute", "mistake", BEN, "--yes")
+    assert "the paper mark of" in officer.type("election", "dispute", "mistake", BEN, "--yes")
     tellers = ("--teller", "Tia", "--teller", "Tom")
     officer.type("paper", "enter", "mistake", "--total=Yes=1", "--missing=1", *tellers, "--yes")
     club.result_of(client, "mistake")

@@ -274,6 +274,8 @@ class LiveMeeting:
             return Scene(election, await self._attachments.statements(self._client, questions))
         results = await self._client.get_results(vote.name)
         if results.outcome == GetResultsOutcome.AVAILABLE:
+            if election.election.HasField("paper"):  # its deadline may have passed meanwhile
+                election = await self._client.get_election_details(vote.name)
             e = vote.sealed
             sealed = await self._client.get_sealed_election(vote.name, e=e) if e else None
             publication = read_publication(vote.name, results, election, sealed=sealed)

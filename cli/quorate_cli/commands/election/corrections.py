@@ -156,10 +156,10 @@ def dispute(
     yes: YesOption = False,
     codes: CodesOption = None,
 ) -> None:
-    """Record that somebody else has voted with a member's code.
+    """Record that a member disowns their ballot, or their mark for paper.
 
-    For the registrar. The ballot still counts. The result states how many ballots are disputed, so
-    that anybody can compare them with the margin. Safe to repeat.
+    For the registrar. No ballot is taken out of the count. The result states the disputes, and
+    whether they could have changed the outcome. Safe to repeat.
 
     Example: quorate election dispute board "Ada Lovelace" --yes
     """
@@ -167,12 +167,14 @@ def dispute(
     with settings.client() as client:
         electorate = corrections.require_electorate(client, letters, election)
         login = corrections.find_login(electorate, name)
-        confirm(f"Record that {login} disputes their ballot? This cannot be undone.", yes=yes)
+        is_marked = corrections.is_marked(client, electorate, election, login)
+        what, effect = ("paper mark", "stays") if is_marked else ("ballot", "still counts")
+        confirm(f"Record that {login} disputes their {what}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
             outcome = require_done(corrections.record_dispute(client, letters, election, login))
     console.print_result(
         {"election": election, "outcome": outcome, "voter": login},
-        f"recorded: the ballot of {login} in {election} is disputed; it still counts",
+        f"recorded: the {what} of {login} in {election} is disputed; it {effect}",
         as_json=settings.json,
     )
 

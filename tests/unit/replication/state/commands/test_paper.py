@@ -296,6 +296,37 @@ def test_marks_are_for_one_vote_and_on_the_card_of_a_represented_member():
     assert hall.do(mark(1, "next")) is Outcome.NO_PAPER
 
 
+@pytest.mark.parametrize("is_done", [False, True])
+def test_a_meetings_marks_without_a_paper_are_reported_with_the_members_weight(is_done):
+    def paper_of():
+        hall.restart()
+        return election_message(queries.find(hall.state, "fee", INSIDER)).paper
+
+    hall = PaperHall({3: 4})
+    hall.arrive(1, 2)
+    hall.proxy(3, 1)
+    hall.open("fee", motion(weighted=True))
+    hall.given(mark(hall.card_of(3), "fee"), mark(2, "fee"), act("close", name="fee"))
+    hall.given(stack(Papers(BEN), name="fee"))
+    assert not paper_of().HasField("missing")
+    hall.given(*[done(2, 1, "fee")] * is_done)
+    hall.read(hall.election("fee").deadline_us)
+    assert paper_of().missing == election_pb2.Paper.Missing(confirmed=is_done, weight=4)
+
+
+@pytest.mark.parametrize(("version", "kept"), [(6, (0, None)), (7, (3, 1))])
+def test_from_format_7_a_deletion_keeps_the_totals_of_the_marks(version, kept):
+    club = postal(3, weighted=True)
+    club.given(mark(2), act("disputed", name="board", number=2))
+    club.read(DEADLINE)
+    club.given(record_result(club.state))
+    assert club.batch(delete(club.state), version=version) == [Outcome.ACCEPTED]
+    club.restart()
+    election = club.election("board")
+    assert election.has_uncounted_paper
+    assert (election.missing_weight, election.disputed_marks) == kept
+
+
 def test_a_member_who_has_voted_and_was_struck_gets_no_paper():
     hall = PaperHall()
     hall.arrive(1)
