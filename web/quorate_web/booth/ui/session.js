@@ -127,14 +127,15 @@ export function identify({ name, displayName = name, number }, others = [], isRe
     leadPlainPagesTo(name);
     otherTabs?.postMessage({ arrived: name });
   }
+  const add = name ? make("button", { type: "button", class: "plain", onclick: addPerson }, live(() => _("Add another person"))) : null;
   const who = make(
     "div",
     { class: others.length ? "who shared" : "who" },
     make("span", {}, displayName ? localized("who.name", { name: displayName }) : localized("who.number", { number: String(number) })),
-    name && make("button", { type: "button", class: "plain", onclick: addPerson }, live(() => _("Add another person"))),
+    others.length === 0 && add,
     make("button", { type: "button", class: "plain", onclick: logOut }, localized(others.length ? "who.log-out-all" : "who.log-out")),
   );
-  startSteps(make("div", { class: "banner" }, who, others.length > 0 && switches(others)));
+  startSteps(make("div", { class: "banner" }, who, others.length > 0 && switches(others, add)));
 }
 
 /** Return the logins of this browser, one for each voter. @returns {Promise<Login[]>} */
@@ -144,12 +145,12 @@ async function allLogins() {
   return [...inBooth, ...plainLogins.filter(({ name }) => !inBooth.some((each) => each.name === name))];
 }
 
-/** @param {Login[]} logins */
-function switches(logins) {
+/** @param {Login[]} logins @param {HTMLElement | null} more a further button */
+function switches(logins, more = null) {
   const buttons = logins.map((login) =>
     make("button", { type: "button", class: "plain", onclick: () => switchTo(login) }, localized("who.switch", { name: login.display_name })),
   );
-  return make("div", { class: "logins" }, buttons);
+  return make("div", { class: "logins" }, buttons, more);
 }
 
 /** @param {Login} login */
