@@ -15,7 +15,7 @@ from quorate_office.sign_in.identity import Identity
 from quorate_record.meetings import MeetingTerms
 from support.cli_user import Desk
 from support.cluster import LocalCluster
-from support.electorates import announce, codes_of, import_members
+from support.electorates import announce, announce_file, codes_of, import_members, write_election
 from support.pages.scriptless_officer import officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -138,3 +138,28 @@ def test_an_imported_account_shuts_out_whoever_had_the_former_one(client, capsys
     assert f"'{club.used}' has voted" in import_account("right", "--yes")
     assert club.still_working() == {club.used} | (set() if got_lasting else {"lasting"})
     assert pins.pin_of_login(codes, stranger.issuer, club.ada) is None
+
+
+@pytest.mark.parametrize("settings", ['codes = "election"', ""], ids=["own voters", "by group"])
+def test_a_member_who_changes_groups_is_admitted_only_after_their_ballots_are_named(
+    client, desk, capsys, settings
+):
+    science, law = (f"{each}{next(CLUBS)}" for each in ("science", "law"))
+    cyn = f"Cyn-{science}"
+    codes = import_members(client, HERE, [cyn], science)
+    import_members(client, HERE, [f"Ada-{law}"], law)
+    announce_file(client, write_election(HERE, science, settings=settings, group=science))
+    announce(client, HERE, law, group=law)
+    code = codes_of(client, HERE, science)[cyn] if settings else codes[cyn].code
+    assert client.cast_vote(science, [[0]], by=client.voter_by_code(code=code))
+    assert "keeps a ballot" not in desk.open(f"/voter?name={cyn}")
+
+    officer, warning = Desk(capsys), f"keeps their ballot in '{science}'"
+    assert warning in officer.type("roll", "edit", cyn, "--group", law, *CODES)
+    assert warning in officer.type("election", "admit", law, cyn, exit_code=2)  # it asks
+    assert "keeps a ballot" in desk.open(f"/voter?name={cyn}")
+    assert f"/election?name={science}" in desk.page.links.values()
+    desk.open(f"/election/voters?name={law}")
+    assert "keeps a ballot" in desk.press("Add and invite")
+    assert cyn not in codes_of(client, HERE, law)
+    assert "can vote now" in desk.press("Add and invite")

@@ -15,6 +15,7 @@ from quorate_office.elections import corrections
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.announced import Electorate, Replaced
+from quorate_office.roll.latecomers import kept_ballots
 from quorate_office.roll.members import MemberError, RollRefused
 from quorate_office.roll.voter_counts import list_scale
 from quorate_proto.signing.electorate import OWN_KEYS
@@ -159,6 +160,7 @@ async def _show_member(
         filled=ctx.filled,
         is_mailed=bool(ctx.query("mailed")),
         it=status,
+        kept_outside=await ctx.desk.run(lambda client: kept_ballots(client, login)),
         person=found[0],
         scale=await ctx.desk.members(list_scale) if ctx.query("done") == "admitted" else None,
         problem=problem,
@@ -192,6 +194,9 @@ def _member_page(
 async def admit(ctx: DeskContext) -> Response:
     """Add a forgotten member, first to the member list if they are new, and invite them."""
     name, login = form_value(ctx.filled, "name"), form_value(ctx.filled, "member")
+    is_unwarned = login and "knows-ballots" not in ctx.filled
+    if is_unwarned and await ctx.desk.run(lambda client: kept_ballots(client, login)):
+        return _member_page(name, login, "")  # which names them, and asks again
     person, email, group = (
         form_value(ctx.filled, it).strip() for it in ("display_name", "email", "group")
     )

@@ -14,7 +14,7 @@ from quorate_office.roll import members
 from quorate_office.roll.accounts import account_of, set_account
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.upkeep import Renewals
-from quorate_office.roll.latecomers import find_latecomers
+from quorate_office.roll.latecomers import find_latecomers, kept_ballots
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_office.roll.shares.units import weight_unit
@@ -44,12 +44,9 @@ async def _get(ctx: DeskContext, login: str) -> Member:
     return await _with_codes(ctx, lambda client, codes: members.get_member(client, codes, login))
 
 
-async def _kept_votes(ctx: DeskContext, login: str) -> list[Election]:
-    """Return the current elections whose own list has this member, even after a removal."""
-    fixed = [each for each in await current_elections(ctx) if each.electorate and not each.meeting]
-    return await ctx.desk.run(
-        lambda client: [e for e in fixed if list(client.list_entries(e.electorate, names=[login]))]
-    )
+async def _kept_votes(ctx: DeskContext, login: str, group: str = "") -> list[Election]:
+    """Return where a member keeps a ballot in this group, or else after a removal."""
+    return await ctx.desk.run(lambda client: kept_ballots(client, login, group=group))
 
 
 async def _form(
@@ -85,6 +82,7 @@ async def _form(
         groups=list(groups),
         is_mailed=bool(ctx.query("mailed")),
         kept_in=await _kept_votes(ctx, member.login_id) if member else [],
+        kept_outside=await _kept_votes(ctx, member.login_id, member.group) if member else [],
         latecomers=late,
         linked_at=pin and time_of(pin.at),
         member=member,
