@@ -11,6 +11,7 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, NotFound, Profile, reading_with
+from quorate_office.elections.corrections import replace_code
 from quorate_office.mail import Kind, Mailer, Request, entries, link_requests
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
@@ -110,7 +111,7 @@ def test_the_mail_follows_the_electorate_through_every_mishap(officer, client, s
 
     def replace_a_waiting_code(progress):
         if progress.sent == 1:
-            electorate.replace_code("Ben", replaces=1)
+            replace_code(client, open_codes(CODES), "board", "Ben", replaces=1)
 
     Mailer(Path()).send(client, Request("board"), progress=replace_a_waiting_code)
     assert server.recipients == [f"{name}@example.org" for name in ("ada", "ben", "cyn", "dan")]
@@ -119,7 +120,7 @@ def test_the_mail_follows_the_electorate_through_every_mishap(officer, client, s
     assert electorate.voted() == {"Ben", "Dan"}
     check_summaries(client)
     electorate.admit(["Fay"])
-    electorate.replace_code("Cyn")
+    replace_code(client, open_codes(CODES), "board", "Cyn")
     check_summaries(client)
     assert newly_mailed(server, officer, "invite", "board") == ["cyn", "fay"]
     assert newly_mailed(server, officer, "remind", "board") == ["ada", "cyn", "fay"]

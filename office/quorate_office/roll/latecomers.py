@@ -38,8 +38,8 @@ def kept_ballots(client: Client, login: str, *, group: str | None = None) -> lis
     """Return the current elections in which a member keeps a ballot, though not of their groups.
 
     Their list of voters has the member, or the member has voted. `group` is the member's, by
-    default as on the roll, and empty for somebody who leaves. It fails as little as
-    `find_latecomers`.
+    default as on the roll. It is empty before a removal, and then only such lists count. As in
+    `find_latecomers`, a cluster that stops answering is no error.
     """
     kept = list[Election]()
     with suppress(NotDone, NotFound):
@@ -50,8 +50,10 @@ def kept_ballots(client: Client, login: str, *, group: str | None = None) -> lis
                 continue
             if each.electorate:
                 has_ballot = any(client.list_entries(each.electorate, names=[login]))
-            else:
+            elif group and not each.sealed:  # a sealed one has frozen the groups
                 numbers = [voter.number] if voter.number else []
                 has_ballot = login in (client.who_has_voted(each.name, numbers=numbers) or ())
+            else:
+                has_ballot = False
             kept += [each] * has_ballot
     return kept

@@ -194,8 +194,8 @@ def _member_page(
 async def admit(ctx: DeskContext) -> Response:
     """Add a forgotten member, first to the member list if they are new, and invite them."""
     name, login = form_value(ctx.filled, "name"), form_value(ctx.filled, "member")
-    is_unwarned = login and "knows-ballots" not in ctx.filled
-    if is_unwarned and await ctx.desk.run(lambda client: kept_ballots(client, login)):
+    is_unwarned = bool(login) and "knows-ballots" not in ctx.filled
+    if is_unwarned and await ctx.desk.run(lambda client: bool(kept_ballots(client, login))):
         return _member_page(name, login, "")  # which names them, and asks again
     person, email, group = (
         form_value(ctx.filled, it).strip() for it in ("display_name", "email", "group")
