@@ -30,6 +30,8 @@ def test_an_old_name_is_the_renamed_object():
         "import quorate_record.papers.definition as old; old.read_printed",
         "from quorate_proto.signing.members import Members",
         "from quorate_client.methods.proof import ActionLog",
+        "from quorate_office.practice import begin",
+        "from quorate_office.organisation import Organisation",
     ],
 )
 def test_an_old_path_works_as_the_first_import_without_a_warning(statement):
