@@ -94,6 +94,8 @@ class Weights:
         if picks_unit and places and (unit or any(map(self._has_share, rows))):
             self._are_shares = True
             self.unit = unit if self._column.fits(unit, meaning) else self._column.fitting_unit()
+        if self._are_shares:
+            _ = self._column  # it asks the cluster, whose refusal is no mistake in a cell
 
     @cached_property
     def _column(self) -> ShareColumn:
@@ -156,7 +158,7 @@ class Weights:
         try:
             self._column.weight(cell, self._fitting, meaning=0)
         except LocalError as error:
-            if error.args[0].code != "share-ambiguous":
+            if getattr(error.args[0], "code", "") != "share-ambiguous":
                 return ""
             mark = "," if "," in cell else "."
             return (
