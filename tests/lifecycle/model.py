@@ -61,6 +61,7 @@ class Election:
     `announced` has the result as it was first published.
     `is_hit`: the last restore may have lost ballots, and officers have not made up for it.
     With `has_electorate`, it is `fixed` for good, and `codes` stands for its own codes, by member.
+    `style` is that of the club's shares. `uncounted` has the marks that the deadline has overtaken.
     With `paper_days` it takes papers, until so long after its end. `marks` has the weight of each
     member who votes on paper. Counted papers, and the hands of a show of hands, are `ballots` too.
     """
@@ -90,11 +91,13 @@ class Election:
     notices: list = field(default_factory=list)
     paper_days: int = 0
     marks: dict = field(default_factory=dict)
+    uncounted: dict = field(default_factory=dict)
     late_marks: int = 0
     is_restored: bool = False
     is_hit: bool = False
     is_roll_call: bool = False
     is_by_hands: bool = False
+    style: str = "whole"
 
     def __repr__(self):
         return self.id
@@ -189,9 +192,13 @@ class Election:
         return votes, sum(weight for _, weight in cast) - sum(votes.values())
 
     def outcomes(self):
-        """Return the outcomes that may be announced: one, unless the lot decides."""
-        votes, withheld = self.count()
-        trials = (_decide(votes | {each: votes[each] + withheld}) for each in votes)
+        """Return the outcomes that may be announced: one, unless the lot decides.
+
+        It is the one that all ballots give, whatever the withheld and the uncounted ones say.
+        """
+        votes, unknown = self.count()
+        unknown += sum(self.uncounted.values()) if self.weighted else len(self.uncounted)
+        trials = (_decide(votes | {each: votes[each] + unknown}) for each in votes)
         return _decide(votes) if all(each == _decide(votes) for each in trials) else {"No decision"}
 
 
@@ -317,11 +324,15 @@ class Club:
         self.replaced.add(occasion.codes.pop(person, None))
         occasion.rekeyed += 1
 
-    def readdress(self, person):
-        """A corrected address replaces the codes for single elections that have not voted."""
+    def replace_unused_codes(self, person):
+        """A new code or a corrected address replaces their codes for single elections too.
+
+        The desk then sends all their invitations again.
+        """
         for each in self.occasions if self.has_electorates else ():
             if each.rights(person) and each.allows_new_code(person):
                 self.replace_code(each, person)
+            self.mailed.discard((each.name, each.codes.get(person), person.email))
 
     def regroup(self, person, group, weight):
         person.group, person.weight = group, weight
@@ -360,6 +371,7 @@ class Club:
             if each.stage == "open" and each.ends <= now:
                 each.end_voting(each.ends)
             if each.stage == "awaiting" and each.ends + timedelta(days=each.paper_days) <= now:
+                each.uncounted = dict(each.marks)
                 each.finish_paper([])
 
     def restore(self, now, open_until=None):

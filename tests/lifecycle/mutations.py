@@ -121,6 +121,27 @@ MUTATIONS = {
             property(lambda it: it.mine.is_member),
         )
     ],
+    "new-surname-votes-twice": [
+        _edit("quorate_office.roll", "if new_people is None and plan.half_matches:", "if False:")
+    ],
+    "new-code-leaves-link-working": [
+        _edit(
+            "quorate_office.roll",
+            "logins, lasting_too=logins) as",
+            "logins, lasting_too=logins, among=[]) as",
+        )
+    ],
+    "second-cross-is-dropped": [
+        _edit(
+            "quorate_office.paper", "left = headings[place - 1] if place else None", "return None"
+        )
+    ],
+    "percent-has-its-own-scale": [
+        _edit("quorate_office.roll", "it.exact * (whole or own)", "it.exact * own")
+    ],
+    "uncounted-papers-decide-nothing": [
+        _edit("quorate_counting", "if not (is_undecided or doubts.is_paper_done):", "if False:")
+    ],
     "proxy-outlives-killed-removal": [
         _edit("quorate_web.desk", "if numbers - names.keys() and", "if False and")
     ],

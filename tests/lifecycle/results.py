@@ -10,6 +10,7 @@ from difflib import ndiff
 from operator import eq
 
 from lifecycle.model import MOTION
+from lifecycle.notation import as_weights
 from support.mail_server import text_of
 
 _OUTCOME = re.compile(
@@ -27,6 +28,7 @@ def words_of(page):
 
 def check_text(election, text, form, *, has_votes=True):
     """Check the outcome that a text announces, and the number beside each choice."""
+    text = as_weights(text, election.style)
     found = _OUTCOME.findall(re.sub("[Nn]o winner", "nobody is elected", text))
     said = {"".join(each).capitalize() for each in found}
     votes, _ = election.count()

@@ -32,6 +32,10 @@ EVENTS = {
     "roll-call": r"(\w+): .*, a roll call(?s:.*) \1 should be .*': [1-9]",
     "guest": "by a guest",
     "latecomer": r"was forgotten in .*\n(?! +refused)",
+    "own-words": "the list is taken as written",
+    "shares": r"shares such as (?!7\n)(?s:.*)the share is taken as written",
+    "half-match": "only the number tells",
+    "missed-deadline": "nobody counts the",
     "notice": "a notice on ",
     "fresh-codes": r"\nfresh_codes:.*\n +for .*\n(?! +refused)",
 }

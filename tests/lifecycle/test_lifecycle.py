@@ -52,6 +52,23 @@ FOUND = {
         ),
         "is offered 0 ballots",
     ),
+    "new-surname-votes-twice": (
+        "found:200011:none announce:3:none import_list:193:none",
+        "did what the rules forbid",
+    ),
+    "new-code-leaves-link-working": (
+        "found:200011:none announce:3:none new_code:21:none",
+        "is sent a code that was replaced",
+    ),
+    "second-cross-is-dropped": (
+        "found:200011:none announce:3:none mark:3:none count:7:none",
+        "counts {'Yes': 6, 'No': 3",
+    ),
+    "percent-has-its-own-scale": ("found:200011:none add_member:9:none", "'members', 700)"),
+    "uncounted-papers-decide-nothing": (
+        "found:200011:none announce:3:none mark:3:none pass_time:4:none",
+        "`undecided` wrong",
+    ),
     "proxy-outlives-killed-removal": (
         "found:1 call_meeting:2 remove_member:39:killed",
         "the proxies",

@@ -14,6 +14,7 @@ from lifecycle.installation import Installation, RefusedError, until
 from lifecycle.interruptions import Kill, Race, awaiting_code_list, points, resume_logging
 from lifecycle.invariants import Invariants
 from lifecycle.model import Club
+from lifecycle.notation import Notation
 from lifecycle.post import Post
 from quorate_client import ElectionState
 from quorate_proto.signing.encoding import to_base64
@@ -43,6 +44,7 @@ class World(ExitStack):
         backup: the latest backup's file, with the model and the entries of that time.
         lost_keys: the secret ballots whose keys were at a desk that is gone.
         is_shared: whether the office's store is replicated.
+        notation: how the officer writes lists and shares at the moment.
         provider: the organisation's sign-in provider, once it has one.
     """
 
@@ -60,7 +62,7 @@ class World(ExitStack):
         self.club, self.officer, self.mishap, self.backup = Club(), None, None, None
         self.entries, self.lost_keys, self._definitions, self.shown = {}, set(), {}, []
         self.serial, self._is_forbidden, self.provider = count(1), False, None
-        self.mishaps, self.allowed = set(), []
+        self.mishaps, self.allowed, self.notation = set(), [], Notation()
         self.enter_context(points())
         self.invariants = Invariants(self)
         self.installation = self.new_installation()
@@ -271,6 +273,25 @@ class World(ExitStack):
         if mishap == "raced":
             self.mishaps.add("raced")
         return refusals
+
+    def in_own_words(self, choose, what, action):
+        """Do an action as people write, and plainly if the product refuses that form.
+
+        Officers who are killed or race write plainly, since they cannot tell why they are refused.
+        """
+        plain = self.notation
+        if self.mishap not in {"killed", "raced"}:
+            self.notation = plain._replace(choose=choose.about(f"writing/{what}"))
+            try:
+                answer = action()
+            except RefusedError:
+                self.say(f"{what} is refused, and written plainly")
+            else:
+                self.say(f"{what} is taken as written")
+                return answer
+            finally:
+                self.notation = plain
+        return action()
 
     def attempt(self, action, *arguments, allowed, **options):
         """Do an action, which the product must refuse unless it is `allowed`. Return that."""

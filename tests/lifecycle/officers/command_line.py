@@ -7,6 +7,7 @@ from collections import Counter
 
 from lifecycle.installation import RefusedError, quorate
 from lifecycle.model import GUESTS, LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
+from lifecycle.notation import UNITS
 
 CODES = "--codes=letters.csv"
 TRUSTEES = ("first", "second")
@@ -17,11 +18,6 @@ ACCESS = {"codes": "election", "audience": "members"}
 
 def _toml(**settings):
     return "".join(f"{name} = {json.dumps(value)}\n" for name, value in settings.items())
-
-
-def _details(person):
-    options = ("email", "member-number", "group", "weight")
-    return [f"--{name}={value}" for name, value in zip(options, person.line[1:], strict=True)]
 
 
 def _confirmation(election, papers):
@@ -46,20 +42,35 @@ class CommandLine:
     def _login(self, person):
         return self.world.entry(person)["login_id"]
 
+    def _details(self, person):
+        options = ("email", "member-number", "group", "weight")
+        values = (*person.line[1:4], self.world.notation.share(person.weight))
+        return [f"--{name}={value}" for name, value in zip(options, values, strict=True)]
+
+    def _share(self, election, weight):
+        return self.world.notation.share(weight, is_share=election.weighted)
+
     # Members
 
-    def import_list(self, file, _people, *, remove, replace_codes):
+    def import_list(self, file, _people, *, remove, replace_codes, are_new=True):
         options = ["--remove-absent"] * remove + ["--replace-readdressed-codes"] * replace_codes
-        self._type("roll", "import", file, CODES, "--yes", "--new-people", *options)
+        if unit := UNITS.get(self.world.notation.style):
+            options.append(f"--weight-unit={unit}")
+        self._type("roll", "import", file, CODES, "--yes", *["--new-people"] * are_new, *options)
 
     def add(self, person, *, is_namesake):
         self._type(
-            "roll", "add", person.name, CODES, *_details(person), *["--namesake"] * is_namesake
+            "roll", "add", person.name, CODES, *self._details(person), *["--namesake"] * is_namesake
         )
 
     def edit(self, person, edited, *, replace_code):
         self._type(
-            "roll", "edit", self._login(person), CODES, f"--name={edited.name}", *_details(edited)
+            "roll",
+            "edit",
+            self._login(person),
+            CODES,
+            f"--name={edited.name}",
+            *self._details(edited),
         )
         if replace_code:
             self.new_code(person)
@@ -216,6 +227,9 @@ class CommandLine:
         again = self._unless_rekeyed(occasion, person, self._type, *words)
         self._type(*words, repeatable=False, again=again)
 
+    def replaces_every_code(self, _occasion):
+        return False
+
     def _unless_rekeyed(self, occasion, person, action, *arguments):
         old = self.world.entry_in(occasion, person)
         return lambda: self.world.entry_in(occasion, person) != old or action(*arguments)
@@ -234,7 +248,9 @@ class CommandLine:
     def count_papers(self, election, papers, *, as_totals):
         """Enter the papers, and finish. After a kill, only the second half may be left."""
         if as_totals and not election.is_roll_call:
-            totals = Counter((each.choice or "spoilt", each.weight) for each in papers)
+            totals = Counter(
+                (it.choice or "spoilt", self._share(election, it.weight)) for it in papers
+            )
             given = [f"--total={choice}={n}@{weight}" for (choice, weight), n in totals.items()]
         else:
             given = [self._write_sheet(election, papers)]
@@ -250,15 +266,10 @@ class CommandLine:
             self._type("paper", "finish", election.name, "--yes")
 
     def _write_sheet(self, election, papers):
-        rows = [
-            f"{self._login(each.member) if election.is_roll_call else each.weight},"
-            + (each.choice or "spoilt")
-            for each in papers
-        ]
         question = election.id.removeprefix("Repeat: ") if election.meeting else QUESTION
-        heading = f"{'member' if election.is_roll_call else 'weight'},{question}"
-        file = self.world.drawer / "papers.csv"
-        file.write_text("\n".join([heading, *rows]))
+        ending, content = self.world.notation.paper_sheet(election, question, papers, self._login)
+        file = (self.world.drawer / "papers").with_suffix(ending)
+        file.write_bytes(content)
         return file
 
     def finish_paper(self, election, papers):
@@ -324,7 +335,9 @@ class CommandLine:
 
     def enter_hands(self, vote, totals):
         flags = dict(zip(MOTION, ("--for", "--against", "--abstain"), strict=True))
-        given = (f"{flags.get(it, f'--total={it}')}={total}" for it, total in totals.items())
+        given = (
+            f"{flags.get(it, f'--total={it}')}={self._share(vote, n)}" for it, n in totals.items()
+        )
         self._type("meeting", "hands", vote.meeting.name, vote.name, *given, "--yes")
 
     def repeat_vote(self, vote):

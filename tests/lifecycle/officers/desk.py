@@ -33,11 +33,6 @@ def _access(election):
     return chosen | {"codes": [], "audience": "public", "latecomers": ""}
 
 
-def _details(person):
-    fields = ("display_name", "email", "member_number", "group", "weight")
-    return dict(zip(fields, map(str, person.line), strict=True))
-
-
 def _question(election, text):
     names = {} if election.choices == MOTION else {"q0.choices": "\n".join(election.choices)}
     return {"q0.text": text, **names}
@@ -102,6 +97,11 @@ class Desk(CommandLine):
     def _await_mail(self, occasions, kind="invitation"):
         until(lambda: self._has_mailed(occasions, kind), "the mail is sent")
 
+    def _fields(self, person):
+        fields = ("display_name", "email", "member_number", "group", "weight")
+        values = (*person.line[:4], self.world.notation.share(person.weight))
+        return dict(zip(fields, values, strict=True))
+
     # Members
 
     def import_list(self, file, people, *, remove, replace_codes):
@@ -138,14 +138,16 @@ class Desk(CommandLine):
         self._open("/voter/new")
         if is_namesake:
             with self.world.refusal():
-                self._send("/voter/save", _details(person))
-        self._send("/voter/save", _details(person), if_asked={"namesake": "yes"})
+                self._send("/voter/save", self._fields(person))
+        self._send("/voter/save", self._fields(person), if_asked={"namesake": "yes"})
 
     def edit(self, person, edited, *, replace_code):
         is_moved = person.email not in {"", edited.email}
         replace_code |= is_moved and self.world.club.has_electorates  # as the command does unasked
         self._open("/voter", name=self._login(person))
-        self._send("/voter/save", _details(edited), if_asked={"replace-code": _tick(replace_code)})
+        self._send(
+            "/voter/save", self._fields(edited), if_asked={"replace-code": _tick(replace_code)}
+        )
         self._await_mail(self.world.club.occasions * replace_code)
 
     def remove(self, person):
@@ -156,6 +158,7 @@ class Desk(CommandLine):
         self._open("/voter", name=self._login(person))
         again = self._unless_recoded(person, self.new_code, person)
         self._send("/voter/reissue", then={"again": again})
+        self._await_mail(self.world.club.occasions)
 
     def erase(self, person):
         self._open("/voter/erase", name=self._login(person))
@@ -266,7 +269,7 @@ class Desk(CommandLine):
     def _correct(self, election, person, action, **options):
         self._open("/election/member", name=election.name, member=self._login(person))
         self._send(f"/election/{action}", **options)
-        self._await_mail([election])
+        self._await_mail(self.world.club.occasions)
 
     def admit(self, election, person):
         self._correct(election, person, "admit")
@@ -277,6 +280,9 @@ class Desk(CommandLine):
             return
         again = self._unless_rekeyed(occasion, person, self.replace_code, occasion, person)
         self._correct(occasion, person, "replace", then={"again": again})
+
+    def replaces_every_code(self, occasion):
+        return occasion is not self.world.club.meeting
 
     def dispute(self, election, person):
         self._correct(election, person, "dispute")
@@ -301,12 +307,14 @@ class Desk(CommandLine):
                 totals = Counter(fields[it.choice] for it in papers if it.weight == weight)
                 self._open("/paper/count", name=election.name, totals="yes")
                 given = {name: str(total) for name, total in totals.items()}
-                self._send("/paper/totals", given, if_asked={"share": str(weight)})
+                self._send(
+                    "/paper/totals", given, if_asked={"share": self._share(election, weight)}
+                )
             return
         keys = {it: str(at) for at, it in enumerate(election.choices, 1)} | {None: "/"}
         for each in papers:
             self._open("/paper/count", name=election.name)
-            asked = {"share": str(each.weight)}
+            asked = {"share": self._share(election, each.weight)}
             asked["member"] = str(self.world.entry(each.member)["number"])
             self._send("/paper/add", {"answer0": keys[each.choice]}, if_asked=asked)
 
@@ -375,7 +383,7 @@ class Desk(CommandLine):
 
     def enter_hands(self, vote, totals):
         measure = "weights" if vote.weighted else "heads"
-        given = {f"{measure}{at}": str(total) for at, total in enumerate(totals.values())}
+        given = {f"{measure}{at}": self._share(vote, n) for at, n in enumerate(totals.values())}
         self._open("/meeting/hands", name=vote.meeting.name, vote=vote.name)
         self._send("/meeting/hands", given, then=_PREVIEW)
         [checked] = [own for _, _, own in self._page.buttons if "checked" in own]

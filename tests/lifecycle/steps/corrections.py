@@ -1,6 +1,7 @@
 """Cures for mistakes, in stories whose elections and meetings have their own electorates."""
 
 from lifecycle.model import LATECOMERS
+from lifecycle.officers.command_line import CommandLine
 
 
 def admit_latecomers(world, choose):
@@ -30,8 +31,13 @@ def replace_code(world, choose):
     person = choose.one("whose", filter(occasion.rights, club.members))
     world.say(f"for {person} in {occasion}")
     allowed = occasion.allows_new_code(person)
-    if world.attempt(world.officer.replace_code, occasion, person, allowed=allowed):
-        club.replace_code(occasion, person)
+    # Where the desk cannot see that this code has voted, it goes on to replace the others.
+    officer = world.officer if allowed or not occasion.is_sealed else CommandLine(world)
+    if world.attempt(officer.replace_code, occasion, person, allowed=allowed):
+        if officer.replaces_every_code(occasion):
+            club.replace_unused_codes(person)
+        else:
+            club.replace_code(occasion, person)
     elif person not in occasion.disputed:
         world.say("the ballot is disputed")
         world.officer.dispute(occasion, person)

@@ -29,6 +29,7 @@ def draft(world, choose, kind, **terms):
         meeting = terms.get("meeting")
         takes_paper = meeting.takes_paper if meeting else choose.chance("paper", 0.8)
         terms["paper_days"] = (1 if meeting else PAPER_DAYS) * takes_paper
+    terms["style"] = world.notation.style
     return Election(
         id=title, name=title, kind=kind, choices=choices, counts_every_ballot=every, **terms
     )
@@ -185,6 +186,8 @@ def count(world, choose):
 def bring_to_result(world, choose, election):
     if election.stage == "open":
         _close(world, choose, election)
+    if election.stage == "awaiting" and election.marks and not election.meeting:
+        _perhaps_miss_deadline(world, choose, election)
     if election.stage == "awaiting":
         count_papers(world, choose, election)
         if not (election.meeting and election.is_sealed):  # the desk opens that by itself
@@ -204,6 +207,12 @@ def bring_to_result(world, choose, election):
     world.say(
         f"{election} should be {' or '.join(sorted(election.outcomes()))}, by {election.count()}"
     )
+
+
+def _perhaps_miss_deadline(world, choose, election):
+    if choose.chance(f"tellers forget {election}", 0.2) and _days_left(world) > PAPER_DAYS:
+        world.say(f"nobody counts the {len(election.marks)} envelopes of {election}")
+        _wait(world, choose, PAPER_DAYS + 1)
 
 
 def confirm(world, choose):
@@ -235,9 +244,16 @@ def delete(world, choose):
         election.is_deleted = True
 
 
+def _days_left(world):
+    return (world.last_day - world.now).days
+
+
 def pass_time(world, choose):
-    left = (world.last_day - world.now).days
-    days = choose.one("days", [each for each in (10, 90, 360, 365) if each <= left])
+    possible = [each for each in (10, 90, 360, 365) if each <= _days_left(world)]
+    _wait(world, choose, choose.one("days", possible))
+
+
+def _wait(world, choose, days):
     world.say(f"{days} days")
     world.clock.shift(timedelta(days=days))
     world.club.pass_time(world.now)

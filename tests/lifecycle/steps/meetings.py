@@ -159,7 +159,7 @@ def _show_hands(world, choose, vote):
         too_many = totals | {first: totals[first] + excess}
         world.attempt(world.officer.enter_hands, vote, too_many, allowed=False)
     world.say(f"hands in {vote}: {totals}")
-    world.officer.enter_hands(vote, totals)
+    world.in_own_words(choose, "the total", lambda: world.officer.enter_hands(vote, totals))
     if vote.ballots or vote.marks:
         world.say("its ballots are annulled")
     return note_hands(world, vote, raised)
@@ -189,7 +189,7 @@ def _hold(world, choose, vote):
 def _repeat(world, choose, vote):
     world.officer.repeat_vote(vote)
     name = world.installation.client.get_meeting(vote.meeting.name).current.name
-    anew = {"ballots": {}, "announced": {}, "marks": {}, "is_by_hands": False}
+    anew = {"ballots": {}, "announced": {}, "marks": {}, "uncounted": {}, "is_by_hands": False}
     anew |= {"paper_days": int(vote.meeting.takes_paper), "is_restored": False}
     again = replace(vote, id=f"Repeat: {vote.id}", name=name, stage="open", **anew)
     _hold(world, choose, again)

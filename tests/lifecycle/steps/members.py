@@ -1,13 +1,15 @@
 """People join, change and leave."""
 
-import csv
 from contextlib import nullcontext, suppress
 from copy import copy
+from functools import partial
 from itertools import product
 
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import RefusedError
 from lifecycle.model import GROUPS, GUESTS, Person
+from lifecycle.notation import STYLES, Notation
+from lifecycle.officers.command_line import CommandLine
 from lifecycle.steps.corrections import replace_code
 from lifecycle.steps.mail import catch_up
 
@@ -89,9 +91,23 @@ def _joiner(world, choose, people, members):
     return newcomer(choose, people, members, [each.weight for each in members])
 
 
+def _voting_groups(world):
+    return {group for each in world.club.occasions for group in each.groups}
+
+
+def _half_matches(person, edited):
+    """Only number and address together vouch for a new name."""
+    return person.name != edited.name and not person.email == edited.email != ""
+
+
 def _edited(world, choose, person, people):
-    """Return a copy with one change. Only number and address together vouch for a new name."""
+    """Return a copy with one change. While they can vote, a name may change with the address."""
     edited = copy(person)
+    can_vote = any(each.rights(person) for each in world.club.occasions)
+    if can_vote and person.group in _voting_groups(world) and choose.chance("marries", 0.25):
+        edited.name = new_name(choose, people, given=person.name.split()[:1])
+        edited.email = new_address(choose) * bool(person.email)
+        return edited
     match choose.one("detail", ["email", "group", "weight", *["name"] * bool(person.email)]):
         case "name":
             edited.name = new_name(choose, people, given=person.name.split()[:1])
@@ -118,7 +134,7 @@ def _changes_rights(person, edited):
 
 def correct(world, person, edited):
     if person.email not in {"", edited.email}:
-        world.club.readdress(person)
+        world.club.replace_unused_codes(person)
     person.former_details += (person.name, person.email)
     person.name, person.email = edited.name, edited.email
 
@@ -130,11 +146,15 @@ def admit(world, person):
 
 
 def import_people(world, choose, people, **options):
-    file, people = world.drawer / "members.csv", choose.shuffled("order", people)
-    with file.open("w", newline="", encoding="utf-8") as table:
-        heading = ("name", "email", "member number", "group", "weight")
-        csv.writer(table).writerows([heading, *(each.line for each in people)])
-    world.officer.import_list(file, people, **options)
+    people, is_first = choose.shuffled("order", people), not world.club.people
+
+    def write_and_import():
+        ending, content = world.notation.member_list(people, is_first=is_first)
+        file = (world.drawer / "members").with_suffix(ending)
+        file.write_bytes(content)
+        world.officer.import_list(file, people, **options)
+
+    world.in_own_words(choose, "the list", write_and_import)
 
 
 def found(world, choose):
@@ -142,6 +162,9 @@ def found(world, choose):
     for at in range(FOUNDERS):
         people.append(newcomer(choose.about(at), people, people, weights))
     world.say(f"{FOUNDERS} members, with the weights {sorted(each.weight for each in people)}")
+    if world.club.has_offline_votes and len({each.weight for each in people}) > 1:
+        world.notation = Notation(choose.one("style of shares", STYLES))
+        world.say(f"the list has shares such as {world.notation.share(7)}")
     import_people(world, choose, people, remove=False, replace_codes=False)
     for each in people:
         admit(world, each)
@@ -168,6 +191,10 @@ def import_list(world, choose):
     events = [f"{each} leaves" for each in leavers] + [f"{each.line} joins" for each in joiners]
     for event in events + [f"{each.line} becomes {edits[each].line}" for each in edits]:
         world.say(event)
+    if renamed := {it: edits[it] for it in edits if _half_matches(it, edits[it])}:
+        _answer_half_matches(world, choose, listed + joiners, renamed)
+        moved = [it for it in moved if it not in renamed]
+        replace &= bool(moved)
     # A frozen roll takes corrected names and addresses, also if it refuses the rest.
     is_refused = club.freezes and (leavers or any(_changes_rights(*each) for each in edits.items()))
     refusal = suppress(RefusedError) if edits or joiners else world.refusal()
@@ -185,6 +212,19 @@ def import_list(world, choose):
     catch_up(world, choose)
 
 
+def _answer_half_matches(world, choose, listed, renamed):
+    """A script must not guess who is who. The officer then corrects those members by hand."""
+    world.say(f"only the number tells who {' and '.join(it.name for it in renamed.values())} is")
+    officer, mishap = world.officer, world.mishap
+    world.officer, world.mishap = CommandLine(world), None
+    options = {"remove": True, "replace_codes": False, "are_new": False}
+    world.attempt(import_people, world, choose, listed, allowed=False, **options)
+    world.allowed.pop()
+    for person, edited in renamed.items():
+        _edit(world, choose, person, edited)
+    world.officer, world.mishap = officer, mishap
+
+
 def add_member(world, choose):
     club = world.club
     _add(world, choose, _joiner(world, choose, club.people, club.members))
@@ -193,26 +233,32 @@ def add_member(world, choose):
 def _add(world, choose, person):
     club = world.club
     world.say(f"{person.line} joins")
-    world.officer.add(person, is_namesake=any(each.name == person.name for each in club.members))
+    is_namesake = any(each.name == person.name for each in club.members)
+    add = partial(world.officer.add, person, is_namesake=is_namesake)
+    world.in_own_words(choose, "the share", add)
     admit(world, person)
     catch_up(world, choose)
 
 
 def edit_member(world, choose):
-    club = world.club
     person = somebody(world, choose)
-    edited = _edited(world, choose, person, club.people)
+    _edit(world, choose, person, _edited(world, choose, person, world.club.people))
+    catch_up(world, choose)
+
+
+def _edit(world, choose, person, edited):
+    club = world.club
     replace = person.email not in {"", edited.email} and club.allows_new_code(person)
     replace = replace and club.has_codes_left(person) and choose.chance("replace code", 0.7)
     replace |= club.has_electorates and person.email not in {"", edited.email}
     world.say(f"{person.line} becomes {edited.line}{', with a new code' * replace}")
     allowed = not (club.freezes and _changes_rights(person, edited))
-    if world.attempt(world.officer.edit, person, edited, replace_code=replace, allowed=allowed):
+    edit = partial(world.officer.edit, person, edited, replace_code=replace)
+    if world.attempt(world.in_own_words, choose, "the share", edit, allowed=allowed):
         correct(world, person, edited)
         club.regroup(person, edited.group, edited.weight)
         if replace:
             world.issue_code(person)
-    catch_up(world, choose)
 
 
 def remove_member(world, choose):
@@ -228,7 +274,7 @@ def remove_member(world, choose):
 
 
 def new_code(world, choose):
-    if world.club.has_electorates:
+    if world.club.has_electorates and choose.chance("for one election"):
         replace_code(world, choose)
         catch_up(world, choose)
         return
@@ -238,8 +284,13 @@ def new_code(world, choose):
         raise NothingToDoError
     world.say(f"for {person}")
     if world.attempt(world.officer.new_code, person, allowed=allowed):
-        world.issue_code(person)
+        recode(world, person)
         catch_up(world, choose)
+
+
+def recode(world, person):
+    world.issue_code(person)
+    world.club.replace_unused_codes(person)
 
 
 def erase(world, choose):

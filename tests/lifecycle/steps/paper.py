@@ -1,5 +1,7 @@
 """Paper ballots: officers mark members, and tellers enter the papers after online voting."""
 
+from functools import partial
+
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import until
 from lifecycle.model import Paper
@@ -69,7 +71,11 @@ def count_papers(world, choose, election):
             world.hand_over()
         world.officer.finish_paper(election, papers)
     else:
-        world.officer.count_papers(election, papers, as_totals=choose.chance("totals"))
+        enter = partial(
+            world.officer.count_papers, election, papers, as_totals=choose.chance("totals")
+        )
+        is_atomic = not isinstance(world.officer, Desk)  # the desk keeps each paper that is typed
+        world.in_own_words(choose, "the count", enter) if is_atomic else enter()
     election.finish_paper(papers)
 
 

@@ -92,7 +92,7 @@ def _errand(world, choose, kind, person, people):
             )
         case "new code":
             world.say(f"{person} gets a new code")
-            return lambda it: it.new_code(person), lambda: world.issue_code(person)
+            return lambda it: it.new_code(person), lambda: members.recode(world, person)
         case _:
             world.say(f"{kind} {person}")
 
