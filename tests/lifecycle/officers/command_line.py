@@ -58,10 +58,10 @@ class CommandLine:
             options.append(f"--weight-unit={unit}")
         self._type("roll", "import", file, CODES, "--yes", *["--new-people"] * are_new, *options)
 
-    def add(self, person, *, is_namesake):
-        self._type(
-            "roll", "add", person.name, CODES, *self._details(person), *["--namesake"] * is_namesake
-        )
+    def add(self, person, *, is_namesake, is_doubtful=False):
+        """With `is_doubtful`, they share a detail with a removed member, and are another person."""
+        options = ["--namesake"] * (is_namesake or is_doubtful)
+        self._type("roll", "add", person.name, CODES, *self._details(person), *options)
 
     def edit(self, person, edited, *, replace_code):
         self._type(

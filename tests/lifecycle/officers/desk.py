@@ -134,7 +134,10 @@ class Desk(CommandLine):
                 self._open("/roll/progress")
         self._await_mail(self.world.club.occasions * replace_codes)
 
-    def add(self, person, *, is_namesake):
+    def add(self, person, *, is_namesake, is_doubtful=False):
+        if is_doubtful and not is_namesake:  # whether the desk asks depends on what is under way
+            super().add(person, is_namesake=False, is_doubtful=True)
+            return
         self._open("/voter/new")
         if is_namesake:
             with self.world.refusal():

@@ -25,7 +25,7 @@ class Pair:
         return partial(self._act, name)
 
     def _act(self, name, *arguments, **options):
-        makes_more = ("is_namesake", "replace_code", "replace_codes")
+        makes_more = ("is_namesake", "is_doubtful", "replace_code", "replace_codes")
         if name not in _DONE_ONCE or any(map(options.get, makes_more)):
             return getattr(self._first, name)(*arguments, **options)
         refusals = self._world.race(

@@ -234,7 +234,9 @@ def _add(world, choose, person):
     club = world.club
     world.say(f"{person.line} joins")
     is_namesake = any(each.name == person.name for each in club.members)
-    add = partial(world.officer.add, person, is_namesake=is_namesake)
+    former = (it for it in club.people if not (it.code or it.is_erased or it is person))
+    is_doubtful = any(set(it.line[:3]) & set(person.line[:3]) - {""} for it in former)
+    add = partial(world.officer.add, person, is_namesake=is_namesake, is_doubtful=is_doubtful)
     world.in_own_words(choose, "the share", add)
     admit(world, person)
     catch_up(world, choose)
