@@ -41,6 +41,8 @@ from quorate_proto.v1.roll_pb2 import Voter
 
 MIN_TYPO_CHECK_LENGTH = 8
 """In a shorter name, a typo cannot be distinguished from a different name."""
+MIN_FIRST_NAME_LENGTH = 5
+"""In a shorter first name, one letter makes another person: Paul and Raul."""
 MAX_CANDIDATES = 5
 """Of the people who share one value with a doubtful line."""
 MAX_COMPARISONS = 50_000
@@ -146,7 +148,7 @@ def typo_variants(name: str) -> set[str]:
 
     Case, accents and word order are ignored. Names with digits must match exactly.
     """
-    key = name_key(NAMESAKE_SUFFIX.sub("", name))
+    key = fold(NAMESAKE_SUFFIX.sub("", name))
     if len(key) < MIN_TYPO_CHECK_LENGTH or any(map(str.isdecimal, key)):
         return {key}
     return {key, *(key[:place] + key[place + 1 :] for place in range(len(key)))}
@@ -233,6 +235,11 @@ def _resurnamed(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[
         yield from islice(found, MAX_CANDIDATES)
 
 
+def _may_share_first_name(match: HalfMatch) -> bool:
+    mine, theirs = first_name(match.entry.display_name), first_name(match.person.display_name)
+    return mine == theirs or len(mine) >= MIN_FIRST_NAME_LENGTH
+
+
 def _are_distinct(entry: Entry, person: Person) -> bool:
     """Return whether both have member numbers, or have different addresses."""
     has_moved = entry.email and leaves_address(person.email, entry.email)
@@ -241,7 +248,7 @@ def _are_distinct(entry: Entry, person: Person) -> bool:
 
 def _forms(name: str) -> set[str]:
     """Return a name as written and with sorted words. Names with digits resemble no others."""
-    return set() if any(map(str.isdecimal, name)) else {name.casefold(), name_key(name)}
+    return set() if any(map(str.isdecimal, name)) else {name.casefold(), fold(name)}
 
 
 def leaves_address(former: str, new: str) -> bool:
@@ -553,7 +560,10 @@ class Matcher:
         absent = [each for each in missing if each.voter and each.voter.number]
         removed = [it for it in missing if not it.voter and it.group != sample_members.GROUP]
         replacing = [entry for entry in new.values() if entry.line in unsure]
-        found += (*_respelled(replacing, absent), *_resurnamed(replacing, absent))
+        if any(each.voter for each in self.found.values()):
+            found += (*_respelled(replacing, absent), *_resurnamed(replacing, absent))
+        else:  # only new names: a list of latecomers
+            found += filter(_may_share_first_name, _respelled(replacing, absent))
         found += _respelled([*new.values()], removed)
         by_line = dict[int, HalfMatch]()
         for each in found:

@@ -222,9 +222,9 @@ def compare(  # noqa: PLR0913 - the officer's choices
 def _add_half_matches(
     plan: Plan, matcher: Matcher, identified: Sequence[Entry], voting: AbstractSet[str]
 ) -> None:
-    """Add the lines that need an answer. Only new names make a list one of latecomers."""
+    """Add the lines that need an answer."""
     unsure = {entry.line for entry in plan.maybe_known}
-    plan.half_matches.extend(matcher.half_matches(identified, unsure if plan.known else (), voting))
+    plan.half_matches.extend(matcher.half_matches(identified, unsure, voting))
     new = (each.entry for each in plan.half_matches if not each.is_assumed)
     plan.maybe_known.extend(entry for entry in new if entry.line not in unsure)
 

@@ -164,6 +164,15 @@ def test_so_does_a_new_surname_alone_and_a_second_line(before, after):
     assert half_matches(before, after) == [(after.split(",")[-2], "Ann Alder")]
 
 
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [("Eve Elmer", "Eve Ellmer"), ("Søren Bæk", "Soren Baek"), ("Katherine Ay", "Catherine Ay")],
+)
+def test_so_does_a_corrected_spelling_that_is_imported_alone(before, after):
+    plan = plan_of(f",{after},", imported(f",{before},{OTHERS}"), voting={"members"})
+    assert [each.person.login_id for each in plan.half_matches] == [before]
+
+
 def test_so_does_an_account():
     accounts = {2: "aa1", "Ann Alder": "aa1"}
     assert half_matches(",Ann Alder,", ",Zoe Young,", accounts=accounts)
