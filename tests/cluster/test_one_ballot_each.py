@@ -1,15 +1,19 @@
 """A change of a member or of their code answers for every unfinished election and meeting."""
 
 import re
+from contextlib import nullcontext
 from itertools import count
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from quorate_client import CastBallotOutcome, Client, Unauthenticated
+from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.meetings.codes import follow_members
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.secret import make_secret
+from quorate_office.roll.members import reissue_code
 from quorate_office.sign_in import pins
 from quorate_office.sign_in.identity import Identity
 from quorate_record.meetings import MeetingTerms
@@ -97,6 +101,14 @@ def test_each_button_replaces_every_unused_code_once_and_names_the_used_one(clie
     assert re.search(f"The code for .?{club.used}.? was already used", said)
     assert client.get_election(club.board).corrections.rekeyed == 1
     assert client.get_voter(club.ada).key_pairs == 2
+
+
+def test_a_code_that_has_voted_is_not_mailed_again(client):
+    club, asked = Club(client), []
+    mailer = SimpleNamespace(new_code_request=lambda _, name, __: asked.append(name))
+    sender = BackgroundSender(HERE, None, lambda: nullcontext(client), lambda _: mailer)
+    sender.send_new_codes([club.ada], done=reissue_code(client, codes_in(HERE), club.ada))
+    assert (club.board in asked, club.used in asked) == (True, False)
 
 
 def test_code_reissue_replaces_every_unused_code(client, capsys):

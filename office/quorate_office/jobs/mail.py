@@ -11,7 +11,7 @@ Rule 4. A run stays at the desk where it began. Any other desk that has the acco
 
 import logging
 import time
-from collections.abc import Callable, Collection, Generator
+from collections.abc import Callable, Collection, Generator, Iterable
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
@@ -31,6 +31,8 @@ from quorate_office.mail.microsoft import keep_alive
 from quorate_office.mail.queue import Kind, MailQueue, new_token
 from quorate_office.mail.runs import Note, Runs
 from quorate_office.mail.sending import Ending, Progress
+from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.upkeep import Renewal
 from quorate_proto.v1.election_pb2 import Election
 
 POLL_S = 30
@@ -111,23 +113,35 @@ class BackgroundSender:
         """
         return self._invite(lambda client: [election_or_meeting(client, election)], logins)
 
-    def send_new_codes(self, logins: Collection[str], without: str = "") -> bool:
+    def send_new_codes(
+        self, logins: Collection[str], without: str = "", *, done: Iterable[Renewal] = ()
+    ) -> bool:
         """Start to resend the current invitations that are out. Returns whether there are any.
 
-        `without` is an election that the caller invites to.
+        `without` is an election that the caller invites to. A code that `done` has not replaced,
+        for example since it has voted, is not sent again.
         A failure is only logged: the codes are in force, and the invitations show as unsent.
         """
-        return self._invite(lambda it: [e for e in under_way(it) if e.name != without], logins)
+        kept = {(each.name, each.login) for each in done if each.outcome != Replaced.REPLACED}
+        return self._invite(
+            lambda it: [e for e in under_way(it) if e.name != without], logins, kept
+        )
 
-    def _invite(self, find: Callable[[Client], list[Election]], logins: Collection[str]) -> bool:
+    def _invite(
+        self,
+        find: Callable[[Client], list[Election]],
+        logins: Collection[str],
+        skipped: Collection[tuple[str, str]] = (),
+    ) -> bool:
         try:
             with self._connect() as client:
                 requests = [
                     request
                     for each in find(client)
+                    if (due := [it for it in logins if (each.name, it) not in skipped])
                     if (
                         request := self._mailer([*each.groups]).new_code_request(
-                            client, each.name, logins
+                            client, each.name, due
                         )
                     )
                 ]

@@ -260,7 +260,7 @@ async def replace(ctx: DeskContext) -> Response:
         done = "used" if here.outcome == Replaced.HAS_VOTED else ""
         page = _member_page(name, login, done, used=used_in)
     if others.logins:
-        await send_new_codes(ctx.desk, [login], without=name)
+        await send_new_codes(ctx.desk, [login], without=name, done=others)
     return show_unreplaced(ctx, lazy("Not every code could be replaced"), others, here) or page
 
 

@@ -22,9 +22,11 @@ from quorate_web.server.request import redirect
 T = TypeVar("T")
 
 
-async def send_new_codes(desk: DeskSite, logins: Collection[str], without: str = "") -> bool:
+async def send_new_codes(
+    desk: DeskSite, logins: Collection[str], without: str = "", *, done: Collection[Renewal] = ()
+) -> bool:
     """Start to resend the current invitations that are out. Returns whether there are any."""
-    return await asyncio.to_thread(sender_of(desk).send_new_codes, logins, without)
+    return await asyncio.to_thread(sender_of(desk).send_new_codes, logins, without, done=done)
 
 
 class _Outcomes(dict[str, Any]):
@@ -80,7 +82,7 @@ async def report_on_member(
     ctx: DeskContext, login: str, done: Renewals, outcome: str, **query: str
 ) -> Response:
     """Mail the new codes if invitations are out, and show what became of each old one."""
-    is_sent = bool(done.logins) and await send_new_codes(ctx.desk, done.logins)
+    is_sent = bool(done.logins) and await send_new_codes(ctx.desk, done.logins, done=done)
     title = {
         "reissued": lazy("Not every code could be replaced"),
         "readdressed": lazy("The address is saved, but the old link still works"),

@@ -69,7 +69,7 @@ def _find(ctx: DeskContext, directory: Directory, meeting: Meeting, field: str) 
 async def _send_others(ctx: DeskContext, done: NewCode) -> list[Text]:
     """Mail the codes that were replaced outside the meeting, and say so."""
     if done.others.logins:
-        await send_new_codes(ctx.desk, done.others.logins, without=done.here.name)
+        await send_new_codes(ctx.desk, done.others.logins, without=done.here.name, done=done.others)
     if done.others.names(Replaced.REPLACED):
         return [lazy("Their codes for other elections and meetings were replaced too.")]
     return []

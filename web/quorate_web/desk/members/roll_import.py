@@ -352,7 +352,7 @@ def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> Im
         logins = {each.login for each in done.renewed if each.outcome == Replaced.REPLACED}
         logins |= {voter.name for voter in recoded if done.new_codes.done}
         if logins:
-            job.resends = sender_of(desk).send_new_codes(logins)
+            job.resends = sender_of(desk).send_new_codes(logins, done=done.renewed)
         return done
 
     job = ImportJob(preview.count, len(preview.plan.new), len(recoded))
