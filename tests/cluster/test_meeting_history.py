@@ -112,6 +112,32 @@ def test_the_minutes_keep_a_motions_earlier_wordings(hall):
     assert hall.run("minutes --json")["votes"][0]["earlier_wordings"] == ["Buy the field?"]
 
 
+def test_rewording_elsewhere_leaves_no_store_there(hall, tmp_path, monkeypatch, caplog):
+    hall.run("add Build?")
+    monkeypatch.chdir(tmp_path)
+    hall.run("reword 1 Rent?")
+    assert "will lack the earlier wording" in caplog.text
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_the_door_asks_about_a_removed_member(hall):
+    codes = "--codes", "letters.csv"
+    assert main(["roll", "add", "Hal Holm", "--member-number=7", "--group=members", *codes]) == 0
+    assert main(["roll", "remove", "Hal Holm"]) == 0
+    for name, number in (("Hal Zorn", "7"), ("Hal Holms", "")):
+        hall.page("/add")
+        said = hall.desk.press(
+            "Add and", {"display_name": name, "member_number": number, "weight": "1"}
+        )
+        assert ("Hal Holm" in said, "They were removed" in said) == (True, True)
+    hall.desk.press("Add as another", {"display_name": "Hal Holm", "member_number": "7"})
+    assert [it.name for it in hall.client.list_voters() if "Hal" in it.name] == ["Hal Holm"]
+    hall.page("/add")
+    assert main(["roll", "remove", "Hal Holm"]) == 0
+    hall.desk.press("Add and", {"display_name": "Hal Holms", "weight": "1"})
+    assert "is on the member list now" in hall.desk.press("Add as another")
+
+
 def test_an_annulled_show_of_hands_is_entered_again_after_the_end(hall):
     hall.run("add Build?")
     hall.run("hands 1 --for 250 --against 750 --yes")
@@ -148,3 +174,14 @@ def test_a_late_entry_names_what_has_changed_since(hall):
         "Gil was",
     ):
         assert text in said
+
+
+def test_totals_that_no_longer_fit_are_refused_with_the_cause(hall):
+    hall.run("add Build?")
+    line = f"hands 1 --for 750 --against 250 --yes --held {datetime.now(UTC).isoformat()}"
+    edit = ["roll", "edit", "Alma", "--codes", "letters.csv", "--weight"]
+    assert main([*edit, "20"]) == 0
+    said = hall.run(line, 3)
+    assert main([*edit, "200"]) == 0
+    assert "have changed since" in said
+    assert "Adopted" in hall.run(line)

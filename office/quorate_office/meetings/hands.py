@@ -314,6 +314,14 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
         raise local_error(f"the totals do not fit: {problem}", code="hands-unfit")
     if not any(map(any, hands)):
         raise local_error("all totals are 0; nobody would have voted", code="hands-none")
+    if plan.has_changed and (
+        sum(hands.heads) > voting.voters or sum(hands.weights) > voting.weight
+    ):
+        text = (
+            "those entitled have fewer votes than that today, and the members or their weights "
+            "have changed since that time; if the numbers are right, undo that change first"
+        )
+        raise MeetingRefused(ActionOutcome.TOO_MANY_HANDS, Message(text, code="hands-too-many-now"))
     if (total := sum(hands.heads)) > voting.voters:
         because = Message(
             f"that is {total} votes, and only {voting.voters} members were entitled; check the "

@@ -12,12 +12,14 @@ from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteDraft
 from quorate_client.errors import local_error
 from quorate_counting.display import visible
 from quorate_office.meetings.participants import meeting_row
+from quorate_office.roll.credentials import CODES_FILE
 from quorate_office.store.database import STORE_FILE, Store
 
 CHAIR, SECRETARY, TELLERS, GENERAL = "chair", "secretary", "tellers", "note"
 _MAX_LENGTHS = {CHAIR: 200, SECRETARY: 200, TELLERS: 1000, GENERAL: 10_000}
 MAX_VOTE_NOTE_LENGTH = 2000
 _MAX_EARLIER_LENGTH = 20_000
+_NOT_KEPT = "the minutes will lack the earlier wording of %s: %s"
 log = logging.getLogger(__name__)
 
 
@@ -44,13 +46,16 @@ def keep_wording(
     if (old := wording_of(vote.draft)) == wording_of(new) or vote.opened_us:
         return
     field = earlier_field(vote.name)
+    if not any((folder / each).exists() for each in (STORE_FILE, CODES_FILE)):
+        log.warning(_NOT_KEPT, vote.name, "this folder has no member list; see --codes")
+        return
     try:
         lines = dict.fromkeys(
             [*read_notes(client, folder, meeting).get(field, "").splitlines(), old]
         )
         save_notes(client, folder, meeting, {field: "\n".join(lines)[:_MAX_EARLIER_LENGTH]})
     except LocalError as error:  # the meeting must go on
-        log.warning("the minutes will lack the earlier wording of %s: %s", vote.name, error)
+        log.warning(_NOT_KEPT, vote.name, error)
 
 
 def max_lengths(meeting: Meeting) -> dict[str, int]:

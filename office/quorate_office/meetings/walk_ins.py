@@ -5,11 +5,15 @@ from typing import NamedTuple
 
 from quorate_client import Meeting, MeetingState
 from quorate_client.errors import local_error
+from quorate_common import sample_members
 from quorate_common.messages import Message
-from quorate_office.roll.csv_import import member_number_key
+from quorate_office.meetings.attendance import unnamed_member
+from quorate_office.roll.csv_import import Entry, member_number_key
 from quorate_office.roll.directory import Directory, Member, spell_out, split_words
+from quorate_office.roll.matching import Matcher, known_people
 from quorate_office.roll.members import MemberError, add_member
 from quorate_office.roll.similarity import are_similar
+from quorate_proto.signing.confusables import tidy
 
 MAX_LOOK_ALIKES = 10
 _MAX_WORDS, _MAX_COMPARED, _PREFIX_CHARS = 4, 200, 3
@@ -26,20 +30,45 @@ class WalkIn(NamedTuple):
 
 def look_alikes(directory: Directory, name: str, member_number: str = "") -> list[Member]:
     """Return the members of any group who have a similar name, or this member number."""
-    words = split_words(name)[:_MAX_WORDS]
-    beginnings = " ".join(word[:_PREFIX_CHARS] for word in words)
     same = directory.similar(name, "", member_number)
     near = list(filter(None, (directory.get(each.login_id) for each in same)))
-    for text in [beginnings, *words] if words else ():
+    for text in _searches(name):
         near += directory.search(text, limit=_MAX_COMPARED).members
+    alike = (each for each in dict.fromkeys(near) if _is_alike(name, member_number, each))
+    return list(alike)[:MAX_LOOK_ALIKES]
+
+
+def _removed_look_alikes(directory: Directory, new: WalkIn) -> list[Member]:
+    """Like `look_alikes`, for removed members. None if the walk-in is known to be one of them."""
+    same = directory.similar(new.name, "", new.member_number)
+    removed = [directory.letters[each.login_id] for each in same if not each.voter]
+    entry = Entry(0, tidy(new.name), new.group, new.weight, member_number=tidy(new.member_number))
+    if Matcher([entry], known_people((), removed)).found:
+        return []
+    for text in _searches(new.name):
+        removed += directory.former(text, limit=_MAX_COMPARED)
+    near = (
+        unnamed_member(it.number)._replace(
+            display_name=it.display_name, member_number=it.member_number, group=""
+        )
+        for it in dict.fromkeys(removed)
+        if it.group != sample_members.GROUP
+    )
+    return [it for it in near if _is_alike(new.name, new.member_number, it)][:MAX_LOOK_ALIKES]
+
+
+def _searches(name: str) -> list[str]:
+    words = split_words(name)[:_MAX_WORDS]
+    return [" ".join(word[:_PREFIX_CHARS] for word in words), *words] if words else []
+
+
+def _is_alike(name: str, member_number: str, member: Member) -> bool:
     number = member_number_key(member_number)
-    return [
-        each
-        for each in dict.fromkeys(near)
-        if are_similar(name, each.display_name)
-        or spell_out(name) == spell_out(each.display_name)
-        or (number and number == member_number_key(each.member_number))
-    ][:MAX_LOOK_ALIKES]
+    return (
+        are_similar(name, member.display_name)
+        or spell_out(name) == spell_out(member.display_name)
+        or (bool(number) and number == member_number_key(member.member_number))
+    )
 
 
 def add_walk_in(
@@ -47,6 +76,7 @@ def add_walk_in(
 ) -> Member | list[Member]:
     """Put a member on the list, or return the `look_alikes` if they may be on it.
 
+    Those without a group were removed, and may have voted before that.
     `is_none_of` has the numbers of those whom the officer has ruled out. So a repeat adds nobody:
     it returns the member whom it has added among them. Raises LocalError and RollRefused.
     """
@@ -59,7 +89,7 @@ def add_walk_in(
     client, letters = directory.client, directory.letters
     with letters.locked():
         now = Directory(client, letters, shows_addresses=directory.shows_addresses)
-        alike = look_alikes(now, new.name, new.member_number)
+        alike = look_alikes(now, new.name, new.member_number) + _removed_look_alikes(now, new)
         if any(each.number not in is_none_of for each in alike):
             return alike
         return add_member(

@@ -37,6 +37,10 @@ TEXTS = {
         "That is %(total)s votes, and only %(most)s members were entitled. Check the numbers and "
         "the attendance."
     ),
+    "hands-too-many-now": lazy(
+        "Those entitled have fewer votes than that today, and the members or their weights have "
+        "changed since that time. If the numbers are right, undo that change first."
+    ),
     "hands-too-heavy": lazy(
         "That adds up to %(total)s, and those entitled had only %(most)s. Check the numbers and "
         "the attendance."
