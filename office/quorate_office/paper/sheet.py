@@ -15,7 +15,7 @@ from quorate_client import LocalError, NotFound
 from quorate_counting.answers import SPOILT
 from quorate_counting.formats.model import listing
 from quorate_counting.formats.rank_rules import name_lines
-from quorate_counting.formats.sheet_cells import CellReader
+from quorate_counting.formats.sheet_cells import CHOSEN, CellReader
 from quorate_counting.formats.table import Row, Table, fold, is_remark, plain_digits, read_tables
 from quorate_counting.formats.text import InputError
 from quorate_counting.questions import Question
@@ -52,7 +52,8 @@ def read_sheet(poll: Poll, content: bytes, file: str, sheet: str = "", missing: 
     header, *below = table.rows[at:]
     if len(below) > 2 * MAX_MARKS:
         raise LocalError(f"{file}: has {len(below):,} rows, and {MAX_MARKS:,} papers are allowed")
-    rows = [row for row in below if row.cells != header.cells and not _is_footer(poll, row)]
+    repeated = None if "".join(header.cells).isdigit() else header.cells  # or it is a paper
+    rows = [row for row in below if row.cells != repeated and not _is_footer(poll, row)]
     papers, row = list[Papers](), header
     try:
         columns = headings.columns(header, rows)
@@ -155,11 +156,13 @@ def _numbered_grades(poll: Poll, columns: Columns, rows: Sequence[Row]) -> Itera
     for question, (shape, places) in zip(poll.definition.questions, columns.answers, strict=True):
         if not (question.grades and question.counting_method.yes_or_no):
             continue
-        cells = {_unformatted(row.text([place])) for row in rows for place in places}
+        cells = {fold(_unformatted(row.text([place]))) for row in rows for place in places}
+        empty = {it for it in cells if it == "0" or (typed.is_blank(it) and not it.isalpha())}
+        ticks = {it for it in cells - empty if not typed.is_spoilt(it)}
         key = ", ".join(f"{at} is {name}" for at, name in enumerate(question.grades, 1))
-        if shape == "choices" and cells == {"1", ""}:
+        if shape == "choices" and (ticks == {"x"} or (empty and ticks == {"1"})):
             raise LocalError(
-                f"{question.id}: every filled cell has 1, like a tick, but on the paper {key}; "
+                f"{question.id}: every mark is {min(ticks)}, like a tick, but on the paper {key}; "
                 "write the answers in words"
             )
         if any(re.search("[0-9]", cell) for cell in cells):
@@ -170,11 +173,13 @@ def _read_row(poll: Poll, columns: Columns, row: Row) -> list[Papers]:
     def cell(role: str) -> str:
         return row.text([columns.roles[role]]) if role in columns.roles else ""
 
-    vote = list[typed.Given]()
+    vote, is_spoilt = list[typed.Given](), _is_marked("spoilt", cell("spoilt"))
     for question, (shape, places) in zip(poll.definition.questions, columns.answers, strict=True):
         cells, withdrawn = [row.text([place]) for place in places], poll.withdrawn(question.id)
         try:
-            if shape == "choices":
+            if is_spoilt:
+                vote.append(SPOILT)
+            elif shape == "choices":
                 vote.append(_read_marks(question, cells, withdrawn))
             elif shape == "names" and (any(cells[1:]) or question.kind == "ranking"):
                 vote.append(_read_names(question, cells, withdrawn))
@@ -182,6 +187,8 @@ def _read_row(poll: Poll, columns: Columns, row: Row) -> list[Papers]:
                 vote.append(_read_cell(question, cells[0], withdrawn))
         except LocalError as error:
             raise LocalError(f"{question.id}: {error}") from None
+    if _is_marked("blank", cell("blank")) and any(vote):
+        raise LocalError("it is marked as blank, but has an answer; correct it")
     if SPOILT not in vote and any(typed.is_spoilt(row.text([at])) for at in columns.unread):
         raise LocalError("a note calls this paper spoilt; write spoilt in place of its answers")
     count = typed.read_count(plain_digits(cell("count")) or "1")
@@ -191,6 +198,13 @@ def _read_row(poll: Poll, columns: Columns, row: Row) -> list[Papers]:
     else:
         paper = Papers(to_json(vote), count, typed.read_weight(poll, cell("weight")))
     return [paper] if count else []
+
+
+def _is_marked(column: str, cell: str) -> bool:
+    text = fold(plain_digits(cell))
+    if text not in {"", "-", "0", "1", *CHOSEN}:
+        raise LocalError(f"the column {column} should have x or nothing; for totals, use --total")
+    return bool(CHOSEN.get(text, text == "1"))
 
 
 def _read_cell(question: Question, text: str, withdrawn: Sequence[int]) -> typed.Given:
@@ -236,7 +250,11 @@ def _read_marks(question: Question, cells: Sequence[str], withdrawn: Sequence[in
     if question.grades:  # the paper numbers them from 1, and `quorate count` from 0
         numbers = {fold(name): str(at) for at, name in enumerate(question.grades, 1)}
         words = [fold(_unformatted(each)) for each in cells]
-        return typed.read_boxes(question, [numbers.get(it, it) for it in words], withdrawn)
+        boxes = [numbers.get(it, it) for it in words]
+        others = (it for it in boxes if not it.isdigit() and not typed.is_blank(it))
+        if any(typed.named_grade(question, it) is None for it in others):
+            raise LocalError(f"a choice's cell should be {CellReader(question).expected}")
+        return typed.read_boxes(question, boxes, withdrawn)
     reader = CellReader(question)
     marks = [reader[each] for each in cells]
     if any(each is None or len(each) > 1 for each in marks):

@@ -7,9 +7,10 @@ A question has one of three layouts, as in the sheets of `quorate count`:
     Ann; Cy      x,,x                      Ann,Cy
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, field
+from difflib import get_close_matches
 from itertools import compress, count
 from typing import Literal, NamedTuple
 
@@ -17,7 +18,7 @@ from quorate_client import LocalError
 from quorate_counting.formats.model import excerpt
 from quorate_counting.formats.sheet_cells import CellReader, rank_in_heading
 from quorate_counting.formats.sheet_layout import is_bookkeeping
-from quorate_counting.formats.table import MAX_HEADER_ROW, Row, heading_key
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key
 from quorate_counting.questions import Question
 from quorate_office.paper import typed
 
@@ -27,6 +28,8 @@ _ROLES = {
         "weight": "weight share shares gewicht stimmgewicht anteil anteile",
         "member": "member name mitglied",
         "count": "count papers anzahl",
+        "blank": "blank leer",
+        "spoilt": "spoilt spoiled invalid void ungültig",
         "unread": "no number note notes remark remarks comment comments bemerkung teller",
     }.items()
     for word in words.split()
@@ -51,7 +54,7 @@ class Answer(NamedTuple):
 
 @dataclass(slots=True)
 class Columns:
-    """Each question's columns, those of `weight`, `member` and `count`, and all the others."""
+    """Each question's columns, those with a role such as `weight`, and all the others."""
 
     answers: list[Answer] = field(default_factory=list[Answer])
     roles: dict[str, int] = field(default_factory=dict[str, int])
@@ -75,6 +78,9 @@ class Headings:
                 self._known[text] = _Heading(at, "cell")
         self._known |= {heading_key(it.id): _Heading(at, "cell") for at, it in enumerate(questions)}
         self._known.pop("", None)
+        for word in ("vote", "answer", "ranking", "stimme") * (len(questions) == 1):
+            if word not in map(heading_key, questions[0].choices):
+                self._known.setdefault(word, _Heading(0, "cell"))
         keys = [list(map(heading_key, each.choices)) for each in questions]
         self._names = [
             {key: at for at, key in enumerate(each) if key and each.count(key) == 1}
@@ -83,20 +89,39 @@ class Headings:
 
     def find_header(self, rows: Sequence[Row]) -> int | None:
         """Return the first row with the most headings. A title may be a question's text too."""
-        best, most = None, 0
+        best, most, above = None, 0, set[_Heading]()
         for at, row in enumerate(rows[:MAX_HEADER_ROW]):
-            asked = set(filter(None, self._read(row.cells)))
-            found = len(asked) + len(_ROLES.keys() & set(map(heading_key, row.filled)) - {"no"})
-            if asked and found > most and (best is None or not self._is_paper(rows, at, most)):
-                best, most = at, found
+            read = self._read(row.cells)
+            asked = set(filter(None, read))
+            roles = {  # "No", "blank" and "spoilt" are answers too, and so is the id "1"
+                _role(title)
+                for place, title in enumerate(row.cells)
+                if not read[place] and not (place and heading_key(title) == "no")
+            }
+            found = len(asked) + len(roles - {"", "blank", "spoilt"})
+            is_under_title = best == at - 1 and asked == above and found == most == 1
+            is_under_title &= not any(map(str.isdigit, row.filled))
+            is_better = asked and (found > most or is_under_title)
+            if is_better and (best is None or not self._is_paper(asked, rows[at + 1 :], most)):
+                best, most, above = at, found, asked
         return best
 
-    def _is_paper(self, rows: Sequence[Row], at: int, most: int) -> bool:
-        """Return whether a row of choices' names, below a row of `most` headings, is a paper."""
-        if any(each and each.shape != "choices" for each in self._read(rows[at].cells)):
+    def _is_paper(self, asked: set[_Heading], below: Sequence[Row], most: int) -> bool:
+        """Return whether a row of choices' names, under a row of `most` headings, is a paper."""
+        shapes = {each.shape for each in asked}
+        if "cell" in shapes or "choices" not in shapes:
             return False
-        below = [cell for row in rows[at + 1 : at + 2] for cell in row.filled]
-        return most > 1 or not rows[at + 1 :] or any(map(self._read_choice, below))
+        named = Counter(each.question for each in asked if each.shape == "choices")
+        if most > 1 or any(named[at] < len(self._questions[at].choices) for at in named):
+            return True
+        answers = (
+            [it for it in row.filled if not typed.is_blank(it) and not typed.is_spoilt(it)]
+            for row in below
+        )
+        first = next(filter(None, answers), None)  # under a header, it has marks and no names
+        return not first or any(
+            typed.named_choices(self._questions[at], cell) for at in named for cell in first
+        )
 
     def columns(self, header: Row, rows: Sequence[Row]) -> Columns:
         """Return what the columns hold. Raises LocalError."""
@@ -107,7 +132,7 @@ class Headings:
         titles = header.cells + [""] * (max(filled, default=0) + 1 - len(header.cells))
         columns, headings = Columns(), self._read(titles)
         for place, title in enumerate(titles):
-            role = _ROLES.get(heading_key(title), "unread" * is_bookkeeping(title))
+            role = _role(title)
             if not title:
                 cells = filled[place]
                 headings[place] = self._read_untitled(place, cells, headings, len(rows))
@@ -119,6 +144,7 @@ class Headings:
                     f"the column {excerpt(title)} is no question or choice; rename or delete it"
                 )
             elif role == "unread":
+                self._check_unread(place, filled[place], headings)
                 columns.unread.append(place)
             elif columns.roles.setdefault(role, place) != place:
                 raise LocalError(f"the column {excerpt(title)} is there twice")
@@ -164,6 +190,19 @@ class Headings:
                 return _Heading(free[0], "names", number - 1) if len(free) == 1 else None
         return None
 
+    def _check_unread(
+        self, place: int, cells: set[str], headings: Sequence[_Heading | None]
+    ) -> None:
+        """Raise LocalError if a list of names has run on into a column such as that of notes."""
+        left = headings[place - 1] if place else None
+        question = self._questions[left.question] if left and left.shape != "choices" else None
+        names = (cell for cell in cells if not cell.isdigit())
+        if question and question.max > 1 and any(typed.named_choices(question, it) for it in names):
+            raise LocalError(
+                f"column {place + 1} names a choice, but is not read; put quotes around a list of "
+                "choices, or delete the column"
+            )
+
     def _read_untitled(
         self, place: int, cells: set[str], headings: Sequence[_Heading | None], rows: int
     ) -> _Heading | None:
@@ -171,9 +210,10 @@ class Headings:
         left = headings[place - 1] if place else None
         if left and left.shape != "choices":
             question = self._questions[left.question]
-            if any(typed.named_choice(question, cell) is not None for cell in cells):
+            if any(_is_meant_as_choice(question, cell) for cell in cells):
                 return _Heading(left.question, "names", left.position + 1)
-        numbers_the_rows = not place and len(cells) == rows and all(map(str.isdigit, cells))
+        are_numbers = all(cell.removesuffix(".").isdigit() for cell in cells)
+        numbers_the_rows = not place and len(cells) == rows and are_numbers
         if not numbers_the_rows and any(self._answers_among(cells)):
             raise LocalError(
                 f"column {place + 1} has answers, but no heading: a row has more cells than the "
@@ -188,6 +228,18 @@ class Headings:
                 has_number = any(map(str.isdigit, cell)) and not any(map(str.isalpha, cell))
                 if has_number or marks[cell] or typed.named_choices(question, cell):
                     yield cell
+
+
+def _role(title: str) -> str:
+    return _ROLES.get(heading_key(title), "unread" * is_bookkeeping(title))
+
+
+def _is_meant_as_choice(question: Question, cell: str) -> bool:
+    """Return whether a cell is a choice's name or, where a paper has several, nearly one."""
+    if typed.named_choice(question, cell) is not None:
+        return True
+    words = [word for name in map(fold, question.choices) for word in (name, *name.split())]
+    return question.max > 1 and bool(get_close_matches(fold(cell), words, cutoff=0.8))
 
 
 def _answer(question: Question, found: Sequence[tuple[_Heading, int]]) -> Answer:

@@ -56,7 +56,7 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
     is_named = question.kind == "choosing" and not any(map(str.isdigit, word))
     if is_named and (choice := named_choice(question, word)) is not None:
         return checked(question, (choice,), withdrawn)
-    if is_blank(word) and _named_grade(question, word) is None:
+    if is_blank(word) and named_grade(question, word) is None:
         return checked(question, (), withdrawn)
     if question.kind == "choosing":
         return checked(question, _read_choices(question, parts), withdrawn)
@@ -119,7 +119,7 @@ def _read_choices(question: Question, parts: Sequence[str]) -> tuple[int, ...]:
 
 
 def _read_score(question: Question, text: str) -> int:
-    if (grade := _named_grade(question, text)) is not None:
+    if (grade := named_grade(question, text)) is not None:
         return grade
     if is_blank(text):
         return -1
@@ -128,7 +128,8 @@ def _read_score(question: Question, text: str) -> int:
     return _number(text, 0, question.best)
 
 
-def _named_grade(question: Question, text: str) -> int | None:
+def named_grade(question: Question, text: str) -> int | None:
+    """Return the grade that has this name or initial. A number names none."""
     if not question.grades or _NUMBER.fullmatch(text):
         return None
     same = [at for at, name in enumerate(question.grades) if fold(name) == fold(text)]
