@@ -115,8 +115,11 @@ COLUMNS = (
 _BOM = "\ufeff"  # by which spreadsheets know UTF-8
 
 
-def write_table(mailing: Mailing, letters: Iterable[Letter]) -> Iterator[str]:
-    """Yield CSV rows. The `link` column contains the code, and is suitable for a QR code."""
+def write_table(mailing: Mailing, letters: Iterable[Letter], list_unit: str = "") -> Iterator[str]:
+    """Yield CSV rows. The `link` column contains the code, and is suitable for a QR code.
+
+    Letters without an election have their shares in `list_unit`.
+    """
     ballot, pages = mailing.ballot, mailing.pages
     times, title, e = ["", ""], "", ""
     if ballot is not None:
@@ -126,7 +129,7 @@ def write_table(mailing: Mailing, letters: Iterable[Letter]) -> Iterator[str]:
             for time in (ballot.opens_us, ballot.ends_us)
         ]
     has_shares = ballot is not None and (ballot.weighted or ballot.meeting)
-    unit = WeightUnit(ballot.weight_unit if ballot and has_shares else "")
+    unit = WeightUnit(list_unit if ballot is None else ballot.weight_unit * bool(has_shares))
     yield _BOM + _row((*COLUMNS, "share") if unit else COLUMNS)
     for letter in letters:
         code = letter.code and format_code(letter.code)

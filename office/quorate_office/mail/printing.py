@@ -30,6 +30,7 @@ from quorate_office.mail.queue import Kind
 from quorate_office.organisation.mail_account import check_line, checking
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.shares.units import weight_unit
 from quorate_proto.signing.confusables import spellings
 
 PAGES_FILE, TABLE_FILE = "letters.html", "merge.csv"
@@ -73,6 +74,7 @@ class Letters:
     mailing: Mailing
     found: Recipients
     is_verified: bool
+    list_unit: str = ""
 
     @property
     def is_practice(self) -> bool:
@@ -104,7 +106,7 @@ class Letters:
 
     def table(self) -> Iterator[str]:
         """Yield the letters as CSV."""
-        return write_table(self.mailing, self.found.letters)
+        return write_table(self.mailing, self.found.letters, self.list_unit)
 
     def write_new_folder(self, codes: CodeList) -> Path:
         """Write the letters beside their code list, named after the time. Raises LocalError."""
@@ -181,7 +183,7 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         raise NoLettersError(Message(problem, code="letter-nobody", file=codes.path), found.others)
     text = (order.words or mailer.words(name or "", Kind.INVITATION)).text
     mailing = Mailing(order.organisation, order.contact, sites, order.zone, ballot, text)
-    return Letters(order, mailing, found, is_verified)
+    return Letters(order, mailing, found, is_verified, weight_unit(codes).text)
 
 
 def _as_listed(codes: CodeList, typed: str) -> str:

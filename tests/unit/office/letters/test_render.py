@@ -192,6 +192,12 @@ def test_the_table_has_each_share_beside_its_weight() -> None:
     assert (row["weight"], row["share"]) == ("125", "12.5")
 
 
+def test_a_table_without_an_election_has_the_lists_shares() -> None:
+    text = "".join(write_table(occasion(None), [ADA._replace(weight=125)], "0.1"))
+    [row] = csv.DictReader(StringIO(text, newline=""))
+    assert (row["weight"], row["share"]) == ("125", "12.5")
+
+
 def test_the_table_has_the_same_and_no_cell_is_a_formula() -> None:
     ballot = LetterElection.of_sealed(SEALED)
     text = "".join(
