@@ -219,6 +219,8 @@ class ShareColumn:
 
     def _fraction_meanings(self, it: Written, scale: Scale) -> list[Fraction]:
         """Return the shares that a cell can mean with a unit 1/N; none if it is out of place."""
+        if it.sign > 1 and scale.likely_whole > 1:  # such as 33 1/3 of 100
+            return [it.exact, it.exact * scale.likely_whole]
         if not it.is_bare:
             return [it.exact]
         is_fine = scale.unit.value.denominator >= PARTS_OF_A_WHOLE and scale.whole != 1
