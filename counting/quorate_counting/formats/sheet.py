@@ -94,7 +94,7 @@ _SURVEY_TOOLS = {
     "Qualtrics": {"responseid", "recordeddate", "distributionchannel"},
 }
 _SUBMITTED = re.compile(
-    r"(?:date|time)?submitted(?:at|on|date|time)?|submitdate|submission(?:date|time)|finished"
+    r"(?:date|time)?submitted(?:at|on|date|time)?|submitdate(?:utc)?|submission(?:date|time)|finished"
     r"|completed?(?:at|on)?|completiontime|datumabgeschickt|abgeschickt|abgeschlossen"
 )
 """Headings of the column in which a survey says whether, or when, a row was submitted."""

@@ -57,7 +57,7 @@ _IDENTIFIER = re.compile(
 _TIME = re.compile(
     r"timestamp|zeitstempel|(?:start|completion|lastmodified|vote|end)time|startzeit"
     r"|fertigstellungszeit|zeitpunktderletztenänderung|(?:date)?submitted(?:at|on)?"
-    r"|submitdate|datumabgeschickt"
+    r"|submitdate(?:utc)?|datumabgeschickt"
 )
 _BOOKKEEPING = re.compile(
     r"precinct(?:id|name|portion)?|pollid|ballot(?:style|type)|overvoterank|hasduplicaterank"
@@ -67,6 +67,7 @@ _MAYBE_BOOKKEEPING = re.compile(
     r"(?:your|voter|full|first|last|user)?name|(?:your)?email(?:address|adresse)?|date|time|datum"
     r"|comments?|remarks?|notes?|bemerkung(?:en)?|kommentar|ward|district|batch|box|pile|station"
     r"|table|group|region|branch|class|age|year|round|total|sum|score|valid|status|bezirk|urne"
+    r"|finished|completed"
 )
 _MAYBE_WEIGHT = re.compile(
     r"count|votes|voters|ballots|number|num|frequency|freq|shares|copies|anzahl|stimmen|anteile"

@@ -109,6 +109,7 @@ def test_yes_and_no_as_candidates_get_a_warning() -> None:
         ("Date submitted", "2026-05-01 10:00", ""),
         ("submitdate", "2026-05-01 10:00", ""),
         ("Status", "Complete", "Partial"),
+        ("Submit Date (UTC)", "2026-05-01 10:00", ""),
         ("Finished", "True", "False"),
     ],
 )
@@ -119,3 +120,8 @@ def test_a_survey_row_that_was_never_submitted_is_named(heading, sent, unsent) -
 
     assert "line 3: by the column" in warnings(sent, unsent, sent)
     assert "never submitted" not in warnings(sent, sent, sent)
+
+
+def test_a_surveys_column_finished_is_no_candidate() -> None:
+    with pytest.raises(BallotFileError, match="--ignore Finished"):
+        read(b"Finished,A,B\n1,1,0\n0,0,1\n1,1,0\n", CountOptions("approval"))
