@@ -72,11 +72,11 @@ def _disputes(made: Corrections, gettext: Translate) -> Iterator[str]:
     if marks := made.disputed_marks:
         one = gettext(
             "1 paper mark is disputed: the member says that they did not ask to vote on paper. "
-            "The mark kept them from voting online."
+            "A marked member cannot vote online."
         )
         several = gettext(
             "{} paper marks are disputed: the members say that they did not ask to vote on "
-            "paper. The marks kept them from voting online."
+            "paper. A marked member cannot vote online."
         )
         yield (one if marks == 1 else several).format(marks)
 

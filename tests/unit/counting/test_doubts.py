@@ -123,6 +123,7 @@ def test_a_disputed_mark_is_no_stolen_ballot_and_may_have_cost_the_quorum():
     [said] = describe_corrections(shown)
     assert "did not ask to vote on paper" in said
     assert "somebody else" not in said
+    assert "kept them from" not in said  # a mark may have come after online voting
     assert shown.results[0].decision == "no-quorum"
     effect = describe_dispute(shown, *shown.counted[0])
     assert effect == "The disputed votes could have changed the outcome."
