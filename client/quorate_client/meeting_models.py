@@ -11,7 +11,7 @@ from quorate_client.models import ActionOutcome, ActionResult, Outcome
 from quorate_counting.decision import check_quorum
 from quorate_counting.result import QuorumCheck
 from quorate_counting.rules import Presence
-from quorate_record.meetings import EntitledSet, MeetingTerms, Proxy, VoteDraft
+from quorate_record.meetings import PAPER_S, EntitledSet, MeetingTerms, Proxy, VoteDraft
 
 
 class MeetingState(Outcome):
@@ -181,6 +181,11 @@ class MeetingVote:
     paper_ballots: int = 0
     awaits_paper: bool = False
     hands_us: int = 0
+
+    @property
+    def paper_deadline_us(self) -> int:
+        """Until when it waits for its paper ballots; 0 unless it `awaits_paper`."""
+        return self.closed_us + PAPER_S * 1_000_000 if self.awaits_paper else 0
 
 
 @dataclass(frozen=True, slots=True)

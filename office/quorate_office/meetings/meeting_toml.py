@@ -25,7 +25,7 @@ from quorate_office.meetings import weighting
 from quorate_office.meetings.changes import change_meeting, with_access_of, with_paper
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.meetings.minutes_notes import keep_wording
+from quorate_office.meetings.minutes_notes import keep_wording, wording_of
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -243,9 +243,7 @@ def save_meeting(
             _refuse_differences(known, terms, drafts)
         elif terms.weighted != known.terms.weighted:
             drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
-        folder = Path() if letters is None else letters.path.parent
-        for each in known.votes:
-            keep_wording(client, folder, known, each, drafts.get(each.name, each.draft))
+        _keep_wordings(client, Path() if letters is None else letters.path.parent, known, drafts)
     with creating(letters, terms) if known is None else nullcontext():
         changed = change_meeting(client, name, known, terms, drafts)
     warnings = [f"{each}: {warning}" for each, found in changed.items() for warning in found]
@@ -268,6 +266,17 @@ def save_meeting(
             "command then, or add each vote with --weighted"
         )
     return Saved(bool(changed), warnings)
+
+
+def _keep_wordings(
+    client: Client, folder: Path, known: Meeting, drafts: Mapping[str, VoteDraft]
+) -> None:
+    """Store the wordings that the file replaces. A question that only moves is not reworded."""
+    staying = {wording_of(it.draft) for it in known.votes} & set(map(wording_of, drafts.values()))
+    for each in known.votes:
+        new = drafts.get(each.name, each.draft)
+        if staying.isdisjoint(map(wording_of, (each.draft, new))):
+            keep_wording(client, folder, known, each, new)
 
 
 def _as_change_of(known: Meeting, terms: MeetingTerms) -> MeetingTerms:

@@ -237,8 +237,9 @@ def _with_history(  # noqa: PLR0913, PLR0917 - a vote, and the minutes' sources
 ) -> VoteRecord:
     """Add a vote's earlier wordings, its lost proxies, and the totals of annulled hands."""
     vote, own = record.vote, (to_base64(meeting.terms.meeting_id), record.vote.name)
-    lines = notes.get(earlier_field(vote.name), "").splitlines()
-    record = record._replace(earlier=[it for it in lines if it and it != wording_of(vote.draft)])
+    lines = [it for it in notes.get(earlier_field(vote.name), "").splitlines() if it]
+    is_unchanged = lines[-1:] == [wording_of(vote.draft)]  # the last rewording was refused
+    record = record._replace(earlier=lines[:-1] if is_unchanged else lines)
     if vote.deleted or not (vote.presence and vote.opened_us):
         return record
     if vote.draft.excluded:

@@ -30,7 +30,9 @@ from quorate_cli.output.meetings import (
 )
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.results import require_available, result_lines
+from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, MeetingState, MeetingVote, VoteState
+from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.export import write_json
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import chairing, guards, secret, votes
@@ -161,7 +163,7 @@ def _paper_steps(settings: Settings, name: str, vote: MeetingVote) -> list[str]:
     close = console.command_line("quorate", "meeting", "close", name, *settings.flags())
     return [
         f"{vote.ballots - vote.paper_ballots} voted online, and {vote.paper_marks} on paper",
-        f"Enter the papers: {enter}",
+        f"Enter the papers by {format_time(from_microseconds(vote.paper_deadline_us))}: {enter}",
         f"Then show the result: {close}",
     ]
 

@@ -30,6 +30,7 @@ from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
 from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
+from quorate_record.meetings import PAPER_S
 from quorate_web.desk.hosting.preflight import preflight_for
 from quorate_web.desk.mail.mail_state import mail_state, site_for
 from quorate_web.desk.meetings.meeting_request import (
@@ -143,6 +144,7 @@ async def chair(ctx: DeskContext) -> Response:
         missing=await read_missing(ctx, meeting),
         needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
         on_screen=_on_screen(ctx, meeting),
+        paper_hours=PAPER_S // 3600,
         preflight=preflight,
         public_link=public_link(ctx.desk, meeting.name, terms.groups),
         roll_call=await read_roll_call(ctx, meeting),
