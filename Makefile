@@ -1,4 +1,4 @@
-.PHONY: start bench deb demo docs reference screenshots pictures test test-all test-long simulate chaos lifecycle soak venv dev clean help
+.PHONY: start bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -11,6 +11,9 @@ start: .venv/ready  ## run Quorate on this machine, and open your desk in the br
 
 demo: .venv/ready  ## an election on three nodes that loses its leader, in under a minute
 	@.venv/bin/quorate demo
+
+live: .venv/ready  ## the same, live: kill and pause nodes by key, while voters vote
+	@.venv/bin/quorate demo --live
 
 deb: .venv/ready  ## build the servers' package in dist/; for another system: PYTHON_VERSION=3.12 ARCH=arm64
 	@scripts/make-deb
@@ -123,6 +126,9 @@ reference: .venv/ready  ## regenerate the reference pages for commands, settings
 screenshots: .venv/ready  ## remake the manual's screenshots in docs/images/, or only those of SCENES="..."; needs Chromium
 	@.venv/bin/python -m pip install -q --group screenshots
 	@PYTHONPATH=scripts:tests .venv/bin/python -m screenshots $(SCENES)
+
+animation: .venv/ready  ## record `quorate demo --live` for the README, in docs/images/
+	@.venv/bin/python scripts/record_demo.py
 
 docs: reference  ## build the manual as a site with search, in site/; view it with `.venv/bin/zensical serve`
 	@.venv/bin/python -m pip install -q --group docs

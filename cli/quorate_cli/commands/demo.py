@@ -1,10 +1,13 @@
-"""`quorate demo`: run the failover, sealed or meeting demo, and print its report."""
+"""`quorate demo`: run the failover, live, sealed or meeting demo, and print its report."""
 
 import asyncio
+import json
+import math
 import secrets
 import sys
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
+from pathlib import Path
 from textwrap import wrap
 from typing import Annotated, TextIO
 
@@ -15,12 +18,14 @@ from rich.text import Text
 
 from quorate_cli.options.common import JsonOption
 from quorate_cli.output import console
+from quorate_cli.output import live as live_view
 from quorate_cli.output.console import TolerantConsole
 from quorate_client import QuorateError, event_loop
 from quorate_client.validation import MAX_SECONDS
 from quorate_counting.display import visible
 from quorate_operations.demo import DemoOptions, run_in_temp_folder
 from quorate_operations.demo import demo as run_demo
+from quorate_operations.demo.live import VOTERS_PER_S, LiveDemo
 from quorate_operations.demo.meeting import MeetingReport, meeting_document, run_meeting
 from quorate_operations.demo.plain import CLOSED, DemoReport, NodeAnswer, document
 from quorate_operations.demo.sealed import SealedReport, run_sealed
@@ -187,7 +192,7 @@ def sealed_report_json(report: SealedReport) -> dict[str, object]:
     }
 
 
-VOTERS, SEALED_VOTERS, PHONES = 300, 60, 200
+VOTERS, LIVE_VOTERS, SEALED_VOTERS, PHONES = 300, 2000, 60, 200
 MAX_PHONES = 2000
 
 
@@ -199,9 +204,15 @@ def demo(  # noqa: C901, PLR0912, PLR0913  one argument per option
             "--voters",
             min=1,
             max=20_000,
-            help="Number of voters. Default: 300, or 60 with --sealed.",
+            help="Number of voters. Default: 300, or 2000 with --live, or 60 with --sealed.",
         ),
     ] = None,
+    live: Annotated[
+        bool,
+        typer.Option(
+            "--live", help="Watch the cluster while voters vote, and kill or pause nodes by key."
+        ),
+    ] = False,
     sealed: Annotated[
         bool,
         typer.Option(
@@ -231,7 +242,8 @@ def demo(  # noqa: C901, PLR0912, PLR0913  one argument per option
             "--seconds",
             min=5.0,
             max=MAX_SECONDS,
-            help="How long the election stays open. Default: long enough for all voters.",
+            help="How long the election stays open. Default: long enough for all voters, or with"
+            " --live until you leave.",
         ),
     ] = None,
     rehearse: Annotated[
@@ -255,12 +267,19 @@ def demo(  # noqa: C901, PLR0912, PLR0913  one argument per option
     Starts three nodes on this machine, lets everyone vote at once and kills the leader. Then it
     compares the voters' acknowledgements with each node's result. Exits with 1 if they differ.
 
+    With --live, you cause the faults, and nothing restarts by itself. The key k kills the leader.
+    1, 2 or 3 kills that node, or brings it back. p and a number pauses that node, and p twice the
+    leader. r brings all back. q or Ctrl+C leaves, and compares. Without a terminal, the keys come
+    from standard input and each event is a line. With --json, the last line is the report.
+
     With --sealed, a trustee also loses their key, every voter checks their ballot, and seven
     attempts to cheat are detected. With --rehearse, you play the officer, trustees and voters
     yourself, without the usual waiting periods.
 
     With --meeting, phones check in and vote through three web servers, some also as proxies. The
     leader and a web server are killed during the vote.
+
+    Example: quorate demo --live
 
     Example: quorate demo --meeting --phones 1000
 
@@ -270,6 +289,12 @@ def demo(  # noqa: C901, PLR0912, PLR0913  one argument per option
     """
     screen = Screen(sys.stderr if as_json else sys.stdout)
     run_seed = secrets.randbelow(2**32) if seed is None else seed
+    if live and (sealed or meeting or phones or rehearse):
+        raise typer.BadParameter("--live cannot be used with --sealed, --meeting or their options")
+    if live:
+        options = DemoOptions(voters or LIVE_VOTERS, seconds, run_seed)
+        _live(screen, options, keep=keep, as_json=as_json)
+        return
     if meeting and (voters or seconds or rehearse):
         raise typer.BadParameter("--meeting takes --phones, not --voters, --seconds or --rehearse")
     if meeting:
@@ -305,6 +330,55 @@ def demo(  # noqa: C901, PLR0912, PLR0913  one argument per option
             show(report, screen.console)
     if not report.passed:
         raise typer.Exit(QuorateError.exit_code)
+
+
+def _live(screen: Screen, options: DemoOptions, *, keep: bool, as_json: bool) -> None:
+    """Run the live demo, and print its report."""
+    started: list[LiveDemo] = []
+
+    async def view(demo: LiveDemo) -> None:
+        if not live_view.has_screen(as_json=as_json):
+            screen.show(f"keys: {'; '.join(_KEYS)}")
+        await live_view.show(demo.watcher, lambda: _panel(demo), demo.press, as_json=as_json)
+
+    async def play(folder: Path) -> DemoReport:
+        started.append(LiveDemo(folder, options, screen, view))
+        return await started[0].play()
+
+    def leave() -> bool:
+        return any(each.leave() for each in started)
+
+    report = event_loop.run(run_in_temp_folder(play, screen, keep=keep, leave=leave))
+    if as_json:
+        console.print_text(f"{json.dumps({'event': 'report', **document(report)})}\n")
+    else:
+        show(report, screen.console)
+    if not report.passed:
+        raise typer.Exit(QuorateError.exit_code)
+
+
+_KEYS = (
+    "k kill the leader    1 2 3 kill that node, or bring it back",
+    "p pause a node       r bring all back       q quit and check the count",
+)
+_PAUSE_KEYS = ("Pause which node?", "1 2 3 that node      p the leader           Esc none")
+_BARS, _ASCII_BARS = "_▁▂▃▄▅▆▇", "_..::||#"
+
+
+def _panel(demo: LiveDemo) -> live_view.Panel:
+    bars = _BARS if console.escape_for_output(_BARS) == _BARS else _ASCII_BARS
+    top = len(bars) - 1
+    heights = (min(top, math.ceil(count * top / (2 * VOTERS_PER_S))) for count in demo.history)
+    rate = demo.history[-1] if demo.history else 0
+    return live_view.Panel(
+        "Quorate live demo: three Raft nodes hold an election",
+        keys=_PAUSE_KEYS if demo.is_pausing else _KEYS,
+        facts=(
+            f"voters: {demo.acknowledged} acknowledged, {demo.waiting} waiting",
+            f"ballots a second: {rate:>2} {''.join(bars[height] for height in heights)}",
+        ),
+        notes={node.name: demo.fault(node.name) for node in demo.profile.nodes},
+    )
 
 
 def _meeting(  # noqa: PLR0913  its options

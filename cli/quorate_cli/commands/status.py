@@ -3,6 +3,7 @@
 import math
 import time
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import asdict
 from datetime import UTC, datetime
 from typing import Annotated
@@ -10,25 +11,23 @@ from typing import Annotated
 import typer
 
 from quorate_cli.options.common import Settings, with_settings
-from quorate_cli.output import console
+from quorate_cli.output import console, live
 from quorate_cli.output.times import format_iso
-from quorate_client import Client, LocalError, NotDone, Profile, QuorateError
+from quorate_client import Client, LocalError, NotDone, Profile, QuorateError, event_loop
 from quorate_client.status_check import cross_check
 from quorate_client.validation import format_duration
+from quorate_common.system import WINDOWS
 from quorate_office.sealed.signers import SigningNodes
 from quorate_office.troubles.backup_status import BackupStatus, OffSiteStatus
 from quorate_office.troubles.disk_space import describe_space, is_low
 from quorate_operations.members.change import signing_nodes
 from quorate_operations.pki.inventory import RENEWAL_WINDOW
 from quorate_operations.pki.store import read_certificates
+from quorate_operations.processes.spawn import wait_first
+from quorate_operations.watch import Watcher, has_officer_details, role_name
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 
-_ROLES = {
-    Role.ROLE_LEADER: "leader",
-    Role.ROLE_FOLLOWER: "follower",
-    Role.ROLE_CANDIDATE: "candidate",
-}
 POLL_INTERVAL_S = 0.2
 DIGEST_DIGITS = 8  # enough to see that two differ; --json has them whole
 STRAGGLERS_S = 3.0  # how long --wait waits for the rest, once a majority is ready
@@ -49,6 +48,12 @@ def status(
             help="Wait until at least a majority of the nodes is ready, or until --timeout.",
         ),
     ] = False,
+    watch: Annotated[
+        bool,
+        typer.Option(
+            "--watch", help="Keep showing the nodes, the turnout and events, until q or Ctrl+C."
+        ),
+    ] = False,
 ) -> None:
     """Show each node's role and whether it is ready.
 
@@ -57,8 +62,28 @@ def status(
 
     Exits with 0 if a majority is ready, otherwise with 4.
 
+    With --watch, it goes on without a majority, and exits with 0 when you leave. Without a
+    terminal it prints a line for each event, and with --json one JSON object on each line.
+
     Example: quorate status --wait
+
+    Example: quorate status --watch
     """
+    if watch and (wait or digest):
+        raise typer.BadParameter("--watch cannot be used with --wait or --digest")
+    if watch:
+        with suppress(KeyboardInterrupt):
+            event_loop.run(_watch(Watcher(settings.profile()), as_json=settings.json))
+    else:
+        _status(settings, digest=digest, wait=wait)
+
+
+async def _watch(watcher: Watcher, *, as_json: bool) -> None:
+    panel = live.Panel("Quorate cluster", keys=["Ctrl+C quit" if WINDOWS else "q quit"])
+    await wait_first(live.show(watcher, lambda: panel, as_json=as_json), watcher.run())
+
+
+def _status(settings: Settings, *, digest: bool, wait: bool) -> None:
     deadline = time.monotonic() + settings.timeout_s
 
     def ask(client: Client) -> GetClusterStatusResponse:
@@ -190,7 +215,7 @@ def _all_ready(cluster: GetClusterStatusResponse) -> bool:
 
 
 def _show(cluster: GetClusterStatusResponse, leader: str, digest: bool) -> None:
-    has_details = any(map(_has_officer_details, cluster.nodes))
+    has_details = any(map(has_officer_details, cluster.nodes))
     columns = ["node", "address", "role", "ready"]
     columns += ["term", "commit", "applied", "clock"] if has_details else []
     columns += ["digest"] if digest and has_details else []
@@ -213,20 +238,12 @@ def _show(cluster: GetClusterStatusResponse, leader: str, digest: bool) -> None:
     console.print_line(f"leader: {leader}" if leader else "no leader")
 
 
-def _has_officer_details(node: NodeStatus) -> bool:
-    """Return whether the status has the fields that only officers get.
-
-    Those fields change with each ballot, so they would reveal turnout.
-    """
-    return node.HasField("clock_offset") or bool(node.digest)
-
-
 def _row(node: NodeStatus, *, digest: bool) -> list[str]:
     row = [node.name, node.client_endpoint]
     if not node.reachable:
         return [*row, "learner, no answer" if node.learner else "no answer"]
-    row += [_role(node), "yes" if node.ready else "no"]
-    if _has_officer_details(node):
+    row += [role_name(node), "yes" if node.ready else "no"]
+    if has_officer_details(node):
         row += [str(node.term), str(node.commit_index), str(node.applied_index), _offset(node)]
         row += [node.digest.hex()[:DIGEST_DIGITS]] if digest else []
     return row
@@ -243,11 +260,11 @@ def _document(node: NodeStatus) -> dict[str, object]:
         document["officer_endpoint"] = node.officer_endpoint
     if node.reachable:
         document |= {
-            "role": _role(node),
+            "role": role_name(node),
             "leader": node.leader_name or None,
             "ready": node.ready,
         }
-    if node.reachable and _has_officer_details(node):
+    if node.reachable and has_officer_details(node):
         document |= {
             "term": node.term,
             "commit_index": node.commit_index,
@@ -299,10 +316,6 @@ def _upgrade_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
 
 def _reads(node: NodeStatus) -> int:
     return node.reads_format or FORMAT_OF_0_1
-
-
-def _role(node: NodeStatus) -> str:
-    return "learner" if node.learner else _ROLES.get(node.role, "unknown")
 
 
 def _offset(node: NodeStatus) -> str:

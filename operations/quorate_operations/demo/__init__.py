@@ -35,17 +35,23 @@ async def demo(options: DemoOptions, stage: Display, *, keep: bool) -> DemoRepor
 
 
 async def run_in_temp_folder(
-    run: Callable[[Path], Coroutine[Any, Any, R]], stage: Display, *, keep: bool
+    run: Callable[[Path], Coroutine[Any, Any, R]],
+    stage: Display,
+    *,
+    keep: bool,
+    leave: Callable[[], bool] = lambda: False,
 ) -> R:
     """Run a demo in a temporary folder, which is kept if the demo fails or `keep` is set.
 
     Raises QuorateError if the demo cannot run, and KeyboardInterrupt on SIGINT, SIGTERM or SIGHUP.
-    No process is left running.
+    No process is left running. SIGINT first calls `leave`, which may end the demo in good order.
     """
     asked: list[str] = []
     task: asyncio.Task[R] | None = None
 
     def stop(name: str) -> None:
+        if name == "SIGINT" and leave():
+            return
         asked.append(name)
         if task is not None:
             task.cancel()

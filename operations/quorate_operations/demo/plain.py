@@ -287,14 +287,15 @@ async def cast_all(  # noqa: PLR0913
 
     async def one(index: int, voter: Voter) -> None:
         await asyncio.sleep(began + spread_s * index / len(voters) - time.monotonic())
-        await _cast(profile, election, voter, ledger, give_up_at)
+        await cast(profile, election, voter, ledger, give_up_at)
 
     await wait_all(one(index, voter) for index, voter in enumerate(voters))
 
 
-async def _cast(
+async def cast(
     profile: Profile, election: str, voter: Voter, ledger: Ledger, give_up_at: float
 ) -> None:
+    """Cast one ballot, with retries until `give_up_at`, and record the outcome."""
     request_id = new_request_id()
     by = VoterKey(voter.name, voter.key)
     began = time.monotonic()
@@ -351,12 +352,14 @@ async def run_demo(directory: Path, options: DemoOptions, stage: Display) -> Dem
     Raises QuorateError if the demo cannot run.
     """
     began = time.monotonic()
-    demo = _Demo(directory, options, stage)
+    demo = PlainDemo(directory, options, stage)
     await demo.run()
     return demo.report(time.monotonic() - began)
 
 
-class _Demo(Demo):
+class PlainDemo(Demo):
+    """An election whose leader is killed after a third of the ballots."""
+
     def __init__(self, directory: Path, options: DemoOptions, stage: Display) -> None:
         super().__init__(directory, stage)
         self._options = options

@@ -1,0 +1,243 @@
+"""Follows a cluster for `quorate status --watch`: its nodes, its turnout, and what changes.
+
+Rule 1: `events_between` is pure. It sees only two snapshots.
+Rule 2: watching goes on whatever the nodes do. Only a wrong profile ends it, at the first poll.
+Rule 3: a node that is cut off reports all others as down, so those are asked before it is believed.
+Rule 4: indices and turnout are what the nodes give this caller, and nothing is estimated.
+"""
+
+import asyncio
+import math
+import time
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from typing import Literal
+
+from quorate_client import AsyncClient, LocalError, Node, NotDone, Profile, QuorateError
+from quorate_operations.processes.spawn import running, wait_first
+from quorate_proto.v1.cluster_pb2 import NodeStatus, Role
+from quorate_proto.v1.election_pb2 import ELECTION_STATE_OPEN, Election
+
+State = Literal["serving", "waiting", "no_majority"]
+_ROLES = {
+    Role.ROLE_LEADER: "leader",
+    Role.ROLE_FOLLOWER: "follower",
+    Role.ROLE_CANDIDATE: "candidate",
+}
+
+
+def role_name(node: NodeStatus) -> str:
+    """Return the role of a reachable node."""
+    return "learner" if node.learner else _ROLES.get(node.role, "unknown")
+
+
+def has_officer_details(node: NodeStatus) -> bool:
+    """Return whether the status has the fields that only officers get.
+
+    Those fields change with each ballot, so they would reveal turnout.
+    """
+    return node.HasField("clock_offset") or bool(node.digest)
+
+
+@dataclass(frozen=True, slots=True)
+class Snapshot:
+    """The members at one poll."""
+
+    nodes: Sequence[NodeStatus]
+
+    @property
+    def voters(self) -> list[NodeStatus]:
+        """The voting members, without learners."""
+        return [node for node in self.nodes if not node.learner]
+
+    @property
+    def leader(self) -> NodeStatus | None:
+        """The leader. A deposed one may claim the role for a moment, in an older term."""
+        claims = [node for node in self.nodes if node.reachable and node.role == Role.ROLE_LEADER]
+        newest = max(claims, key=lambda node: (node.term, node.ready), default=None)
+        return newest if self.has_majority else None
+
+    @property
+    def answering(self) -> int:
+        """The number of voting members that answer."""
+        return sum(node.reachable for node in self.voters)
+
+    @property
+    def ready(self) -> int:
+        """The number of voting members that take ballots."""
+        return sum(node.reachable and node.ready for node in self.voters)
+
+    @property
+    def has_majority(self) -> bool:
+        """Whether a majority answers."""
+        return 2 * self.answering > len(self.voters)
+
+    @property
+    def state(self) -> State:
+        """Whether the cluster takes ballots. It is "waiting" if a majority answers, but cannot."""
+        if not self.has_majority:
+            return "no_majority"
+        return "serving" if self.leader and 2 * self.ready > len(self.voters) else "waiting"
+
+    @property
+    def summary(self) -> str:
+        """The state in words."""
+        of = f"of {len(self.voters)} nodes"
+        if self.state == "no_majority":
+            return f"no majority: {self.answering} {of} answering, so voting has stopped"
+        if self.state == "serving":
+            return f"majority: {self.ready} {of} ready, so ballots are accepted"
+        if self.leader is None:
+            return "no leader: ballots wait until one is elected"
+        return f"no majority is ready: {self.ready} {of} ready, so ballots may wait"
+
+    def lag(self, node: NodeStatus) -> int:
+        """Return how many committed entries the node has yet to apply."""
+        return max(0, max(each.commit_index for each in self.nodes) - node.applied_index)
+
+
+@dataclass(frozen=True, slots=True)
+class Event:
+    """A change. `kind` is for programs, `text` for people, and `node` is empty for the cluster."""
+
+    time: datetime
+    kind: str
+    text: str
+    node: str = ""
+
+
+def events_between(before: Snapshot | None, after: Snapshot, at: datetime) -> list[Event]:
+    """Return what has changed, causes first. Without `before`, describe the state."""
+    found = [Event(at, *change) for change in _node_changes(before, after)]
+    old, new = before and before.leader, after.leader
+    if new and (not old or (old.name, old.term) != (new.name, new.term)):
+        term = f" (term {new.term})" if new.term else ""
+        found.append(Event(at, "leads", f"{new.name} leads{term}", new.name))
+    if before is None or before.state != after.state:
+        found.append(Event(at, after.state, after.summary))
+    return found
+
+
+def _node_changes(before: Snapshot | None, after: Snapshot) -> Iterator[tuple[str, str, str]]:
+    known = {node.name: node for node in before.nodes} if before else {}
+    for node in after.nodes:
+        name, old = node.name, known.pop(node.name, None)
+        if before and not old:
+            yield "joined", f"{name} joined the cluster", name
+        if old and old.reachable and not node.reachable:
+            yield "down", f"{name} stopped answering", name
+        elif not old and not node.reachable:
+            yield "down", f"{name} does not answer", name
+        elif old and node.reachable and not old.reachable:
+            yield "up", f"{name} answers again", name
+    for name in known:
+        yield "left", f"{name} left the cluster", name
+
+
+POLL_S = 0.25
+TURNOUT_POLL_S = 1.0
+LIST_POLL_S = 5.0
+TIMEOUT_S = 3.0
+CROSS_CHECK_S = 1.5  # a node waits 0.8 s for a silent member
+MAX_ELECTIONS = 3
+MAX_EVENTS = 200
+
+
+class Watcher:
+    """Polls a cluster while `run` runs.
+
+    Attributes:
+        snapshot: the latest, or None before the first.
+        elections: the open elections that end first, as last seen.
+        open_elections: the number of all open ones, or None before it is known.
+        events: the latest, oldest first.
+        on_event: is called with each new event.
+    """
+
+    def __init__(self, profile: Profile) -> None:
+        self._profile = profile
+        self._knows_members = False
+        self.snapshot: Snapshot | None = None
+        self.elections: list[Election] = []
+        self.open_elections: int | None = None
+        self.events: deque[Event] = deque(maxlen=MAX_EVENTS)
+        self.on_event: Callable[[Event], None] = lambda _: None
+
+    def note(self, kind: str, text: str, node: str = "") -> None:
+        """Add an event that no status shows, such as a pressed key."""
+        self._add(Event(datetime.now(UTC), kind, text, node))
+
+    async def run(self) -> None:
+        """Poll until cancelled. Raises QuorateError by rule 2."""
+        async with AsyncClient(self._profile, timeout_s=TIMEOUT_S) as client:
+            await wait_first(self._follow_nodes(client), self._follow_turnout(client))
+
+    async def _follow_nodes(self, client: AsyncClient) -> None:
+        while True:
+            await self.poll(client)
+            await asyncio.sleep(POLL_S)
+
+    def _add(self, event: Event) -> None:
+        self.events.append(event)
+        self.on_event(event)
+
+    async def poll(self, client: AsyncClient) -> None:
+        """Take one snapshot, and add its events. Raises QuorateError by rule 2."""
+        before = self.snapshot
+        try:
+            after = await self._cross_check(Snapshot((await client.cluster_status()).nodes))
+        except QuorateError as error:
+            if before is None and not isinstance(error, NotDone):
+                raise
+            names = [NodeStatus(name=node.name) for node in self._profile.nodes]
+            last = before.nodes if before else names
+            after = Snapshot([NodeStatus(name=node.name, learner=node.learner) for node in last])
+        else:
+            if not self._knows_members:  # the profile may be outdated, or have only addresses
+                before, self._knows_members = None, True
+        self.snapshot = after
+        for event in events_between(before, after, datetime.now(UTC)):
+            self._add(event)
+
+    async def _cross_check(self, first: Snapshot) -> Snapshot:
+        """Return `first`, unless it lacks a majority that another node reaches (rule 3)."""
+        if first.has_majority:
+            return first
+
+        async def ask(node: Node) -> Snapshot:
+            alone = replace(self._profile, nodes=(node,))
+            with suppress(QuorateError):
+                async with AsyncClient(alone, timeout_s=CROSS_CHECK_S) as client:
+                    return Snapshot((await client.cluster_status()).nodes)
+            return first
+
+        reached = {node.name for node in first.nodes if node.reachable}
+        async with running(ask(n) for n in self._profile.nodes if n.name not in reached) as asked:
+            for answer in asyncio.as_completed(asked):
+                if (other := await answer).has_majority:
+                    return other
+        return first
+
+    async def _follow_turnout(self, client: AsyncClient) -> None:
+        current: list[Election] = []
+        listed_at = -math.inf
+        while True:
+            with suppress(QuorateError):  # reads need a majority: the last turnout stays
+                if time.monotonic() > listed_at + LIST_POLL_S:
+                    listed = await client.list_elections()
+                    current = [each for each in listed if each.state == ELECTION_STATE_OPEN]
+                    current.sort(key=lambda each: each.end_time.seconds)
+                    listed_at = time.monotonic()
+                self.elections = [await _get(client, e.name) for e in current[:MAX_ELECTIONS]]
+                self.open_elections = len(current)
+            await asyncio.sleep(TURNOUT_POLL_S)
+
+
+async def _get(client: AsyncClient, name: str) -> Election:
+    try:
+        return await client.get_election(name, as_officer=True)
+    except LocalError:  # the caller has no officer's certificate
+        return await client.get_election(name)

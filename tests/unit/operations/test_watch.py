@@ -1,0 +1,124 @@
+"""The events between two snapshots of a cluster, and how the watcher gets its snapshots."""
+
+from datetime import UTC, datetime
+from types import SimpleNamespace
+
+import pytest
+
+from quorate_client import LocalError, Node, NotDone, Profile
+from quorate_operations import watch
+from quorate_operations.watch import Snapshot, Watcher, events_between
+from quorate_proto.v1.cluster_pb2 import NodeStatus, Role
+
+AT = datetime(2030, 1, 31, 20, 0, tzinfo=UTC)
+
+
+def cluster(roles: str, term: int = 1) -> Snapshot:
+    """L leads, f follows, - is silent, ? is not ready, and s is a learner."""
+    return Snapshot(
+        [
+            NodeStatus(name=f"n{number}")
+            if role == "-"
+            else NodeStatus(
+                name=f"n{number}",
+                reachable=True,
+                ready=role != "?",
+                learner=role == "s",
+                role=Role.ROLE_LEADER if role == "L" else Role.ROLE_FOLLOWER,
+                term=term,
+            )
+            for number, role in enumerate(roles, 1)
+        ]
+    )
+
+
+def changes(before: Snapshot | None, after: Snapshot) -> list[str]:
+    return [f"{event.kind} {event.node}".strip() for event in events_between(before, after, AT)]
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "expected"),
+    [
+        ("Lff", "Lff", []),
+        ("Lff", "Lf-", ["down n3"]),
+        ("Lff", "-ff", ["down n1", "waiting"]),
+        ("-??", "-fL", ["leads n3", "serving"]),
+        ("Lf-", "L--", ["down n2", "no_majority"]),
+        ("?--", "---", ["down n1"]),
+        ("?--", "fL-", ["up n2", "leads n2", "serving"]),
+        ("Lff", "L??", ["waiting"]),
+        ("Lff", "Lffs", ["joined n4"]),
+        ("Lfff", "Lff", ["left n4"]),
+        ("Lf-s", "L--s", ["down n2", "no_majority"]),
+        ("Lff-", "Lf--", ["down n3", "no_majority"]),
+    ],
+)
+def test_each_change_is_one_event(before, after, expected):
+    assert changes(cluster(before), cluster(after)) == expected
+
+
+def test_a_failover_is_told_cause_first():
+    events = events_between(cluster("Lff"), cluster("-fL", term=2), AT)
+    assert [event.text for event in events] == ["n1 stopped answering", "n3 leads (term 2)"]
+    assert {event.time for event in events} == {AT}
+
+
+def test_the_first_snapshot_is_described():
+    assert [event.text for event in events_between(None, cluster("-fL", term=0), AT)] == [
+        "n1 does not answer",
+        "n3 leads",
+        "majority: 2 of 3 nodes ready, so ballots are accepted",
+    ]
+
+
+def test_a_leader_that_is_elected_again_is_an_event():
+    assert changes(cluster("Lff"), cluster("Lff", term=2)) == ["leads n1"]
+
+
+def test_a_deposed_leader_that_wakes_up_does_not_lead():
+    woken = Snapshot([cluster("L").nodes[0], *cluster("-fL", term=2).nodes[1:]])
+    assert changes(cluster("-fL", term=2), woken) == ["up n1"]
+
+
+PROFILE = Profile(tuple(Node(f"n{n}", f"127.0.0.1:{n}") for n in (1, 2, 3)), lab=True)
+
+
+class Answering:
+    """A client that always gets one answer."""
+
+    def __init__(self, answer):
+        self._answer = answer
+
+    async def __aenter__(self):
+        return self
+
+    async def __aexit__(self, *_):
+        pass
+
+    async def cluster_status(self):
+        if isinstance(self._answer, Exception):
+            raise self._answer
+        return SimpleNamespace(nodes=self._answer.nodes)
+
+
+async def polled(*answers) -> Watcher:
+    watcher = Watcher(PROFILE)
+    for answer in answers:
+        await watcher.poll(Answering(answer))
+    return watcher
+
+
+async def test_a_node_that_is_cut_off_is_not_believed(monkeypatch):
+    monkeypatch.setattr(watch, "AsyncClient", lambda *_, **__: Answering(cluster("-fL")))
+    assert (await polled(cluster("?--"))).snapshot.state == "serving"
+
+
+async def test_watching_begins_and_goes_on_while_no_node_answers():
+    watcher = await polled(NotDone("silence"), cluster("Lff"), LocalError("silence"))
+    states = [event.kind for event in watcher.events if not event.node]
+    assert states == ["no_majority", "serving", "no_majority"]
+
+
+async def test_a_wrong_profile_is_an_error():
+    with pytest.raises(LocalError, match="another CA"):
+        await polled(LocalError("another CA"))
