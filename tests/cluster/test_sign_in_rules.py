@@ -239,7 +239,8 @@ def test_a_former_member_keeps_only_a_vote_that_they_had(office):
     assert office.gets("yan") == Reason.NOT_ENTITLED
     members.remove_member(client, "Yan")
     assert office.gets("yan") == Reason.UNLISTED
-    new = members.add_member(client, codes, "Yan Yu", email="yan@example.org", group="members")
+    details = {"email": "yan@example.org", "group": "members", "namesake": True}
+    new = members.add_member(client, codes, "Yan Yu", **details)
     Electorate.of(client, codes, "council").admit([new.login_id])
     assert office.gets("yan") == new.login_id
 
