@@ -15,6 +15,7 @@ import functools
 import inspect
 from collections.abc import Callable, Iterator, Mapping
 from copy import copy
+from difflib import get_close_matches
 from importlib import import_module
 from typing import Annotated, Any, cast
 
@@ -132,7 +133,7 @@ ROLES = {
         "status": ("status", "status", "Show each node's role and whether it is ready."),
         "doctor": ("doctor", "doctor", "Find problems in a cluster or node, and suggest fixes."),
         "member": ("member", "app", "List, add, remove, move and replace the cluster's nodes."),
-        "node": ("node", "app", "Run one node, check its data, or back up its receipt key."),
+        "node": ("node", "app", "Add, list or remove nodes, or run and check one."),
         "certificate": ("certificate", "app", "List, renew, issue and revoke certificates."),
         "secret": ("certificate", "secret_app", "Rotate the secret that signs login tokens."),
         "backup": ("backup", "backup", "Back up a running cluster to a file."),
@@ -152,8 +153,29 @@ ROLES = {
         "chaos": ("chaos", "app", "Test fault tolerance: kill, pause or cut off nodes."),
         "demo": ("demo", "demo", "Run a demo election that survives a crash of the leader."),
     },
+    "Commands for everyone": {
+        "help": ("help", "show_help", "Explain a command, as -h or --help after it does."),
+        "completion": (
+            "help",
+            "completion",
+            "Print the script that lets Tab complete commands and options.",
+        ),
+    },
 }
 COMMANDS = {name: (role, *at) for role, names in ROLES.items() for name, at in names.items()}
+
+FIRST_COMMANDS = {
+    "quorate start": "Run Quorate here, and open your desk",
+    "quorate demo --live": "Watch an election while you kill nodes",
+    "quorate status": "See which nodes run, and which one leads",
+    "quorate vote ELECTION": "Cast a ballot",
+    "quorate election result ELECTION": "Read the result",
+}
+"""What the help begins with."""
+
+_HELP_OPTIONS = ["--help", "-h"]
+_SEARCHED_GROUPS = ("election", "chaos")  # for a command that was typed without its group
+_SIMILAR = 0.8
 
 Command = TyperCommand | TyperGroup
 
@@ -165,6 +187,7 @@ def build() -> TyperGroup:
         name="quorate",
         cls=_Root,
         add_completion=False,
+        context_settings={"help_option_names": _HELP_OPTIONS},
         pretty_exceptions_enable=False,  # `program.py` prints one line instead
     )
     base.callback()(_root)
@@ -176,19 +199,50 @@ def build() -> TyperGroup:
 
 def print_help() -> None:
     """Print what `quorate --help` prints, without the parser, which imports pydantic."""
-    typer.echo(typer.Context(build(), info_name="quorate").get_help())
+    typer.echo(
+        typer.Context(build(), info_name="quorate", help_option_names=_HELP_OPTIONS).get_help()
+    )
+
+
+def run_completion(instruction: str) -> int:
+    """Print a shell's script (`source_bash`), or the completions that this script asks for."""
+    from typer import completion  # noqa: PLC0415 - it is slow to load
+
+    completion.get_completion_inspect_parameters()  # registers the shells
+    return completion.shell_complete(build(), {}, "quorate", "_QUORATE_COMPLETE", instruction)
 
 
 class _Root(TyperGroup):
     """The `quorate` command, whose help lists the commands from `ROLES`."""
 
     def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - private in typer
+        listing = self._listing()
+        width = max(map(len, FIRST_COMMANDS))
+        first = "\n".join(f"  {line:{width}}  {what}" for line, what in FIRST_COMMANDS.items())
+        listing.help = f"{self.help} Begin with these:\n\n{first}"
+        TyperGroup.format_help(listing, ctx, formatter)
+
+    def shell_complete(self, ctx: Any, incomplete: str) -> list[Any]:  # noqa: ANN401 - as above
+        ctx.command = listing = self._listing()
+        return TyperGroup.shell_complete(listing, ctx, incomplete)
+
+    def resolve_command(self, ctx: Any, args: list[str]) -> tuple[Any, Any, list[str]]:  # noqa: ANN401
+        typed = args[0]
+        if not (ctx.resilient_parsing or get_close_matches(typed, COMMANDS, cutoff=_SIMILAR)):
+            for group in _SEARCHED_GROUPS:
+                names = cast("TyperGroup", _load(group)).commands
+                for name in get_close_matches(typed, names, n=1, cutoff=_SIMILAR):
+                    ctx.fail(f"No such command {typed!r}. Did you mean '{group} {name}'?")
+        return super().resolve_command(ctx, args)
+
+    def _listing(self) -> "_Root":
+        """Return a copy whose commands have only a name and a summary, and import nothing."""
         listing = copy(self)
         listing.commands = {
             name: TyperCommand(name, help=summary, rich_help_panel=role)
             for name, (role, _, _, summary) in COMMANDS.items()
         }
-        TyperGroup.format_help(listing, ctx, formatter)
+        return listing
 
 
 def _version(wanted: bool) -> None:
@@ -246,7 +300,18 @@ def _load(name: str) -> Command:
     _prepare(command)
     if isinstance(command, TyperGroup):
         add_old_commands(name, command)
+        if name == "node":
+            command.commands = {**_member_commands(), **command.commands}
     return command
+
+
+def _member_commands() -> dict[str, Any]:
+    """Return the commands of `quorate member`, which `quorate node` has too."""
+    members = cast("TyperGroup", _load("member")).commands
+    commands = {name: copy(command) for name, command in members.items()}
+    for command in commands.values():
+        command.help = (command.help or "").replace("quorate member ", "quorate node ")
+    return commands
 
 
 def _prepare(command: Command) -> None:
@@ -264,7 +329,8 @@ def _prepare(command: Command) -> None:
 
 def _hide_flag_metavars(command: Command) -> None:
     """Show `--wait` in the help, not `--wait <bool>`, which invites `--wait true`."""
-    for option in command.get_params(typer.Context(command)):  # --help among them
+    context = typer.Context(command, help_option_names=_HELP_OPTIONS)
+    for option in command.get_params(context):  # this also creates --help, once
         if isinstance(option, TyperOption) and option.is_flag:
             option.metavar = ""
 

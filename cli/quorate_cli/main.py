@@ -1,12 +1,14 @@
 """Entry point of `quorate`.
 
 It sets up the standard streams and Ctrl-C handling (`streams.py`) before the slow imports, then
-calls `program.py`. A lone `--version` or `--help` is answered without most of those imports.
+calls `program.py`. A lone `--version` or `--help`, and a shell's request for completions, are
+answered without most of those imports.
 """
 
 import sys
 
 try:
+    import os
     import signal
     from collections.abc import Sequence
 
@@ -21,10 +23,15 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Run `quorate` with `arguments` (default: the process's) and return its exit code."""
     with streams.StartupInterruptGuard():
         streams.prepare_streams()
+        if instruction := os.environ.get("_QUORATE_COMPLETE"):
+            with importing():
+                from quorate_cli.app import run_completion  # noqa: PLC0415
+
+                return run_completion(instruction)
         words = list(sys.argv[1:] if arguments is None else arguments) or ["--help"]
         if words == ["--version"] and _print_version():
             return 0
-        if words == ["--help"] and _print_help():
+        if words in (["--help"], ["-h"], ["help"]) and _print_help():
             return 0
         # Imported under the guard, because the import is slow.
         with importing():

@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 README = (EXAMPLES / "README.md").read_text()
-SERVER, CREATOR, VOTER, VENV, FAILOVER = "".join(
+SERVER, CREATOR, VOTER, VENV, FAILOVER, GRPCURL = "".join(
     re.findall(r"(?ms)^```sh\n(.*?)^```$", README)
 ).splitlines()
 [VOTER_PRINTS] = re.findall(r"(?ms)^```text\n(.*?)^```$", README)
@@ -91,3 +91,13 @@ def test_the_election_survives_its_killed_leader_and_leaves_nothing_behind(first
     for port in range(first_port, first_port + 3):
         with socket.socket() as probe:
             assert probe.connect_ex(("127.0.0.1", port)) != 0
+
+
+@pytest.mark.skipif(not shutil.which("grpcurl"), reason="needs conda-forge's package grpcurl")
+@pytest.mark.skipif(not shutil.which("jq"), reason="needs Debian's package jq")
+def test_the_election_in_shell_survives_its_leader(tmp_path):
+    (tmp_path / "proto").symlink_to(EXAMPLES.parent / "proto")
+    status, screen = run(f"{VENV} && OPEN_SECONDS=30 {GRPCURL}")
+    assert status == 0, screen
+    assert re.search(r"(?s)ada votes: COUNTED\nkilled n\d.*soup: 1\n  pizza: 2\n$", screen), screen
+    assert list((tmp_path / "tmp").iterdir()) == []

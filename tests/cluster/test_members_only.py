@@ -12,11 +12,13 @@ import pytest
 from google.protobuf import descriptor_pool
 from google.protobuf.message_factory import GetMessageClass
 
+from quorate_cli.main import main
 from quorate_client import (
     AsyncClient,
     Client,
     InvalidRequest,
     NotFound,
+    Profile,
     SealedStage,
     Unauthenticated,
     VoterKey,
@@ -246,7 +248,7 @@ def test_members_and_trustees_get_the_token(club):
     for by in (club.sealed.key("bob"), on_roll(club, "hal"), trustee):
         assert client.get_read_token(e=club.e, by=by) == client.get_read_token(SEALED)
     for by in (club.sealed.key("bob"), club.stranger, trustee):
-        with pytest.raises(NotFound, match=r"members only.* 0\.4"):
+        with pytest.raises(NotFound, match=r"members only.* your code or a link$"):
             client.get_read_token(PLAIN, by=by)
     assert client.get_read_token("zz-lunch", by=club.stranger) == b""
     with reading_with(b""):
@@ -385,3 +387,17 @@ def test_a_later_record_of_the_old_kind_has_nothing_of_them(club):
     with club.cluster.channel("n1") as channel:
         assert WORD.encode() in walk(channel, PLAIN)["/quorate.v1.ElectionService/GetElection"]
         assert WORD.encode() in b"".join(walk(channel, club.files[0]).values())
+
+
+def test_a_mistyped_name_gets_only_suggestions_that_the_caller_may_see(club, capsys, tmp_path):
+    def complaint(name, *flags):
+        assert main(["election", "show", name, *flags]) == 3
+        return capsys.readouterr().err
+
+    endpoint, ca = Profile.load(club.cluster.folder).nodes[0].client, club.cluster.folder / "ca.pem"
+    stranger, hint = ("--endpoints", endpoint, "--ca", str(ca)), f"perhaps {PLAIN!r}"
+    (code := tmp_path / "code").write_text(club.plain.code("cyd"))
+    assert "perhaps 'zz-lunch'" in complaint("zz-lunhc", *stranger)
+    assert "perhaps" not in complaint(f"{PLAIN}x", *stranger)
+    assert hint in complaint(f"{PLAIN}x", *stranger, "--read-with", str(code))
+    assert hint in complaint(f"{PLAIN}x", "--cluster", str(club.cluster.folder))

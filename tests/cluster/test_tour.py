@@ -1,64 +1,75 @@
 """The quickstart, typed line by line into a terminal."""
 
+import json
 import re
-import sys
 from pathlib import Path
 
 import pytest
 
+from quorate_operations.processes.process_table import running_nodes
 from support.cluster import free_ports
-from support.terminal import Typist
+from support.quickstart import BY_HAND, Session, assert_counted
 
-pytestmark = [pytest.mark.cluster, pytest.mark.extended]
-
-QUICKSTART = Path(__file__).parents[2] / "docs/quickstart-terminal.md"
-PROMPTS = [f"[{status}]> " for status in range(256)]
-ANSWERS = {"your choice (1 to 2): ": "1", "cast it? ": "yes"}
-SCRIPT = f"""#!{sys.executable}
-import sys
-from quorate_cli.main import main
-sys.exit(main())
-"""
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 
-def tour() -> list[str]:
-    """Return the lines that the page tells you to paste."""
-    page = QUICKSTART.read_text()
-    blocks: list[str] = re.findall(r"^```\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
-    return "".join(blocks).splitlines()
-
-
-def test_the_quickstart_works_line_by_line(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    program = tmp_path / "bin" / "quorate"
-    program.parent.mkdir()
-    program.write_text(SCRIPT)
-    program.chmod(0o755)
+@pytest.fixture
+def session(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("QUORATE_CLUSTER", raising=False)
-    monkeypatch.setenv("TERM", "dumb")
-    activate, *lines, result, end = tour()
-    assert activate == ". .venv/bin/activate"
-    told: dict[str, list[str]] = {}
-    with Typist(f"PATH='{program.parent}':$PATH PS1='[$?]> ' exec bash --norc -i") as typist:
-        typist.until(*PROMPTS)
+    with Session(tmp_path) as session:
         try:
-            for line in (*lines, result):
-                typist.type(hurried(line))
-                while (prompt := typist.until(*ANSWERS, *PROMPTS)) in ANSWERS:
-                    typist.type(ANSWERS[prompt])
-                told.setdefault(line, []).append(prompt)
+            yield session
         finally:
-            typist.type(f"{end}; wait")
-            typist.until(*PROMPTS)
-    done, refused = PROMPTS[0], PROMPTS[3]
-    second = 'quorate vote "New chair" --as grace --key grace.pem'
-    unlike = {line: prompts for line, prompts in told.items() if set(prompts) != {done}}
-    assert unlike == {second: [done, refused], result: [refused]}, typist.screen
+            session.run("quorate down cluster")
+    assert running_nodes(tmp_path / "cluster") == {}
 
 
-def hurried(line: str) -> str:
-    """Take free ports, and don't wait for the end: the result is refused, since it is too early."""
-    first = free_ports(9)
-    ports = f"--client-port {first} --officer-port {first + 3} --peer-port {first + 6}"
-    line = line.replace("--client-port 7401", ports)
-    return line.replace(" --wait", "") if " result " in line else line
+def on_free_ports(init):
+    first = free_ports(12)
+    kinds = enumerate(("client", "officer", "peer", "metrics"))
+    return " ".join([init, *(f"--{kind}-port {first + 3 * place}" for place, kind in kinds)])
+
+
+def test_eight_commands_lead_past_a_dead_leader_to_the_result(session):
+    init, up, begin, alex, kill, billie, close, result = BY_HAND
+    session.run(on_free_ports(init))
+    assert "ready: " in session.run(up)
+    assert f"next: {alex}" in session.run(begin)
+    assert re.search(r"answered by n\d", session.run(alex))
+    dead, leader = re.findall(r"(?s)killed (n\d).*(n\d) leads now", session.run(kill))[0]
+    assert dead != leader
+    voted = session.run(billie.replace("n2", dead))
+    assert re.search(rf"gave up on {dead}: .*\nanswered by (?!{dead})n\d", voted), voted
+    session.run(close)
+    assert_counted(session.run(result))
+    assert f"{dead} died" in Path("cluster/logs/up.log").read_text()
+
+
+@pytest.mark.extended
+def test_mistakes_along_the_way_get_advice(session):
+    init, up, begin, alex, *_ = BY_HAND
+    assert "`quorate init` makes a cluster" in session.run(up, status=6)
+    session.run(on_free_ports(init))
+    events = session.run(f"{up} --json | cat").splitlines()  # it lets go of the pipe
+    assert "ready" in [json.loads(line)["event"] for line in events if line.startswith("{")]
+    assert "another `quorate up` runs this cluster" in session.run(up, status=6)
+    session.run(begin)
+    for words in ("election show", "election result", "election close --yes", "vote --as alex"):
+        answer = session.run(f"quorate {words} practise", status=3)
+        assert "there is no election 'practise'; perhaps 'practice'" in answer
+    answer = session.run("quorate election show lunch", status=3)
+    assert "quorate election list" in answer
+    assert "0.4" not in answer + session.run("quorate meeting show agm", status=3)
+    assert "alex, billie" in session.run("quorate vote practice --as bob", status=2)
+    assert "there are n1, n2, n3" in session.run(f"{alex} --node n4", status=2)
+    assert "answered by n2" in session.run(f"{alex} --node n2 --ballot alex.ballot")
+    assert "counted" in session.run(f"{alex} --ballot alex.ballot")
+    assert "already cast" in session.run(alex, status=3)
+    assert "answered" not in session.run("quorate vote practice 'The lake' --as eli 2>&1 | cat")
+    session.run("quorate chaos pause n3")
+    assert "gave up on n3" in session.run("quorate vote practice --as dana --node n3")
+    session.run("quorate chaos kill n1")
+    healed = session.run("quorate chaos heal")
+    assert "resumed n3\nn1 is still down; to start it: quorate node run --cluster" in healed
+    assert session.run("quorate node list").count("127.0.0.1") >= 3

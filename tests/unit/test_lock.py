@@ -37,6 +37,13 @@ def test_every_package_of_a_lock_has_hashes_and_none_an_address(name: str) -> No
     assert not re.search(r"://|--index|--find-links|@", text)
 
 
+def test_the_wheel_has_every_public_contract() -> None:
+    included = PROJECT["tool"]["hatch"]["build"]["targets"]["wheel"]["force-include"]
+    contracts = [each.relative_to(ROOT) for each in ROOT.glob("proto/**/*.proto")]
+    missing = [each for each in contracts if not any(map(each.is_relative_to, included))]
+    assert {each.parts[2] for each in missing} == {"internal"}
+
+
 def test_the_image_is_made_of_every_room() -> None:
     rooms = PROJECT["tool"]["hatch"]["build"]["targets"]["wheel"]["packages"]
     kept = (ROOT / ".dockerignore").read_text().splitlines()

@@ -6,7 +6,10 @@ The options that select the cluster may come before or after the subcommand.
 import functools
 import os
 import shlex
+import sys
+import time
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Annotated, Concatenate, ParamSpec
@@ -26,13 +29,16 @@ from quorate_cli.options.common import (
     with_defaults,
 )
 from quorate_cli.output import console
-from quorate_client import LocalError, Profile
+from quorate_client import LocalError, NotDone, Profile
 from quorate_client.profile import FILE_NAME
 from quorate_operations.chaos.docker import ComposeTarget, Project
 from quorate_operations.chaos.local import LocalTarget
 from quorate_operations.chaos.model import ChaosTarget, Fault, NodeState, Repair, find_leader
 
 P = ParamSpec("P")
+_ELECTION_TIMEOUT_S = 10.0
+_ROUND_S = 2.0  # a node that is down holds a round up for this long
+_POLL_S = 0.1
 _option = functools.partial(typer.Option, rich_help_panel="Which cluster")
 
 
@@ -69,14 +75,19 @@ class Target:
         self.timeout_s = outer.timeout_s
         self.cluster: ChaosTarget
         self.profile: Callable[[], Profile]
+        self.start_command: list[str]
+        """The command that starts a node, without the node's name at its end."""
         if given.compose:
-            compose = ComposeTarget(Project(given.project, given.file), heal_command)
+            project = Project(given.project, given.file)
+            compose = ComposeTarget(project, heal_command)
+            self.start_command = ["docker", "compose", *project.flags, "start"]
             self.cluster, self.profile = compose, compose.profile
         else:
             folder = _folder(given.cluster)
             profile = Profile.load(folder)
             self.cluster = LocalTarget(folder, profile, heal_command)
             self.profile = lambda: profile
+            self.start_command = ["quorate", "node", "run", "--cluster", str(folder), "--name"]
 
     def node(self, name: str) -> str:
         """Return `name` if the cluster has such a node."""
@@ -195,16 +206,33 @@ def kill_leader(
 ) -> None:
     """Kill the current leader (SIGKILL).
 
+    In a terminal, it then waits for the new leader and names it.
+
     Example: quorate chaos kill-leader
     """
     target.cluster.check_running()
-    leader = find_leader(target.profile(), timeout or target.timeout_s)
+    profile = target.profile()
+    leader = find_leader(profile, timeout or target.timeout_s)
     killed = target.cluster.kill(target.node(leader))
     what = f"{killed.what}, which led"
     _print_fault(
         target,
         replace(killed, what=what, follows=f"the others elect a new leader; {killed.follows}"),
     )
+    if sys.stderr.isatty() and not target.json:
+        console.print_note(_await_successor(profile, leader))
+
+
+def _await_successor(profile: Profile, killed: str) -> str:
+    """Wait briefly for a new leader, and return a line that says how it went."""
+    deadline = time.monotonic() + _ELECTION_TIMEOUT_S
+    others = replace(profile, nodes=tuple(each for each in profile.nodes if each.name != killed))
+    while others.nodes and time.monotonic() < deadline:
+        with suppress(NotDone):
+            if (leader := find_leader(others, _ROUND_S)) != killed:
+                return f"{leader} leads now"
+        time.sleep(_POLL_S)
+    return "there is no new leader yet; more than half of the nodes must be running"
 
 
 @app.command()
@@ -259,13 +287,22 @@ def partition(
 def heal(target: Target) -> None:
     """Undo all faults: resume paused nodes and end partitions.
 
-    With --compose, it also starts killed nodes. Safe to repeat.
+    With --compose, it also starts killed nodes. It names any node that is still down. Safe to
+    repeat.
 
     Example: quorate chaos heal
     """
     healed = target.cluster.heal()
-    lines = _lines(healed) or ["nothing was broken"]
-    console.print_result(asdict(healed), *lines, as_json=target.json)
+    down = [each.name for each in target.cluster.states() if each.state == "down"]
+    lines, is_stopped = _lines(healed), len(down) == len(target.cluster.names)
+    for name in () if is_stopped else down:
+        lines.append(
+            f"{name} is still down; to start it: {shlex.join([*target.start_command, name])}"
+        )
+    document = asdict(healed) | {"down": down}
+    console.print_result(document, *(lines or ["nothing was broken"]), as_json=target.json)
+    if is_stopped and not target.json:
+        console.print_note(f"note: no node runs; {', '.join(down)} are still down")
     if healed.unknown is not None and not target.json:
         console.print_note(f"note: {healed.unknown}")
 

@@ -2,7 +2,7 @@
 
 import json
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import asdict
 from pathlib import Path
 from typing import Annotated
@@ -41,6 +41,7 @@ from quorate_operations.provision import (
 )
 from quorate_operations.provision.layout import NewCluster, archive_path
 from quorate_operations.supervisor import run_up, shut_down
+from quorate_operations.supervisor.detach import UP_LOG, detach
 from quorate_operations.supervisor.events import Event, NodeRow, Opened, Ready
 
 NodesOption = Annotated[
@@ -260,6 +261,13 @@ def init(  # noqa: PLR0913  one argument per option
 def up(  # noqa: PLR0913  one argument per option
     directory: FolderArgument,
     *,
+    background: Annotated[
+        bool,
+        typer.Option(
+            "--detach",
+            help="Return once there is a leader, and leave the nodes running until `quorate down`.",
+        ),
+    ] = False,
     restart: Annotated[
         bool, typer.Option("--restart", help="Restart a node that crashes, after a short delay.")
     ] = False,
@@ -296,8 +304,28 @@ def up(  # noqa: PLR0913  one argument per option
         console.print_note(*restored_key_lines(install_keys(keys, folders)))
     elif backups or key:
         raise typer.BadParameter("--backups and --key need --replace")
-    report = EventPrinter(as_json=as_json)
+    report = _detached(directory, as_json=as_json) if background else EventPrinter(as_json=as_json)
     event_loop.run(run_up(directory, report, restart=restart, replace=replace or (), web=web))
+
+
+def _detached(directory: Path, *, as_json: bool) -> Callable[[Event], None]:
+    """Go on in a background process, and return its printer. This one exits when that is ready."""
+    release = detach(directory)
+    if isinstance(release, int):
+        if release == 0 and not as_json:
+            stop = command_line("quorate", "down", *with_names([], str(directory)))
+            console.print_note(f"further events go to {directory / UP_LOG}; to stop: {stop}")
+        raise typer.Exit(release)
+    printer = EventPrinter(as_json=as_json)
+
+    def report(event: Event) -> None:
+        nonlocal printer
+        printer(event)
+        if isinstance(event, Ready):
+            release()
+            printer = EventPrinter(as_json=as_json)  # without the terminal's colours
+
+    return report
 
 
 def down(directory: FolderArgument, *, as_json: JsonOption = False) -> None:

@@ -1,4 +1,4 @@
-"""`quorate node`: one node's process, and its data folder."""
+"""`quorate node`: one node's process and data folder. `app.py` adds the commands of `member`."""
 
 import subprocess
 import sys
@@ -24,7 +24,7 @@ from quorate_operations.processes.process_table import (
     receipt_key_command,
 )
 
-app = typer.Typer(help="Run one node, check its data, or back up its receipt key.")
+app = typer.Typer(help="Add, list or remove nodes, or run and check one.")
 
 ConfigOption = Annotated[
     Path | None,

@@ -6,6 +6,7 @@ import typer
 
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.output import console
+from quorate_cli.output.console import command_line
 from quorate_office.elections import practice
 from quorate_office.roll.credentials import CODES_FILE
 
@@ -18,15 +19,19 @@ def begin(settings: Settings) -> None:
     """Put five sample members on the roll, and open an election for them.
 
     Their codes are added to letters.csv in the current folder. Their mail is never sent, and they
-    can take no part in a real election. Safe to repeat.
+    can take no part in a real election. In this folder, `quorate vote` needs only a sample member's
+    first name. Safe to repeat.
 
     Example: quorate practice begin
     """
     with settings.client() as client:
         name = practice.begin(client, Path.cwd())
+    first, *others = (each.casefold() for each in practice.SAMPLE_MEMBERS)
+    vote = command_line("quorate", "vote", name, "--as", first, *settings.flags())
     console.print_result(
         {"election": name, "group": practice.GROUP, "codes": CODES_FILE},
         f"the election {name} is open; the sample members' codes are in {CODES_FILE}",
+        f"next: {vote}  (or as {', '.join(others)})",
         as_json=settings.json,
     )
 

@@ -1,5 +1,6 @@
 """`quorate vote`: cast a ballot, or check whether it was counted."""
 
+import os
 from collections.abc import Generator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
@@ -19,11 +20,13 @@ from quorate_cli.options.common import (
     check_name,
     file_option,
     name_argument,
+    name_option,
     request_id,
     with_settings,
 )
 from quorate_cli.options.prompts import CodeFromOption, CodeOption, load_voter
 from quorate_cli.output.ballots import FollowUpCommands, show_receipt
+from quorate_cli.output.failover import showing_failover
 from quorate_cli.output.outcomes import (
     MESSAGES,
     CommandInterrupted,
@@ -43,6 +46,7 @@ from quorate_client import (
     Client,
     LocalError,
     NotDone,
+    NotFound,
     QuorateError,
     Unknown,
     VoterKey,
@@ -50,7 +54,9 @@ from quorate_client import (
 )
 from quorate_client.files.ballot_file import LockedBallot, SavedBallot, lock_ballot, read_ballot
 from quorate_client.sealed.files import is_sealed_ballot
+from quorate_common.sample_members import is_practice
 from quorate_counting.naming import find_choice
+from quorate_office.store.schema.members import OWN_LIST
 from quorate_proto.signing.encoding import from_base64, to_base64
 
 _OF_OUTSIDERS = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
@@ -276,15 +282,23 @@ def vote(  # noqa: PLR0913 - one argument per option
             "voted under your voter number. No node learns the number.",
         ),
     ] = None,
+    node: Annotated[
+        str | None,
+        name_option(
+            "--node", "NODE", "Ask this node first, such as n2. If it fails, the others are asked."
+        ),
+    ] = None,
     fingerprint: FingerprintOption = None,
     request_id_hex: RequestIdOption = None,
 ) -> None:
     """Cast a ballot, or check one with --check.
 
-    In a terminal, you are asked for anything you leave out. The exit status is 0 if the ballot is
-    counted, 3 if it is rejected, and 4 if it was definitely not cast. It is 5 if the outcome is
-    unknown: you can then safely run the command that is printed. It is 8 if the election's ballots
-    were deleted after it ended.
+    In a terminal, you are asked for anything you leave out, and are told which node answered. After
+    `quorate practice begin`, a sample member needs no code: `quorate vote practice --as alex`.
+
+    The exit status is 0 if the ballot is counted, 3 if it is rejected, and 4 if it was definitely
+    not cast. It is 5 if the outcome is unknown: you can then safely run the command that is
+    printed. It is 8 if the election's ballots were deleted after it ended.
 
     To check a ballot, use `quorate vote --check --ballot lunch.ballot`, or the id on your receipt:
     `quorate vote lunch --check --as alice --request-id HEX`. In a sealed election, your ballot is
@@ -302,14 +316,19 @@ def vote(  # noqa: PLR0913 - one argument per option
     )
     if check and number is not None:
         verify.check_number(settings, election, fingerprint, number)
-    elif ballot is not None and not source.is_given and is_sealed_ballot(ballot):
-        if check:
-            raise typer.BadParameter(f"{ballot} is sealed; see `quorate verify`")
-        vote_sealed.cast(settings, ballot, repeated=True)
-    elif check:
-        check_ballot(settings, _to_check(ballot, election, voter, given_id), follow_up)
-    else:
-        _vote(settings, _VoteArguments(election, voter, fingerprint, given_id), source, follow_up)
+        return
+    with showing_failover(settings, node):
+        sample = None if key or code or code_from else _sample_member(settings, election, voter)
+        voter = sample.name if sample else voter
+        if ballot is not None and not source.is_given and is_sealed_ballot(ballot):
+            if check:
+                raise typer.BadParameter(f"{ballot} is sealed; see `quorate verify`")
+            vote_sealed.cast(settings, ballot, repeated=True)
+        elif check:
+            check_ballot(settings, _to_check(ballot, election, voter, given_id), follow_up)
+        else:
+            typed = _VoteArguments(election, voter, fingerprint, given_id, sample)
+            _vote(settings, typed, source, follow_up)
 
 
 @dataclass(frozen=True, slots=True)
@@ -320,6 +339,8 @@ class _VoteArguments:
     voter: str | None
     fingerprint: str | None
     ballot_id: bytes | None
+    sample: VoterKey | None
+    """The voter's keys, if they are a sample member."""
 
 
 def _vote(
@@ -338,15 +359,22 @@ def _vote(
             election, voter = pending.election, pending.voter
         filled = source.is_given or (pending is not None and pending.filled) or None
         proof = follow_up.key or follow_up.code_from or (True if follow_up.code else None)
+        sample = typed.sample
+        if pending is not None and not (proof or sample):
+            sample = _sample_member(settings, election, voter)
         needed = {"ELECTION": election, "CHOICE (or --answers FILE)": filled}
         if follow_up.code_from is None and not follow_up.code:
             needed["--as VOTER"] = voter
-        prompts.require_or_terminal(needed | {"--key FILE (or --code-from FILE)": proof})
+        prompts.require_or_terminal(needed | {"--key FILE (or --code-from FILE)": proof or sample})
         election = election or check_name(prompts.ask("election: "))
         if follow_up.key is not None:
             voter = voter or check_name(prompts.ask("your name on the roll: "))
-        by, key = load_voter(
-            settings, voter, follow_up.key, follow_up.code_from, use_code=follow_up.code
+        by, key = (
+            (sample, None)
+            if sample
+            else load_voter(
+                settings, voter, follow_up.key, follow_up.code_from, use_code=follow_up.code
+            )
         )
         settings.profile()  # a mistake there must come before there is a file
         if pending is None and not repeated:  # rule 1 of vote_sealed
@@ -362,8 +390,33 @@ def _vote(
             choice, vote = source.fill_in(settings, election, by, repeated=repeated or was_saved)
             token = None if follow_up.file is None else _read_token(settings, election, by)
             wanted = replace(wanted, choice=choice, vote=vote, read_token=token)
-    follow_up = replace(follow_up, key=key, code=key is None)
+    follow_up = replace(follow_up, key=key, code=key is None and sample is None)
     _Casting(settings, by, follow_up).cast(wanted, repeated=repeated)
+
+
+def _sample_member(settings: Settings, election: str | None, voter: str | None) -> VoterKey | None:
+    """Return the keys of a sample member of this folder's practice, unless the election is real."""
+    if election is None or voter is None or not os.path.exists(OWN_LIST):  # noqa: PTH110 - no errors
+        return None
+    from quorate_office.elections import practice  # noqa: PLC0415 - it is slow to load
+
+    letters = practice.sample_letters(Path())
+    if not letters:
+        return None
+    letter = (letters | {each.name.casefold(): each for each in letters.values()}).get(
+        voter.casefold()
+    )
+    with settings.client() as client:
+        with suppress(NotFound):  # casting reports that
+            found = client.get_election(election)
+            if found.sealed or not is_practice(found.groups):  # the first has its own codes
+                return None
+            if letter is None:
+                raise typer.BadParameter(f"choose one of {', '.join(letters)}", param_hint="--as")
+        if letter is None:
+            return None
+        settings.readers.append(by := client.voter_by_code(letter.name, letter.code))
+    return by
 
 
 def _pending_ballot(

@@ -20,6 +20,7 @@ from quorate_cli.options.root import add_options as add_options  # noqa: PLC0414
 from quorate_cli.options.root import check_timeout as check_timeout  # noqa: PLC0414
 from quorate_cli.options.root import file_name as file_name  # noqa: PLC0414
 from quorate_cli.options.root import non_empty as non_empty  # noqa: PLC0414
+from quorate_cli.options.suggestions import suggesting
 from quorate_cli.output.console import with_names
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, Profile, VoterKey
@@ -160,7 +161,8 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
         if ctx.find_root().invoked_subcommand in _OFFICE_COMMANDS:
             paths = [each for each in kwargs.values() if isinstance(each, Path)]
             catch_up(Path(), *paths, *(each.parent for each in paths))
-        command(settings, *args, **kwargs)
+        with suggesting(settings, kwargs.get("election") or kwargs.get("name")):
+            command(settings, *args, **kwargs)
 
     return add_common_options(wrapper)
 

@@ -19,9 +19,11 @@ MIN_TIMEOUT_S = 0.1  # a call
 
 def check_timeout(seconds: float | None) -> float | None:
     """Validate a timeout. NaN is refused too."""
+    if seconds is None:
+        return None
     from quorate_client.validation import MAX_SECONDS  # noqa: PLC0415 - it is slow to load
 
-    if seconds is not None and not MIN_TIMEOUT_S <= seconds <= MAX_SECONDS:
+    if not MIN_TIMEOUT_S <= seconds <= MAX_SECONDS:
         raise typer.BadParameter(f"must be {MIN_TIMEOUT_S} to {MAX_SECONDS:.0f} seconds")
     return seconds
 

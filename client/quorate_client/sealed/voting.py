@@ -24,6 +24,7 @@ from quorate_client.sealed.quorum import (
 from quorate_client.sealed.verify_election import SealedElection
 from quorate_client.tokens import VoterKey
 from quorate_client.transport.streams import Items, download, exchange
+from quorate_client.transport.trace import begin_trace
 from quorate_proto.signing.encoding import digest
 from quorate_proto.v1 import record_pb2
 from quorate_proto.v1 import sealed_pb2 as pb
@@ -253,13 +254,21 @@ class SealedVotingApi(RollApi):
         """
         if self._pace is not None:
             await self._pace()
+        route, trace, answered = self._routes.clients(), begin_trace(), set[str]()
+        route.health.hint(*trace.first)
+
+        def note_response(endpoint: str, answer: CastSealedBallotResponse) -> bool:
+            answered.add(endpoint)
+            return on_response(endpoint, answer)
+
         call = QuorumCall(
-            self._routes.clients(),
+            route,
             lambda channel: SealedBallotServiceStub(channel).CastSealedBallot,
             ballot.request,
-            on_response,
+            note_response,
         )
         await call.run(self._configured_nodes, self._timeout_s)
+        trace.answered = sorted(answered)  # each node had a call of its own
         return call.is_definite, call.last_error or "no node has answered in time"
 
     @property

@@ -32,6 +32,7 @@ from quorate_client.errors import (
 from quorate_client.transport.channels import Lease, NotConnected
 from quorate_client.transport.retry_policy import EndpointHealth, GiveUp, RetryPolicy, Try, Wait
 from quorate_client.transport.routes import MEMBERS_KEY, Discovery, Route
+from quorate_client.transport.trace import Trace, begin_trace
 
 OUTCOME_KEY, DEFINITE, INDEFINITE = "quorate-outcome", "definite", "indefinite"
 
@@ -54,6 +55,7 @@ _REASONS = {
     ),
 }
 _NO_SUCH_METHOD = "this node has no such method"  # the nodes' wording since version 0.1
+_FOR_OLD_CLIENTS = ", and Quorate 0.4 or newer"  # advice in NOT_FOUND that this client has met
 # gRPC has no status code for an oversized message, so its text is matched.
 _REQUEST_TOO_LARGE = re.compile("SERVER: .* larger than max")
 _ANSWER_TOO_LARGE = re.compile("CLIENT: .* larger than max")
@@ -85,7 +87,7 @@ def classify_error(error: aio.AioRpcError, trailing: Mapping[str, str]) -> Failu
     code, reported = error.code(), trailing.get(OUTCOME_KEY)
     reason = " ".join((error.details() or code.name).split())
     if (refusal := _REJECTIONS.get(code)) and reported != INDEFINITE:
-        raise refusal(reason) from error
+        raise refusal(reason.removesuffix(_FOR_OLD_CLIENTS)) from error
     if reported is not None:
         if unsupported := reason == _NO_SUCH_METHOD:  # not a misconfiguration: an upgrade fixes it
             reason = _REASONS.get(code, reason)
@@ -131,7 +133,10 @@ class _Attempts(Generic[A]):
     If `measured`, latencies feed the hedge delay. Queries are not measured, since they may block.
     """
 
-    def __init__(self, health: EndpointHealth, policy: RetryPolicy, *, measured: bool) -> None:
+    def __init__(
+        self, health: EndpointHealth, policy: RetryPolicy, trace: Trace, *, measured: bool
+    ) -> None:
+        self._trace = trace
         self._health = health
         self._policy = policy
         self._measured = measured
@@ -171,6 +176,7 @@ class _Attempts(Generic[A]):
                 self._policy.ended(endpoint)  # `failed` needs the start time
             outcome, now = task.result(), time.monotonic()
             if isinstance(outcome, Failure):
+                self._trace.failed[endpoint] = outcome.reason
                 self._policy.failed(
                     endpoint,
                     now,
@@ -182,6 +188,10 @@ class _Attempts(Generic[A]):
             else:
                 self._health.answered(endpoint, now - began if self._measured else None)
                 self._health.last_latency_s = now - began
+                for other, since in self._in_flight.values():
+                    if since < began:
+                        self._trace.failed[other] = _REASONS[grpc.StatusCode.DEADLINE_EXCEEDED]
+                self._trace.add_answer(endpoint)
                 yield outcome
 
     async def cancel(self) -> None:
@@ -250,7 +260,9 @@ class Call:
             mutates=mutates,
             indefinite=self._indefinite,
         )
-        attempts = _Attempts[A](route.health, policy, measured=mutates)
+        trace = begin_trace()
+        route.health.hint(*trace.first)
+        attempts = _Attempts[A](route.health, policy, trace, measured=mutates)
         try:
             while True:
                 jitter = random.random()  # noqa: S311 - it spreads retries, it guards nothing

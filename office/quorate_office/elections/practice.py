@@ -33,7 +33,7 @@ from quorate_office.elections.refusals import Refused
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.mail import Mailer
 from quorate_office.roll.apply import RollUpdater
-from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
+from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.plan import Plan, compare
@@ -51,7 +51,15 @@ from quorate_office.store.schema.documents import PRACTICE
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.formats.definition import OFFICER
 
-__all__ = ["GROUP", "begin", "draft_secret_ballot", "end", "is_practice", "is_running"]
+__all__ = [
+    "GROUP",
+    "begin",
+    "draft_secret_ballot",
+    "end",
+    "is_practice",
+    "is_running",
+    "sample_letters",
+]
 
 MARKER = "practice.txt"
 DURATION = timedelta(days=7)
@@ -87,6 +95,14 @@ def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> s
     """
     with _sample_roll(client, folder):
         return _open_election(client, folder, language)
+
+
+def sample_letters(folder: Path) -> dict[str, Letter]:
+    """Return the letters of the sample members in this folder, by first name in lower case."""
+    if not is_running(folder):
+        return {}
+    letters = (each for each in open_codes(folder / CODES_FILE) if each.group == GROUP)
+    return {each.display_name.split()[0].casefold(): each for each in letters if each.code}
 
 
 def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> Path:

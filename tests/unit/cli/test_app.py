@@ -10,6 +10,7 @@ import pytest
 
 from quorate_cli import app
 from quorate_cli.app import COMMANDS, OLD_COMMANDS, OLD_OPTIONS, ROLES, build
+from support.quickstart import Session
 
 
 def walk(path, command):
@@ -148,3 +149,45 @@ def test_a_call_leaves_no_options_to_the_next(terminal):
 def test_no_default_can_be_changed_by_a_call(commands):
     defaults = (each.default for command in commands.values() for each in command.params)
     assert [each for each in defaults if not isinstance(each, Hashable)] == []
+
+
+@pytest.mark.parametrize("path", [(), ("vote",), ("election", "result")])
+def test_there_are_three_ways_to_ask_for_help(terminal, path):
+    assert terminal.run(*path, "--help") == terminal.run(*path, "-h") == terminal.run("help", *path)
+
+
+def test_the_help_begins_with_five_commands(terminal):
+    beginning = terminal.run("--help")[0].partition("╭")[0]
+    assert len(re.findall(r"^ +quorate \w+.*  \w", beginning, re.MULTILINE)) == 5
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [("result", "election result"), ("results", "election result"), ("heal", "chaos heal")],
+)
+def test_a_command_without_its_group_is_found(terminal, typed, meant):
+    _, err = terminal.run(typed, "lunch", exit_code=2)
+    assert f"(perhaps '{meant}')" in err
+
+
+def test_node_has_the_commands_of_member(commands):
+    for name, command in commands["quorate member"].commands.items():
+        assert commands[f"quorate node {name}"].callback is command.callback
+
+
+@pytest.mark.long
+def test_tab_completes_commands_and_options_in_bash(tmp_path):
+    with Session(tmp_path) as session:
+        session.run('eval "$(quorate completion bash)"')
+        assert "Usage: quorate election result" in session.run("quorate elec\tresul\t--wa\t-h")
+        assert "election result --wait -h" in session.run("fc -ln -1")
+
+
+@pytest.mark.long
+def test_completing_a_command_imports_none(monkeypatch):
+    variables = {"_QUORATE_COMPLETE": "complete_bash", "COMP_WORDS": "quorate v", "COMP_CWORD": "1"}
+    for name, value in variables.items():
+        monkeypatch.setenv(name, value)
+    program = "import sys; from quorate_cli.main import main; main(); print('grpc' in sys.modules)"
+    ran = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
+    assert ran.stdout.split() == [b"vote", b"verify", b"voter", b"False"]

@@ -264,3 +264,10 @@ def test_a_vote_without_all_that_it_needs_is_wrong_usage(
 ) -> None:
     terminal.ask("vote", *words, exit_code=2)
     assert not Path("b.json").exists()
+
+
+@pytest.mark.parametrize("place", range(3))
+def test_the_node_that_is_named_gets_the_ballot(terminal: Terminal, place: int) -> None:
+    node = terminal.cluster.nodes[place]
+    terminal.ask("vote", "lunch", "soup", *AS_ALICE, "--node", node.endpoint)
+    assert node.asked(CastBallotRequest)

@@ -1,0 +1,58 @@
+"""`quorate help` and `quorate completion`."""
+
+import os
+from enum import StrEnum
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.app import COMMANDS, build, run_completion
+
+
+def _command_names(incomplete: str) -> list[str]:
+    return [name for name in COMMANDS if name.startswith(incomplete)]
+
+
+def show_help(
+    command: Annotated[
+        list[str] | None,
+        typer.Argument(
+            metavar="[COMMAND]...",
+            help="The command to explain. Default: list all commands.",
+            autocompletion=_command_names,
+        ),
+    ] = None,
+) -> None:
+    """Explain a command, as -h or --help after it does.
+
+    Example: quorate help election result
+    """
+    build().main([*(command or ()), "--help"], prog_name="quorate", standalone_mode=False)
+
+
+class Shell(StrEnum):
+    """The shells that can complete commands."""
+
+    BASH = "bash"
+    ZSH = "zsh"
+    FISH = "fish"
+
+
+def completion(
+    shell: Annotated[
+        Shell | None,
+        typer.Argument(metavar="[SHELL]", help="Your shell. Default: the one that $SHELL names."),
+    ] = None,
+) -> None:
+    """Print the script that lets Tab complete commands and options.
+
+    To use it in bash, run `eval "$(quorate completion bash)"`, or add that line to ~/.bashrc. In
+    zsh, do the same with `zsh`, after `compinit`. In fish, run `quorate completion fish | source`.
+
+    Example: quorate completion bash
+    """
+    name = shell or Path(os.environ.get("SHELL", "")).name
+    if name not in set(Shell):
+        raise typer.BadParameter(f"name your shell: {', '.join(Shell)}")
+    run_completion(f"source_{name}")
