@@ -18,6 +18,7 @@ from quorate_node.cluster.bootstrap import (
     own_member,
     publish_own_addresses,
 )
+from quorate_node.cluster.peer_keys import PeerKeys
 from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.cluster.peers import PeerMonitor, log_format_upgrades
 from quorate_node.cluster.status import StatusReporter
@@ -117,7 +118,14 @@ async def _run(
             member for member in replica.status.configuration.members if member.name != config.name
         ]
 
-    peers = PeerMonitor(others, inquiries.ask, clock_us, int(config.max_clock_offset_s * 1e6))
+    peers = PeerMonitor(
+        others,
+        inquiries.ask,
+        clock_us,
+        int(config.max_clock_offset_s * 1e6),
+        keys=PeerKeys(config.data_dir, config.cluster_id),
+        silent_s=inquiries.silent_s,
+    )
     metrics = Metrics()
 
     def on_cast(entry_ballots: CastBatch, later: int) -> Sequence[str]:

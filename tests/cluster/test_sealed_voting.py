@@ -84,6 +84,19 @@ def test_an_election_opens_while_a_node_is_down(tmp_path):
         for name in survivors:
             cluster.start(name)
         cluster.wait_ready()
+        assert client.make_charter(bytes(16), bytes(32), ()).nodes == held.definition.nodes
+
+        def forget_keys(name):
+            cluster.kill(name)
+            (cluster.data(name) / "receipts/peers.json").unlink()
+            cluster.start(name)
+            cluster.wait_ready()
+
+        forget_keys(survivors[0])
+        for _ in range(6):  # each client asks another node first
+            with Client(cluster.folder) as other:
+                assert other.make_charter(bytes(16), bytes(32), ()).nodes == held.definition.nodes
+        forget_keys(survivors[1])
         with pytest.raises(LocalError, match="cannot get the receipt key"):
             client.make_charter(bytes(16), bytes(32), ())
 

@@ -92,6 +92,7 @@ class Node:
         self.on_notification: OnNotification = lambda _peer, _content: None
         self.nodes = nodes
         self.gone = False
+        self.silences = dict[str, float]()
         self.asked = 0
         self.was_asked = asyncio.Event()
         self.disk = CrashingDisk()
@@ -104,7 +105,9 @@ class Node:
         self.gathering = ReceiptCollector(
             self.receipts, self.notary, self.questions.ask, self.questions.on
         )
-        self.comparing = BoardComparer(self.receipts, self.questions.ask, self.questions.on)
+        self.comparing = BoardComparer(
+            self.receipts, self.questions.ask, self.questions.on, self.questions.silent_s
+        )
 
     def _tell_all(self, ballots: list[AcceptedBallot]) -> None:
         for node in self.nodes.values():
@@ -126,6 +129,10 @@ class Node:
         """Be the line to the others."""
         if not self.gone:
             self.nodes[peer].on_notification(self.name, content)
+
+    def silent_s(self, peer: str) -> float:
+        """Be the line to the others."""
+        return self.silences.get(peer, 0.0)
 
     async def ask(self, peer: str, question: bytes, timeout_s: float) -> bytes | None:
         """Be the line to the others."""

@@ -33,6 +33,7 @@ from quorate_client.sealed.definition import (
     build_secret_vote,
     names_authority,
 )
+from quorate_client.sealed.quorum import QuorumCall
 from quorate_client.transport.call import Call, Failure, classify_error, trailing_metadata
 from quorate_client.transport.channels import NotConnected
 from quorate_client.transport.routes import Route
@@ -45,6 +46,12 @@ from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 from quorate_proto.v1 import office_pb2, record_pb2
+from quorate_proto.v1.cluster_pb2 import (
+    GetClusterStatusRequest,
+    GetClusterStatusResponse,
+    NodeStatus,
+)
+from quorate_proto.v1.cluster_pb2_grpc import ClusterServiceStub
 from quorate_proto.v1.election_pb2 import Restore
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
@@ -62,6 +69,7 @@ T = TypeVar("T")
 
 CHUNK_BYTES = 64 << 10
 MIN_UPLOAD_TIMEOUT_S = 60.0  # a node audits the upload, and a majority stores it
+ASK_OTHERS_S = 5.0
 
 
 class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
@@ -80,7 +88,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
 
         If the roll is already frozen for `election_id`, the frozen roll is used. Raises LocalError
         if the election is invalid, or if a node's receipt key is unknown. That of an unreachable
-        node is known if the answering node has heard from it since its own start.
+        node is known if any node that answers has heard from it before.
 
         For a preview, give the numbers of `voters` by group and weight. The roll is then not read.
         An election with an electorate always needs them, and its `read_token` if it is for members
@@ -308,16 +316,37 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         that the election can end even if that key is lost.
         """
         members = [node for node in (await self.cluster_status()).nodes if not node.learner]
-        signers = tuple(Signer(it.name, it.receipt_key or it.last_receipt_key) for it in members)
         silent = [node.name for node in members if not node.receipt_key]
-        if 2 * len(silent) >= len(members) or not all(signer.key for signer in signers):
+        keys = await self._receipt_keys(members) if 2 * len(silent) < len(members) else {}
+        if not keys or not all(keys.values()):
             raise local_error(
                 f"cannot get the receipt key of {', '.join(silent)}; start each of these nodes, "
                 "or replace one that is lost, and try again",
                 code="nodes-unreachable",
                 nodes=", ".join(silent),
             )
-        return signers
+        return tuple(Signer(name, key) for name, key in keys.items())
+
+    async def _receipt_keys(self, members: Sequence[NodeStatus]) -> dict[str, bytes]:
+        """Return each member's key, or b"". What one node has never heard, another may know."""
+        keys = {node.name: node.receipt_key or node.last_receipt_key for node in members}
+        unasked = {node.name for node in members if node.reachable}
+
+        def on_response(_: str, status: GetClusterStatusResponse) -> bool:
+            for node in status.nodes:
+                if keys.get(node.name) == b"":
+                    keys[node.name] = node.receipt_key or node.last_receipt_key
+            unasked.discard(status.answered_by)
+            return all(keys.values()) or not unasked
+
+        if not all(keys.values()):
+            await QuorumCall(
+                self._routes.most_privileged(),
+                lambda channel: ClusterServiceStub(channel).GetClusterStatus,
+                GetClusterStatusRequest(),
+                on_response,
+            ).run((), min(self._timeout_s, ASK_OTHERS_S), at_once=True)
+        return keys
 
     async def _check_audit_log(self, cluster: bytes) -> None:
         """Refuse an election that would fail its audit: its record includes the whole log."""

@@ -58,10 +58,11 @@ class QuorumCall(Generic[Q, A]):
         self.last_error = ""
         """Why the last one failed."""
 
-    async def run(self, given: Collection[str], timeout_s: float) -> bool:
+    async def run(self, given: Collection[str], timeout_s: float, *, at_once: bool = False) -> bool:
         """Ask until there are enough responses (True) or the time is up (False).
 
-        `given` are the profile's endpoints. A failing node raises nothing.
+        `given` are the profile's endpoints. A failing node raises nothing. `at_once` asks all
+        together, for a cheap read that needs several responses anyway.
         """
         self._deadline = time.monotonic() + timeout_s
         pause_s = FIRST_PAUSE_S
@@ -69,8 +70,12 @@ class QuorumCall(Generic[Q, A]):
             while time.monotonic() < self._deadline:
                 for endpoint in self._next_round(given):
                     self._start(endpoint)
+                    if at_once:
+                        continue
                     if await self._collect(HEDGE_DELAY_S, for_all=False):
                         return True
+                    if endpoint in self._in_flight.values():  # so later calls ask it last
+                        self._route.health.failed(endpoint, time.monotonic())
                 if await self._collect(pause_s, for_all=True):
                     return True
                 pause_s = min(2 * pause_s, MAX_PAUSE_S)
@@ -85,12 +90,12 @@ class QuorumCall(Generic[Q, A]):
             await asyncio.gather(*self._in_flight, return_exceptions=True)
 
     def _next_round(self, given: Collection[str]) -> list[str]:
-        """Return the endpoints for the next round, best first."""
+        """Return the endpoints for the next round, best first, and those that failed last."""
         memory, now = self._route.health, time.monotonic()
         left = {*given, *memory.endpoints} - set(self._in_flight.values())
         ordered: list[str] = []
         while left:
-            ordered.append(memory.best(sorted(left), now))
+            ordered.append(memory.best(sorted(sorted(left), key=memory.has_failed), now))
             left.discard(ordered[-1])
         return ordered
 
@@ -357,7 +362,7 @@ async def agreed_weight(  # noqa: PLR0913 - a query, and its quorum
         GetMyEntryRequest(token=token, election=election),
         on_response,
     )
-    if not await call.run(nodes, timeout_s):
+    if not await call.run(nodes, timeout_s, at_once=True):
         raise NotDone(
             "no majority of the nodes agrees on the weight of your ballot; nothing was sealed or"
             " sent. Try again, or contact the officers: if the members have changed, you need a"

@@ -39,6 +39,10 @@ class PeerChannel(Protocol):
         """Return a peer's response, or None on timeout."""
         ...
 
+    def silent_s(self, peer: str) -> float:
+        """Return for how long this node has asked a peer in vain."""
+        ...
+
 
 class PeerRpc:
     """Dispatches requests and notifications by kind. `status` handles the status request."""
@@ -75,6 +79,10 @@ class PeerRpc:
             raise ValueError(f"a question of {len(content)} bytes; {MAX_PAYLOAD_BYTES} is the most")
         answer = await self._channel.ask(peer, bytes([kind]) + content, timeout_s)
         return answer[1:] if answer and answer[0] == kind else None
+
+    def silent_s(self, peer: str) -> float:
+        """Return for how long this node has asked a peer in vain."""
+        return self._channel.silent_s(peer)
 
     async def _reply(self, request: bytes, within_s: float) -> bytes:
         if not request or request[0] < FIRST_KIND:

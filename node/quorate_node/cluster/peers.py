@@ -5,6 +5,8 @@ Requests use the connections between members, so a flood at the voters' port can
 A node whose clock is too far from the members' median is not ready and accepts no ballots. Learners
 are polled too, but their clocks do not count.
 
+A member that has hung for a while is only polled in the background, so it delays no officer's page.
+
 The Raft layer enables a new data format once every member can read it. This module logs that.
 """
 
@@ -17,6 +19,7 @@ from time import monotonic_ns
 from google.protobuf.message import DecodeError
 
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
+from quorate_node.cluster.peer_keys import PeerKeys
 from quorate_proto.v1 import cluster_pb2 as pb
 from quorate_replication import Replica
 from quorate_replication.membership import ClusterMember
@@ -26,6 +29,7 @@ log = logging.getLogger(__name__)
 INTERVAL_S = 1.0
 STARTUP_INTERVAL_S = 0.1  # until a majority has reported its time
 TIMEOUT_S = 0.8
+HUNG_S = 3.0
 LOW_DISK_BYTES = 1_000_000_000  # as in the officers' warnings
 JITTER_US = 1000  # between reading two clocks; far below any limit
 DISPUTE_US = 3_000_000  # how long startup waits for more clocks if the first ones disagree
@@ -48,6 +52,7 @@ def own_offset_us(peer_offsets_us: Iterable[int]) -> int:
 class _PeerState:
     status: pb.NodeStatus
     clock_delta_us: int | None = None  # its clock minus our monotonic clock
+    timed_out: bool = False  # at the last poll; asking a member without a connection takes no time
 
 
 class PeerMonitor:
@@ -58,15 +63,21 @@ class PeerMonitor:
         ask_one: sends a request to one of them.
         clock_us: this machine's clock, microseconds since 1970 UTC.
         limit_us: the largest acceptable clock offset.
+        keys: keeps the members' receipt keys.
+        silent_s: returns for how long a member has been asked in vain.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - injected dependencies
         self,
         others: Callable[[], Sequence[ClusterMember]],
         ask_one: Ask,
         clock_us: Callable[[], int],
         limit_us: int,
+        *,
+        keys: PeerKeys | None = None,
+        silent_s: Callable[[str], float] = lambda _: 0.0,
     ) -> None:
+        self._keys, self._silent_s = keys, silent_s
         self._clock_us = clock_us
         self._limit_us = limit_us
         self._ask_one = ask_one
@@ -87,7 +98,7 @@ class PeerMonitor:
         others = self._others()
         if self._known.keys() != {member.name for member in others}:
             self._known = {
-                member.name: self._known.get(member.name, _PeerState(_unreachable(member)))
+                member.name: self._known.get(member.name, _PeerState(self._unreachable(member)))
                 for member in others
             }
         return list(self._known.values())
@@ -164,6 +175,16 @@ class PeerMonitor:
             self._polled_us, self._cached_verdict = own_us, None
         return statuses
 
+    async def statuses(self, *, digest_within_s: float | None = None) -> list[pb.NodeStatus]:
+        """Return what `poll` does, without waiting for members that hang."""
+
+        async def status_of(peer: _PeerState) -> pb.NodeStatus:
+            if peer.timed_out and self._silent_s(peer.status.name) >= HUNG_S:
+                return peer.status
+            return await self._poll_one(peer, digest_within_s)
+
+        return await asyncio.gather(*map(status_of, self._peers))
+
     def last_statuses(self) -> list[pb.NodeStatus]:
         """Return every peer's status from the last poll, a second or two ago."""
         return [peer.status for peer in self._peers]
@@ -175,19 +196,36 @@ class PeerMonitor:
         answer = await self._ask_one(peer.status.name, request.SerializeToString(), timeout_s)
         after_us = _monotonic_us()
         reported = None if answer is None else _decoded(answer)
+        peer.timed_out = answer is None and after_us - before_us > timeout_s / 2 * 1e6
+        name = peer.status.name  # it may have moved or left since
+        member = next((each for each in self._others() if each.name == name), ClusterMember(name))
         if reported is None:
-            name = peer.status.name  # it may have moved or left since
-            member = next(
-                (member for member in self._others() if member.name == name), ClusterMember(name)
-            )
-            peer.status = _unreachable(member, peer.status)
+            peer.status = self._unreachable(member, peer.status)
             return peer.status
         if digest_within_s is None:  # computing a digest takes time, which would look like skew
             theirs_us = reported.clock.ToMicroseconds()
             peer.clock_delta_us = theirs_us - (before_us + after_us) // 2
             self._cached_verdict = None
         peer.status = reported
+        if self._keys is not None:
+            await self._keys.put(member, reported.receipt_key)
         return reported
+
+    def _unreachable(
+        self, member: ClusterMember, last: pb.NodeStatus | None = None
+    ) -> pb.NodeStatus:
+        """Return a silent member's status. It keeps a disk that was filling up: a likely cause."""
+        last = last or pb.NodeStatus()
+        is_low = last.HasField("disk") and last.disk.free_bytes < LOW_DISK_BYTES
+        return pb.NodeStatus(
+            name=member.name,
+            client_endpoint=member.client,
+            officer_endpoint=member.officer,
+            learner=not member.votes,
+            last_receipt_key=b"" if self._keys is None else self._keys.get(member),
+            disk=last.disk if is_low else None,
+            reachable=False,
+        )
 
     def _has_clock_quorum(self) -> bool:
         """Return whether a majority has reported its time, and waiting for more is pointless.
@@ -230,21 +268,6 @@ def _decoded(answer: bytes) -> pb.NodeStatus | None:
         return pb.NodeStatus.FromString(answer)
     except DecodeError:  # an incompatible program
         return None
-
-
-def _unreachable(member: ClusterMember, last: pb.NodeStatus | None = None) -> pb.NodeStatus:
-    """Return a silent member's status. It keeps a disk that was filling up: a likely cause."""
-    last = last or pb.NodeStatus()
-    is_low = last.HasField("disk") and last.disk.free_bytes < LOW_DISK_BYTES
-    return pb.NodeStatus(
-        name=member.name,
-        client_endpoint=member.client,
-        officer_endpoint=member.officer,
-        learner=not member.votes,
-        last_receipt_key=last.receipt_key or last.last_receipt_key,
-        disk=last.disk if is_low else None,
-        reachable=False,
-    )
 
 
 UPGRADE_POLL_S = 1.0

@@ -2,8 +2,9 @@
 
 Rule 1: a node signs only what it has computed itself, and only one statement of each kind. The
 statement goes into the signed log first, so after a crash the same bytes are signed again.
-Rule 2: before it signs the board, it compares it with the other nodes' signed logs. It keeps trying
-unreachable nodes until there is an outcome.
+Rule 2: before it signs the board, it compares it with the other nodes' signed logs. It signs
+without a node only after a minute of its own failed attempts to reach it, which may have begun
+before the close, and after one more brief attempt. It keeps trying until there is an outcome.
 Rule 3: it never signs a board that one of its own receipts contradicts.
 Rule 4: if a ballot with a receipt is missing from the board, or the last trustee lost many ballots,
 it signs no outcome until officers let the election continue.
@@ -94,7 +95,9 @@ log = logging.getLogger(__name__)
 
 TIMEOUT_S = 5.0
 COMPARE_TIMEOUT_S = 60.0
-"""How long unreachable nodes delay the signing of the board."""
+"""How long a node is asked in vain before the board is signed without it."""
+LAST_TRY_S = 0.2
+"""How long such a node then has to respond. Any response ends its silence, and it is waited for."""
 
 
 class DocumentSource(Protocol):
@@ -142,6 +145,7 @@ class ElectionAttester:
         self._refused: set[int] = set()  # kinds that it will not sign
         self._board: tuple[Head, BallotIds] | None = None
         self._compared: set[str] = set()
+        self._asking: dict[Signer, asyncio.Task[list[PutNote] | None]] = {}
         self._wait_until = 0.0
         self._waits_because = ""
 
@@ -234,7 +238,7 @@ class ElectionAttester:
     # ------------------------------------------------------------------ the board
 
     async def _attest_board(self, sealed: SealedBox) -> None:
-        """Compare the board, and sign it once all nodes have responded or timed out."""
+        """Compare the board, and sign it once all nodes have responded or are given up on."""
         nodes = {node.name for node in sealed.terms.nodes}
         if self._compared >= nodes and not self._owes(sealed, Attest.KIND_BOARD):
             return
@@ -244,25 +248,59 @@ class ElectionAttester:
             await self._receipts.seal(self._e, head.count, ballots)
             rows = await self._documents.rows(self._e)
             self._board = head, await asyncio.to_thread(BallotIds.of_board, rows)
+            self.stop_asking()
             self._compared, self._wait_until = set(), monotonic() + COMPARE_TIMEOUT_S
-        await self._compare(sealed.terms, self._board[1])
-        key = self._receipts.public_key
-        own = {node.name for node in sealed.terms.nodes if node.key == key}
-        if self._compared >= (own if monotonic() > self._wait_until else nodes):  # rule 3
+        await self._compare(sealed, self._board[1])
+        if all(map(self._can_sign_without, self._uncompared(sealed))):
             await self._attest(sealed, Attest.KIND_BOARD, head.written)
+
+    def _uncompared(self, sealed: SealedBox) -> list[Signer]:
+        return [node for node in sealed.terms.nodes if node.name not in self._compared]
+
+    def _is_own(self, node: Signer) -> bool:
+        return node.key == self._receipts.public_key
+
+    def _is_gone(self, node: Signer) -> bool:
+        return not self._is_own(node) and self._comparer.silent_s(node.name) >= COMPARE_TIMEOUT_S
+
+    def _can_sign_without(self, node: Signer) -> bool:
+        """Apply rules 2 and 3. A node that responds, but never in full, has a minute per board."""
+        return self._is_gone(node) or (not self._is_own(node) and monotonic() > self._wait_until)
 
     def _cast_in(self, written: bytes) -> AcceptedBallot:
         row = BoardRow.read(written)
         return AcceptedBallot(self._e, row.number, row.key, row.ballot, row.signature)
 
-    async def _compare(self, definition: Definition, board: BallotIds) -> None:
-        """Compare the board with every node not yet reached, including this one."""
-        left = [node for node in definition.nodes if node.name not in self._compared]
-        asking = (self._comparer.missing(self._e, node, board) for node in left)
-        for node, shown in zip(left, await asyncio.gather(*asking), strict=True):
+    async def _compare(self, sealed: SealedBox, board: BallotIds) -> None:
+        """Compare the board with every node not yet reached, including this one.
+
+        A request to a node that is gone continues in the background, and a later call takes it up.
+        """
+        await self._take_comparisons()
+        for node in self._uncompared(sealed):
+            if node not in self._asking:
+                asking = self._comparer.missing(self._e, node, board)
+                self._asking[node] = asyncio.create_task(asking)
+        if self._asking and self._owes(sealed, Attest.KIND_BOARD):
+            await asyncio.wait(self._asking.values(), timeout=LAST_TRY_S)
+        while awaited := [
+            task for node, task in self._asking.items() if not (task.done() or self._is_gone(node))
+        ]:
+            await asyncio.wait(awaited, timeout=LAST_TRY_S)
+        await self._take_comparisons()
+
+    def stop_asking(self) -> None:
+        """Cancel the comparisons that are under way."""
+        while self._asking:
+            self._asking.popitem()[1].cancel()
+
+    async def _take_comparisons(self) -> None:
+        """Report what the finished comparisons have shown."""
+        while node := next((node for node, task in self._asking.items() if task.done()), None):
+            shown = self._asking.pop(node).result()
             if shown is None:
                 continue
-            if shown and node.key == self._receipts.public_key:
+            if shown and self._is_own(node):
                 self._refuse(Attest.KIND_BOARD, "it lacks a ballot that this node has signed for")
             for row in shown:
                 await self._replica.propose(Command(put_note=row), TIMEOUT_S)
@@ -365,6 +403,7 @@ class AttestationService:
             except ClusterError as error:
                 log.debug("a sealed election has to wait: %s", error)
             await wait_for_change(self._replica, since, POLL_S)
+        election.stop_asking()
 
 
 def _due(state: Elections, lost: Collection[bytes]) -> list[bytes]:

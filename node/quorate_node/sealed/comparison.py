@@ -70,13 +70,17 @@ def ballot_id(key: bytes, ballot: bytes) -> bytes:
 class BoardComparer:
     """Compares boards with the nodes' signed logs, and serves this node's to the others.
 
-    `ask` and `on` are the methods of `PeerRpc`.
+    `ask`, `on` and `silent_s` are the methods of `PeerRpc`.
     """
 
     def __init__(
-        self, receipts: ReceiptSigner, ask: Ask, on: Callable[[int, RpcHandler], None]
+        self,
+        receipts: ReceiptSigner,
+        ask: Ask,
+        on: Callable[[int, RpcHandler], None],
+        silent_s: Callable[[str], float] = lambda _: 0.0,
     ) -> None:
-        self._receipts, self._ask = receipts, ask
+        self._receipts, self._ask, self.silent_s = receipts, ask, silent_s
         # By election hash, with the version of the signed log that they were built from.
         self._cached_ids: dict[bytes, tuple[object, asyncio.Task[BallotIds]]] = {}
         self._has_forgeries = set[bytes]()  # election hashes

@@ -37,7 +37,7 @@ class SealedServices:
         self.receipts = ReceiptSigner(replica)
         self.eager_signer = EagerSigner(own.name, self.receipts, rpc)
         self.collector = ReceiptCollector(self.receipts, self.eager_signer, rpc.ask, rpc.on)
-        comparer = BoardComparer(self.receipts, rpc.ask, rpc.on)
+        comparer = BoardComparer(self.receipts, rpc.ask, rpc.on, rpc.silent_s)
         self._attestation = AttestationService(
             own, replica, self.receipts, comparer, record_store.documents, clock_is_sane
         )

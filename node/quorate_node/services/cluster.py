@@ -68,7 +68,7 @@ class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):
             within_s = call_timeout(context) if request.include_digest else None
             own, others = await asyncio.gather(
                 self._own.report(digest_within_s=within_s),
-                self._peers.poll(digest_within_s=within_s),
+                self._peers.statuses(digest_within_s=within_s),
             )
         else:
             own = _public_status(await self._own.report())

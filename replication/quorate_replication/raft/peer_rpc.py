@@ -33,6 +33,8 @@ MAX_CONCURRENT_REQUESTS = 200
 While sealed ballots are cast, each peer has a request pending until the newest are applied and
 durable here.
 """
+MAX_SILENCE_STEP_S = 3.0
+"""What one failed request adds to a silence at most. Time without attempts does not count."""
 
 
 class RpcChannel:
@@ -43,6 +45,7 @@ class RpcChannel:
         self._ids = count(1)
         self._pending: dict[int, asyncio.Future[bytes | None]] = {}
         self._answering: set[asyncio.Task[None]] = set()
+        self._silences: dict[str, tuple[float, float]] = {}  # length, and the last failure's time
         self.send: Send = lambda _peer, _message: None
         """Sends without waiting; set by the engine."""
         self.send_here: Send = self.send
@@ -60,11 +63,20 @@ class RpcChannel:
         self.send(peer, RpcRequest(number, int(timeout_s * 1000), question))
         try:
             async with asyncio.timeout(timeout_s):
-                return await answer
+                content = await answer
         except TimeoutError:
-            return None
+            content = None
         finally:
             del self._pending[number]
+        if content is None:
+            now = self._loop.time()
+            length_s, last = self._silences.get(peer, (0.0, now))
+            self._silences[peer] = length_s + min(now - last, MAX_SILENCE_STEP_S), now
+        return content
+
+    def silent_s(self, peer: str) -> float:
+        """Return for how long this node has asked a peer in vain, without any response between."""
+        return self._silences.get(peer, (0.0, 0.0))[0]
 
     # ------------------------------------------------------------------ in the Raft thread
 
@@ -75,7 +87,7 @@ class RpcChannel:
         elif message.id == NOTIFICATION_ID:
             self.on_notification(peer, message.content)
         else:
-            post(self._loop, self._resolve, message.id, message.content)
+            post(self._loop, self._on_response, peer, message)
 
     def notify(self, peer: str, content: bytes) -> None:
         """Send a notification along with the next Raft message to that peer."""
@@ -87,6 +99,10 @@ class RpcChannel:
             post(self._loop, self._resolve, message.id, None)
 
     # ------------------------------------------------------------------ in the node's loop
+
+    def _on_response(self, peer: str, response: RpcResponse) -> None:
+        self._silences.pop(peer, None)  # also if it is too late: that peer is slow, and not gone
+        self._resolve(response.id, response.content)
 
     def _resolve(self, number: int, content: bytes | None) -> None:
         if (answer := self._pending.get(number)) is not None:

@@ -1,5 +1,6 @@
 """What three nodes sign of an election, from its announcement to its end."""
 
+import asyncio
 import json
 from collections.abc import Iterable
 from dataclasses import replace
@@ -149,6 +150,62 @@ def test_a_board_is_signed_without_those_who_do_not_answer_for_a_minute(
     among_three(state, talk)
 
 
+@pytest.mark.parametrize(("silent_s", "signs"), [(59, False), (60, True)])
+def test_the_minute_may_have_begun_before_the_close(silent_s: float, signs: bool) -> None:
+    state = _reach("closed")
+
+    async def talk(first: Node, second: Node, third: Node) -> None:
+        second.gone, first.silences["n2"] = True, silent_s
+        await _election(first).advance()
+        assert second.asked == 1, "it is tried once more"
+        await _election(third).advance()  # its own minute has only begun
+        assert [list(signed) for signed in _sealed(state).pending.values()] == [[1]] * signs
+
+    among_three(state, talk)
+
+
+def _freeze(node: Node) -> asyncio.Event:
+    """Hold a node's responses until the event is set."""
+    thawed, reply = asyncio.Event(), node.reply
+    assert reply is not None
+
+    async def held(question: bytes, timeout_s: float) -> bytes:
+        await thawed.wait()
+        return await reply(question, timeout_s)
+
+    node.reply = held
+    return thawed
+
+
+@pytest.mark.parametrize("is_back_in_time", [True, False])
+def test_a_frozen_node_delays_nothing_and_still_shows_a_missing_ballot(
+    is_back_in_time: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(attestation, "LAST_TRY_S", 0.01)
+    state = _reach("closed")
+    sealed = state.sealed(E)
+    assert sealed is not None
+    del sealed.participation[f"voter {ballots()[0].number}"]
+
+    async def talk(first: Node, second: Node, _: Node) -> None:
+        await _remember(second)
+        thawed, first.silences["n2"], rows = _freeze(second), 60, len(state.audit_log)
+        election = _election(first, Lacking())
+        advancing = asyncio.create_task(election.advance())
+        await second.was_asked.wait()
+        if not is_back_in_time:
+            await asyncio.wait_for(advancing, 5)
+            assert _sealed(state).pending
+        first.silences.clear()  # it has answered a poll
+        await asyncio.sleep(0.03)
+        assert bool(_sealed(state).pending) != is_back_in_time
+        thawed.set()
+        await (advancing if is_back_in_time else election.advance())
+        assert [json.loads(row)["what"] for row in state.audit_log.after(rows, 9)] == ["differs"]
+
+    among_three(state, talk)
+
+
 def test_a_node_compares_the_board_with_its_own_signed_log_before_signing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -156,6 +213,7 @@ def test_a_node_compares_the_board_with_its_own_signed_log_before_signing(
 
     async def talk(first: Node, *_: Node) -> None:
         monkeypatch.setattr(first.comparing, "missing", AsyncMock(return_value=None))  # too slow
+        first.silences.update(n1=60, n2=60, n3=60)
         election = _election(first)
         await election.advance()
         monkeypatch.setattr(attestation, "monotonic", lambda: float("inf"))
