@@ -24,9 +24,9 @@ from quorate_cli.options.common import (
     request_id,
     with_settings,
 )
+from quorate_cli.options.failover import showing_failover
 from quorate_cli.options.prompts import CodeFromOption, CodeOption, load_voter
 from quorate_cli.output.ballots import FollowUpCommands, show_receipt
-from quorate_cli.output.failover import showing_failover
 from quorate_cli.output.outcomes import (
     MESSAGES,
     CommandInterrupted,
@@ -56,10 +56,10 @@ from quorate_client.files.ballot_file import LockedBallot, SavedBallot, lock_bal
 from quorate_client.sealed.files import is_sealed_ballot
 from quorate_common.sample_members import is_practice
 from quorate_counting.naming import find_choice
-from quorate_office.store.schema.members import OWN_LIST
 from quorate_proto.signing.encoding import from_base64, to_base64
 
 _OF_OUTSIDERS = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
+_CODES = "letters.csv"  # as `credentials.CODES_FILE`, which is slow to load
 
 
 def is_settled(settings: Settings, ballot: SavedBallot) -> bool:
@@ -396,7 +396,7 @@ def _vote(
 
 def _sample_member(settings: Settings, election: str | None, voter: str | None) -> VoterKey | None:
     """Return the keys of a sample member of this folder's practice, unless the election is real."""
-    if election is None or voter is None or not os.path.exists(OWN_LIST):  # noqa: PTH110 - no errors
+    if election is None or voter is None or not os.path.exists(_CODES):  # noqa: PTH110 - no errors
         return None
     from quorate_office.elections import practice  # noqa: PLC0415 - it is slow to load
 

@@ -161,7 +161,8 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
         if ctx.find_root().invoked_subcommand in _OFFICE_COMMANDS:
             paths = [each for each in kwargs.values() if isinstance(each, Path)]
             catch_up(Path(), *paths, *(each.parent for each in paths))
-        with suggesting(settings, kwargs.get("election") or kwargs.get("name")):
+        typed = kwargs.get("election") or kwargs.get("name")
+        with suggesting(typed, settings.profile, settings.access):
             command(settings, *args, **kwargs)
 
     return add_common_options(wrapper)

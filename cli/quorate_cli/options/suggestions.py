@@ -3,16 +3,13 @@
 They come from the lists that the cluster gives this caller, so they reveal nothing that is hidden.
 """
 
-from collections.abc import Generator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager, suppress
 from difflib import get_close_matches
-from typing import TYPE_CHECKING
 
+from quorate_cli.options.access import Access
 from quorate_cli.output.outcomes import Rejected
-from quorate_client import Client, NotFound, QuorateError, VoterKey
-
-if TYPE_CHECKING:
-    from quorate_cli.options.common import Settings
+from quorate_client import Client, NotFound, Profile, QuorateError, VoterKey
 
 _TIMEOUT_S = 3.0
 _PAGE_SIZE = 1000
@@ -20,14 +17,14 @@ _HIDDEN = "If it is for members only, add --read-with FILE, with your code in th
 
 
 @contextmanager
-def suggesting(settings: "Settings", typed: object) -> Generator[None]:
+def suggesting(typed: object, profile: Callable[[], Profile], access: Access) -> Generator[None]:
     """If the election or meeting `typed` is not found, name similar ones in the error."""
     try:
         yield
     except (NotFound, Rejected) as error:
         if isinstance(typed, str) and (kind := _missing_kind(error)):
             with suppress(QuorateError):  # the first error stands
-                _reword(error, kind, typed, _visible_names(settings, kind))
+                _reword(error, kind, typed, _visible_names(profile(), access, kind))
         raise
 
 
@@ -40,10 +37,10 @@ def _missing_kind(error: NotFound | Rejected) -> str | None:
     )
 
 
-def _visible_names(settings: "Settings", kind: str) -> Mapping[str, str]:
+def _visible_names(profile: Profile, access: Access, kind: str) -> Mapping[str, str]:
     """Return the names that the caller may see, each by its name and title in lower case."""
-    voters = [each for each in settings.readers if isinstance(each, VoterKey)]
-    with Client(settings.profile(), timeout_s=min(settings.timeout_s, _TIMEOUT_S)) as client:
+    voters = [each for each in access.readers if isinstance(each, VoterKey)]
+    with Client(profile, timeout_s=_TIMEOUT_S) as client:
         if kind == "meeting":
             lists = (client.list_meetings(page_size=_PAGE_SIZE, by=by) for by in (None, *voters))
             return {each.name.casefold(): each.name for listed in lists for each in listed}
