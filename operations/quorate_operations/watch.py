@@ -1,6 +1,6 @@
 """Follows a cluster for `quorate status --watch`: its nodes, its turnout, and what changes.
 
-Rule 1: `events_between` is pure. It sees only two snapshots.
+Rule 1: events come from pure functions, which see only two successive observations.
 Rule 2: watching goes on whatever the nodes do. Only a wrong profile ends it, at the first poll.
 Rule 3: a node that is cut off reports all others as down, so those are asked before it is believed.
 Rule 4: indices and turnout are what the nodes give this caller, and nothing is estimated.
@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Literal
 
-from quorate_client import AsyncClient, LocalError, Node, NotDone, Profile, QuorateError
+from quorate_client import AsyncClient, LocalError, Node, NotDone, NotFound, Profile, QuorateError
 from quorate_operations.processes.spawn import running, wait_first
 from quorate_proto.v1.cluster_pb2 import NodeStatus, Role
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_OPEN, Election
@@ -137,6 +137,21 @@ def _node_changes(before: Snapshot | None, after: Snapshot) -> Iterator[tuple[st
         yield "left", f"{name} left the cluster", name
 
 
+def election_events(
+    before: Sequence[Election], after: Sequence[Election], at: datetime
+) -> Iterator[Event]:
+    """Yield an event for each election of `after` that is newly seen open, or has just ended."""
+    was_open = {each.name for each in before if each.state == ELECTION_STATE_OPEN}
+    for each in after:
+        turnout = each.turnout
+        voted = f": {turnout.voted} of {turnout.eligible} voted" if each.HasField("turnout") else ""
+        is_open = each.state == ELECTION_STATE_OPEN
+        if is_open and each.name not in was_open:
+            yield Event(at, "open", f"election {each.name} is open{voted}")
+        elif not is_open and each.name in was_open:
+            yield Event(at, "ended", f"election {each.name} has ended{voted}")
+
+
 POLL_S = 0.25
 TURNOUT_POLL_S = 1.0
 LIST_POLL_S = 5.0
@@ -231,13 +246,22 @@ class Watcher:
                     current = [each for each in listed if each.state == ELECTION_STATE_OPEN]
                     current.sort(key=lambda each: each.end_time.seconds)
                     listed_at = time.monotonic()
-                self.elections = [await _get(client, e.name) for e in current[:MAX_ELECTIONS]]
-                self.open_elections = len(current)
+                # Also those that have left the list, to learn how they ended.
+                names = dict.fromkeys(e.name for e in (*current[:MAX_ELECTIONS], *self.elections))
+                seen = [await _get(client, name) for name in names]
+                ended = {each.name for each in seen if each.state != ELECTION_STATE_OPEN}
+                current = [each for each in current if each.name not in ended]
+                before, still_open = self.elections, [e for e in seen if e.name not in ended]
+                self.elections, self.open_elections = still_open[:MAX_ELECTIONS], len(current)
+                for event in election_events(before, seen, datetime.now(UTC)):
+                    self._add(event)
             await asyncio.sleep(TURNOUT_POLL_S)
 
 
 async def _get(client: AsyncClient, name: str) -> Election:
     try:
-        return await client.get_election(name, as_officer=True)
-    except LocalError:  # the caller has no officer's certificate
+        with suppress(LocalError):  # the caller has no officer's certificate
+            return await client.get_election(name, as_officer=True)
         return await client.get_election(name)
+    except NotFound:  # it was withdrawn
+        return Election(name=name)

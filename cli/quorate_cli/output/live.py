@@ -102,7 +102,7 @@ def _turnout_lines(watcher: Watcher, snapshot: Snapshot) -> Iterator[str]:
             name = f"{set_cell_size(name, _NAME_WIDTH - 3)}..."
         shown = format_turnout(each.turnout) if each.HasField("turnout") else "for officers only"
         yield f"turnout of {name}: {shown}{stale}"
-    if more := watcher.open_elections - len(watcher.elections):
+    if (more := watcher.open_elections - len(watcher.elections)) > 0:
         yield f"and {more} more: see `quorate election list`"
 
 
@@ -185,17 +185,8 @@ def _keyboard() -> Generator[Callable[[], str]]:
         return
     import termios  # noqa: PLC0415 - Windows has none
 
-    def read() -> str:
-        with suppress(OSError):  # the terminal is gone
-            if select.select([0], [], [], 0)[0]:
-                key = os.read(0, 1)
-                if key == b"\x1b" and select.select([0], [], [], 0)[0]:
-                    os.read(0, 64)  # the digits in a function key's code name no node
-                return key.decode("ascii", "ignore").lower()
-        return ""
-
     if not os.isatty(0):
-        yield read
+        yield _read_key
         return
     try:
         is_ours = os.tcgetpgrp(0) == os.getpgrp()  # a background job would be stopped
@@ -211,7 +202,22 @@ def _keyboard() -> Generator[Callable[[], str]]:
         mode[6][key] = os.fpathconf(0, "PC_VDISABLE")
     termios.tcsetattr(0, termios.TCSANOW, mode)
     try:
-        yield read
+        yield _read_key
     finally:
         with suppress(termios.error):
             termios.tcsetattr(0, termios.TCSAFLUSH, before)
+
+
+def _read_key() -> str:
+    key = _read_byte()
+    if key == "\x1b" and _read_byte() in ("[", "O"):  # a function key, whose digits name no node
+        while "0" <= _read_byte() <= ";":
+            pass
+    return key.lower()
+
+
+def _read_byte() -> str:
+    with suppress(OSError):  # the terminal is gone
+        if select.select([0], [], [], 0)[0]:
+            return os.read(0, 1).decode("ascii", "ignore")
+    return ""

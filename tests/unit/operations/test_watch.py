@@ -1,14 +1,16 @@
 """The events between two snapshots of a cluster, and how the watcher gets its snapshots."""
 
 from datetime import UTC, datetime
+from itertools import pairwise
 from types import SimpleNamespace
 
 import pytest
 
 from quorate_client import LocalError, Node, NotDone, Profile
 from quorate_operations import watch
-from quorate_operations.watch import Snapshot, Watcher, events_between
+from quorate_operations.watch import Snapshot, Watcher, election_events, events_between
 from quorate_proto.v1.cluster_pb2 import NodeStatus, Role
+from quorate_proto.v1.election_pb2 import Election, Turnout
 
 AT = datetime(2030, 1, 31, 20, 0, tzinfo=UTC)
 
@@ -78,6 +80,18 @@ def test_a_leader_that_is_elected_again_is_an_event():
 def test_a_deposed_leader_that_wakes_up_does_not_lead():
     woken = Snapshot([cluster("L").nodes[0], *cluster("-fL", term=2).nodes[1:]])
     assert changes(cluster("-fL", term=2), woken) == ["up n1"]
+
+
+def test_an_election_is_an_event_when_it_opens_and_ends_but_not_with_each_ballot():
+    def board(state, voted):
+        turnout = Turnout(voted=voted, eligible=9) if voted else None
+        return [Election(name="board", state=f"ELECTION_STATE_{state}", turnout=turnout)]
+
+    seen = [[], board("OPEN", 0), board("OPEN", 4), board("CLOSED", 5), []]
+    assert [event.text for pair in pairwise(seen) for event in election_events(*pair, AT)] == [
+        "election board is open",
+        "election board has ended: 5 of 9 voted",
+    ]
 
 
 PROFILE = Profile(tuple(Node(f"n{n}", f"127.0.0.1:{n}") for n in (1, 2, 3)), lab=True)

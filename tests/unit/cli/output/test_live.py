@@ -7,6 +7,7 @@ import pytest
 from google.protobuf.duration_pb2 import Duration
 
 from quorate_cli.main import main
+from quorate_cli.output import live
 from quorate_cli.output.live import Panel, event_line, render
 from quorate_client import Profile
 from quorate_operations.watch import Snapshot, Watcher
@@ -90,6 +91,12 @@ def test_an_event_is_one_line_of_text_or_json():
     assert (document["event"], document["node"], document["leader"]) == ("down", "n1", "n2")
     assert [node["lag"] for node in document["nodes"]] == [None, 0, 7]
     assert document["turnout"] == {"board": {"eligible": 120, "voted": 30}}
+
+
+def test_a_function_key_names_no_node(monkeypatch):
+    typed = iter("\x1b[13~K")
+    monkeypatch.setattr(live, "_read_byte", lambda: next(typed, ""))
+    assert [live._read_key() for _ in range(3)] == ["\x1b", "k", ""]  # noqa: SLF001
 
 
 @pytest.mark.parametrize("line", ["status --watch --wait", "demo --live --sealed"])
