@@ -34,6 +34,7 @@ from quorate_node.monitoring.http import serve_monitoring
 from quorate_node.monitoring.metrics import Metrics
 from quorate_node.retention import RetentionTask
 from quorate_node.sealed.attestation import NodeInfo
+from quorate_node.sealed.receipt_key import FOLDER as RECEIPTS
 from quorate_node.sealed.receipt_key import was_exported
 from quorate_node.sealed.record.sync_task import RecordStore
 from quorate_node.sealed.scheduled_backups import ScheduledBackups
@@ -123,7 +124,7 @@ async def _run(
         inquiries.ask,
         clock_us,
         int(config.max_clock_offset_s * 1e6),
-        keys=PeerKeys(config.data_dir, config.cluster_id),
+        keys=PeerKeys(config.data_dir / RECEIPTS, config.cluster_id),
         silent_s=inquiries.silent_s,
     )
     metrics = Metrics()

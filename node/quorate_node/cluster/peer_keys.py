@@ -14,7 +14,6 @@ from contextlib import suppress
 from pathlib import Path
 
 from quorate_common.files.reading import read_bytes
-from quorate_node.sealed.receipt_key import FOLDER
 from quorate_replication.membership import ClusterMember
 from quorate_replication.storage.disk import OsDisk, replace_file
 
@@ -29,10 +28,10 @@ _Keys = dict[str, tuple[int, bytes]]
 
 
 class PeerKeys:
-    """The keys that the members of a cluster have reported to the node with the folder `data`."""
+    """The keys that the members of a cluster have reported to this node, in `folder`."""
 
-    def __init__(self, data: Path, cluster_id: str) -> None:
-        self._folder, self._cluster_id = data / FOLDER, cluster_id
+    def __init__(self, folder: Path, cluster_id: str) -> None:
+        self._folder, self._cluster_id = folder, cluster_id
         self._keys = self._load()
         self._saved = self._keys.copy()
         self._lock = asyncio.Lock()

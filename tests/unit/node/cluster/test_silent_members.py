@@ -8,7 +8,6 @@ import pytest
 from quorate_node.cluster import peers as peers_module
 from quorate_node.cluster.peer_keys import NAME, PeerKeys
 from quorate_node.cluster.peers import PeerMonitor
-from quorate_node.sealed.receipt_key import receipts_dir
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_replication.membership import ClusterMember
 from quorate_replication.raft.peer_rpc import RpcChannel
@@ -23,7 +22,6 @@ async def _poll_after_start(data, key, member=N2, cluster="club"):
     async def ask(*_):
         return None if key is None else NodeStatus(name="n2", receipt_key=key).SerializeToString()
 
-    receipts_dir(data)
     [status] = await PeerMonitor(lambda: [member], ask, int, 1, keys=PeerKeys(data, cluster)).poll()
     return status
 
@@ -45,20 +43,20 @@ async def test_the_key_of_a_replaced_member_or_another_cluster_is_not_named(tmp_
     ["", "[]", '{"cluster": "club", "members": {"n2": [0, "ab"]}}', '{"cluster": "club"}'],
 )
 async def test_a_damaged_file_is_filled_again(tmp_path, content):
-    (receipts_dir(tmp_path) / NAME).write_text(content)
+    (tmp_path / NAME).write_text(content)
     assert not (await _poll_after_start(tmp_path, None)).last_receipt_key
     await _poll_after_start(tmp_path, OLD)
     assert (await _poll_after_start(tmp_path, None)).last_receipt_key == OLD
 
 
 async def test_a_failed_write_is_repeated(tmp_path, caplog):
-    keys = PeerKeys(tmp_path, "club")
+    keys = PeerKeys(folder := tmp_path / "receipts", "club")
     for _ in range(2):
         await keys.put(N2, OLD)
     assert (keys.get(N2), caplog.text.count("cannot write")) == (OLD, 1)
-    receipts_dir(tmp_path)
+    folder.mkdir()
     await keys.put(N2, OLD)
-    assert PeerKeys(tmp_path, "club").get(N2) == OLD
+    assert PeerKeys(folder, "club").get(N2) == OLD
 
 
 async def test_a_silence_is_the_time_of_failed_attempts_since_any_response():
