@@ -3,6 +3,7 @@
 They come from the lists that the cluster gives this caller, so they reveal nothing that is hidden.
 """
 
+import re
 from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager, suppress
 from difflib import get_close_matches
@@ -11,6 +12,7 @@ from quorate_cli.options.access import Access
 from quorate_cli.output.outcomes import Rejected
 from quorate_client import Client, NotFound, Profile, QuorateError, VoterKey
 
+_ONLY_MISSING = re.compile("there is no (such )?(election|meeting)")
 _TIMEOUT_S = 3.0
 _PAGE_SIZE = 1000
 _HIDDEN = "If it is for members only, add --read-with FILE, with your code in that file"
@@ -56,8 +58,10 @@ def _reword(error: QuorateError, kind: str, typed: str, names: Mapping[str, str]
     if typed in names.values():
         return  # something else is missing
     close = dict.fromkeys(names[each] for each in get_close_matches(typed.casefold(), names))
-    if not close and "sealed" in str(error):
-        return  # it is more precise
-    advice = f"perhaps {' or '.join(map(repr, close))}" if close else f"see `quorate {kind} list`"
+    perhaps = f"perhaps {' or '.join(map(repr, close))}"
+    if not _ONLY_MISSING.search(str(error)):  # it says more, such as that a code is for another
+        error.args = (f"{error}; {perhaps}" if close else str(error),)
+        return
+    advice = perhaps if close else f"see `quorate {kind} list`"
     message = f"there is no {kind} {typed!r}; {advice}. {_HIDDEN}"
     error.args = (f"rejected ({message})" if isinstance(error, Rejected) else message,)

@@ -265,3 +265,13 @@ def test_a_voter_number_may_be_typed_as_it_is_printed(booth: Terminal) -> None:
 def test_a_missing_cluster_is_not_reported_as_a_missing_election(terminal: Terminal) -> None:
     _, err = terminal.run("record", "fetch", NAME, exit_code=6)
     assert "which cluster?" in err
+
+
+@pytest.mark.long
+def test_in_a_terminal_a_sealed_ballot_names_the_nodes_that_answered(booth: Terminal) -> None:
+    dead, *others = booth.cluster.nodes
+    dead.die()
+    with Typist(typed(booth, *VOTE, "--node", dead.endpoint)) as typist:
+        assert typist.end() == 0, typist.screen
+    assert f"gave up on {dead.endpoint}: " in typist.screen
+    assert any(f"answered by {each.endpoint}" in typist.screen for each in others)
