@@ -56,6 +56,10 @@ class EndpointHealth:
         """How long an attempt may stay silent before another endpoint is tried as well."""
         return max(MIN_HEDGE_DELAY_S, HEDGE_LATENCY_FACTOR * self._latency_s)
 
+    def is_preferred(self, endpoint: str) -> bool:
+        """Return whether the endpoint has the preference of rule 5."""
+        return endpoint == self._preferred
+
     def hint(self, *leader: str) -> None:
         """Prefer the leader's endpoint, ignoring unknown ones.
 

@@ -6,6 +6,8 @@ Rule 1. A member that the profile names is also tried at the profile's address. 
         behind published ports, where advertised addresses do not work. Former members are dropped.
 Rule 2. Only a newer list counts, because a node may lag.
 Rule 3. An address is only a hint. The node there must still prove its identity by certificate.
+Rule 4. A new officers' route begins with the node that another route prefers. An upload is not
+        hedged, so it would wait for a frozen node that the client has already given up on.
 """
 
 import random
@@ -70,6 +72,12 @@ class Discovery:
         if endpoint is not None and not self._health.has_failed(endpoint):
             self._health.hint(endpoint)
 
+    def follow(self, other: "Discovery") -> None:
+        """Prefer the member that another route prefers, if there is one."""
+        for name, endpoint in other._configured.items():  # noqa: SLF001 - the same class
+            if other._health.is_preferred(endpoint):  # noqa: SLF001
+                self.hint(name)
+
     def is_configured(self, endpoint: str) -> bool:
         """Return whether the endpoint is in the profile, and so could be misconfigured."""
         return endpoint in self._configured.values()
@@ -128,7 +136,10 @@ class Routes:
                     if not endpoints:
                         raise LocalError("the profile names no officers' endpoints")
                     tls = load_tls(self._profile, officer)
-                    self._officers[role] = _route(endpoints, tls, self._profile)
+                    route = _route(endpoints, tls, self._profile)
+                    for other in filter(None, (*self._officers.values(), self._clients)):
+                        route.discovery.follow(other.discovery)
+                    self._officers[role] = route
                 return self._officers[role]
         raise LocalError(
             f"this needs the {roles[0]}'s certificate; use a --cluster folder that has it"
