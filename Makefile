@@ -100,7 +100,7 @@ chaos: .venv/ready  ## real nodes under real faults, judged: SECONDS=600, or SEE
 	@PYTHONPATH=tests .venv/bin/python -m chaos.run $(CHAOS)
 
 LIFECYCLE = $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),200) --first $(or $(FIRST),1))
-LIFECYCLE += $(if $(MISHAP),--mishap $(MISHAP))
+LIFECYCLE += $(if $(MISHAP),--mishap $(MISHAP)) $(if $(NODES),--nodes $(NODES))
 LIFECYCLE += $(if $(MUTATION),--mutation $(MUTATION)) $(if $(TRACE),--trace) $(if $(STEPS),--steps "$(STEPS)")
 
 lifecycle: .venv/ready  ## years in the life of an organisation, judged: SEEDS=200 FIRST=1, or SEED=7 TRACE=1

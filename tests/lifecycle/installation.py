@@ -6,13 +6,14 @@ import shutil
 import socket
 import ssl
 import time
-from contextlib import ExitStack, chdir, redirect_stderr, redirect_stdout
+from contextlib import ExitStack, chdir, redirect_stderr, redirect_stdout, suppress
 from unittest.mock import patch
 
 import httpx2
 
 from lifecycle import servers
 from lifecycle.interruptions import Program
+from lifecycle.nodes import Nodes
 from lifecycle.site import Site
 from quorate_cli import program
 from quorate_client import Client
@@ -63,10 +64,14 @@ def quorate(folder, *words, shown=None):
 
 
 class Installation(ExitStack):
-    """An officer's `folder`, with the cluster in it. `public` has a voter's files of that."""
+    """An officer's `folder`, with the cluster in it. `public` has a voter's files of that.
 
-    def __init__(self, folder):
+    `nodes` is None, unless there are three.
+    """
+
+    def __init__(self, folder, size=1):
         super().__init__()
+        self._size, self.nodes = size, None
         self.folder = folder
         self.cluster = folder / "cluster"
         self.public = folder.with_suffix(".public")
@@ -74,14 +79,18 @@ class Installation(ExitStack):
     def start(self, *making):
         """Make the cluster with `init` or `restore`, and run it."""
         kinds = ("client", "officer", "peer", "metrics")
-        ports = [f"--{kind}-port={self._reserve_port()}" for kind in kinds]
-        quorate(self.folder.parent, *making, self.cluster, "--nodes=1", *ports)
+        ports = [f"--{kind}-port={self._reserve_ports()}" for kind in kinds]
+        quorate(self.folder.parent, *making, self.cluster, f"--nodes={self._size}", *ports)
         self.public.mkdir()
         shutil.copy(self.cluster / "ca.pem", self.public)
         profile = (self.cluster / "cluster.toml").read_text()
         (self.public / "cluster.toml").write_text(profile.partition("[officers")[0])
         loop = self._loop = self.enter_context(servers.event_loop())
-        self.enter_context(servers.node(loop, self.cluster / "nodes/n1/node.toml"))
+        if self._size == 1:
+            self.enter_context(servers.node(loop, self.cluster / "nodes/n1/node.toml"))
+        else:
+            self.nodes = Nodes(self.cluster)
+            self.push(self.nodes).__enter__()
         self.client = self.enter_context(Client(self.cluster))
         until(self.is_ready, "the node is ready")
         self.site = Site(self.enter_context(servers.site(loop, self.public)), WAIT_S)
@@ -111,15 +120,32 @@ class Installation(ExitStack):
             elif path.name not in {"cluster", "keys"}:
                 shutil.rmtree(path)
 
-    def _reserve_port(self):
-        """Return a port that the node can listen on, and that no other story is given meanwhile."""
+    def _reserve_ports(self):
+        """Return the first of a port for each node."""
+        while True:
+            first = self._reserve_port(0)
+            with suppress(OSError):
+                for port in range(first + 1, first + self._size):
+                    with socket.socket() as probe:  # it fails also if the port is only reserved
+                        probe.bind(("0.0.0.0", port))  # noqa: S104 - nothing listens
+                    self._reserve_port(port)
+                return first
+
+    def _reserve_port(self, port):
+        """Return a port that a node can listen on, and that no other story is given meanwhile."""
         reserved = self.enter_context(socket.socket())
         reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reserved.bind(("127.0.0.1", 0))
+        reserved.bind(("127.0.0.1", port))
         return reserved.getsockname()[1]
 
+    @property
+    def absent(self):
+        """The name of the node that is dead or frozen, or ""."""
+        return self.nodes.absent if self.nodes else ""
+
     def is_ready(self):
-        return all(node.ready for node in self.client.cluster_status().nodes)
+        nodes = [each for each in self.client.cluster_status().nodes if each.name != self.absent]
+        return all(each.ready and each.leader_name != self.absent for each in nodes)
 
     def run(self, *words, shown=None):
         return quorate(self.folder, *words, shown=shown)

@@ -229,7 +229,8 @@ class Invariants:
         if not (erased := self._erased()):
             return
         here = self._world.installation
-        self._search(_files_in(here.folder))
+        away = Path("cluster/nodes", here.absent or "none")  # it purges when it is back
+        self._search(each for each in _files_in(here.folder) if away not in each[0].parents)
         if self._is_new(erased):
             meetings = {each.meeting.name for each in self._world.club.elections if each.meeting}
             pages = ["/roll/former", "/log", *(f"/meeting/minutes?name={it}" for it in meetings)]

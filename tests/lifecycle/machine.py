@@ -18,10 +18,10 @@ from hypothesis.internal.conjecture.providers import AVAILABLE_PROVIDERS, Primit
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
 from lifecycle.steps import FREQUENCIES
-from lifecycle.story import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, Story
+from lifecycle.story import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, THREE_NODES, Step, Story
 
 DRAWS = 42
-"""About 30 of these find something to do."""
+"""About 30 of these find something to do. Three nodes are slower, and get the first half."""
 NAMES = st.sampled_from(
     [step.__name__ for step, often in FREQUENCIES.items() for _ in range(often)]
 )
@@ -37,13 +37,13 @@ class ViolationError(AssertionError):
 class Search:
     """The verdicts on one seed's story and its shorter versions. `failure` is the shortest."""
 
-    def __init__(self, mishap):
-        self.mishap, self.verdicts = mishap, {}
+    def __init__(self, mishap, nodes):
+        self.mishap, self.nodes, self.verdicts = mishap, nodes, {}
         self.story = self.failure = None
 
     def admits(self, steps, step):
         if self.failure is None:
-            return all(step.number != each.number for each in steps)  # names derive from it
+            return all(step.number != each.number % THREE_NODES for each in steps)  # as in names
         rest = iter(self.failure.steps)
         return all(each in rest for each in (*steps, step))
 
@@ -74,7 +74,8 @@ class Lifecycle(RuleBasedStateMachine):
 
     @initialize(number=NUMBERS)
     def found(self, number):
-        self.step("found", number and number + kind_of_story(SeededProvider.seed))
+        kind = kind_of_story(SeededProvider.seed) + THREE_NODES * (self._search.nodes == 3)
+        self.step("found", number and number + kind)
         self._goes_on = self._goes_on and bool(self._steps)
 
     @rule(name=NAMES, number=NUMBERS)
@@ -122,9 +123,9 @@ class SeededProvider(PrimitiveProvider):
 AVAILABLE_PROVIDERS["lifecycle"] = SeededProvider
 
 
-def explore(number, *, shrink=True, mishap=""):
+def explore(number, *, shrink=True, mishap="", nodes=1):
     """Play a seed's story, and return the `Search`. With `mishap`, every step has that."""
-    search = Search(mishap)
+    search = Search(mishap, nodes)
     SeededProvider.seed = number
     chosen = settings(
         backend="lifecycle",
@@ -133,7 +134,7 @@ def explore(number, *, shrink=True, mishap=""):
         max_examples=2,  # the first is the simplest
         phases=[Phase.generate, *[Phase.shrink] * shrink],
         report_multiple_bugs=False,
-        stateful_step_count=DRAWS,
+        stateful_step_count=DRAWS if nodes == 1 else DRAWS // 2,
         suppress_health_check=list(HealthCheck),
         verbosity=Verbosity.quiet,
     )

@@ -28,6 +28,7 @@ def main():
     )
     parser.add_argument("--mutation", choices=MUTATIONS, help="put a known fault back")
     parser.add_argument("--mishap", choices=MISHAPS, default="", help="for every step of a seed")
+    parser.add_argument("--nodes", type=int, choices=(1, 3), default=1, help="3: with outages")
     parser.add_argument("--trace", action="store_true", help="print every story and its kinds")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="processes")
     options = parser.parse_args()
@@ -61,13 +62,14 @@ def _search(options):
                 f"to replay: make lifecycle SEED={seed}"
                 + f" MUTATION={options.mutation}" * bool(options.mutation)
                 + f" MISHAP={options.mishap}" * bool(options.mishap)
+                + " NODES=3" * (options.nodes == 3)
             )
             break
         _print(*lines * options.trace, f"seed {seed}: {taken} steps")
         passed, steps = passed + 1, steps + taken
     if failure:
         _print("shrinking, for five minutes at most ...")
-        shortest = explore(seed, mishap=options.mishap).failure
+        shortest = explore(seed, mishap=options.mishap, nodes=options.nodes).failure
         _print(
             (shortest or failure).report(options.mutation),
             *["It did not fail again."] * (not shortest),
@@ -86,7 +88,9 @@ def _verdicts(seeds, options):
         cores.put(core)
     with ProcessPoolExecutor(options.jobs, context, _keep_to_one_core, [cores]) as pool:
         for seed in seeds:
-            running.append(pool.submit(_verdict, seed, options.mutation, options.mishap))
+            running.append(
+                pool.submit(_verdict, seed, options.mutation, options.mishap, options.nodes)
+            )
             if len(running) > options.jobs:
                 yield running.popleft().result()
             if time.monotonic() > deadline:
@@ -100,9 +104,9 @@ def _keep_to_one_core(cores):
     gc.freeze()
 
 
-def _verdict(seed, mutation, mishap):
+def _verdict(seed, mutation, mishap, nodes):
     with mutated(mutation):
-        story = explore(seed, shrink=False, mishap=mishap).story
+        story = explore(seed, shrink=False, mishap=mishap, nodes=nodes).story
     lines = [*story.lines, f"kinds: {' '.join(sorted(story.kinds))}"]
     return seed, (len(story.taken), lines, story.failure)
 

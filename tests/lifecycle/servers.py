@@ -4,7 +4,7 @@ import asyncio
 import signal
 import socket
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from queue import SimpleQueue
 from unittest.mock import patch
 
@@ -63,14 +63,13 @@ def _serving(loop, running, stoppers):
 
 
 @contextmanager
-def node(loop, settings):
-    stoppers, config = SimpleQueue(), load_config(settings, {"raft": _RAFT})
+def node(loop, settings, raft=_RAFT):
+    stoppers, config = SimpleQueue(), load_config(settings, {"raft": raft})
     # A node tunes its process before it starts, and the collector once it listens.
     own = {"prepare_process": lambda: None, "freeze_gc": lambda: stoppers.put(loop.terminate)}
-    with (
-        patch.multiple("quorate_node.process", **own),
-        _serving(loop, loop.submit(serve(config)), stoppers),
-    ):
+    with ExitStack() as stack:
+        with patch.multiple("quorate_node.process", **own):
+            stack.enter_context(_serving(loop, loop.submit(serve(config)), stoppers))
         yield
 
 

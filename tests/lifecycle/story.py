@@ -11,6 +11,7 @@ from lifecycle.choices import Choices, NothingToDoError
 from lifecycle.officers.command_line import CommandLine
 from lifecycle.officers.desk import Desk
 from lifecycle.officers.pair import Pair
+from lifecycle.outages import disturb
 from lifecycle.steps import STEPS
 from lifecycle.world import World
 
@@ -21,8 +22,10 @@ ELECTORATES = 100_000
 """From this one on, elections and meetings have their own electorates, as the desk preselects."""
 OFFLINE_VOTES = 200_000
 """From this one on, they also have paper ballots, shows of hands, roll calls and guests."""
+THREE_NODES = 1_000_000
+"""Added to any of these, the same story runs on three nodes, with outages between its steps."""
 EVENTS = {
-    "old-roll": r"^found:\d{1,5}\b",
+    "old-roll": r"^found:(\d{1,5}|10\d{5})\b",
     "shared-office": "the office is shared",
     "plain-count": r"(\w+): plain,(?s:.*) \1 should be .*': [1-9]",
     "secret-count": r"(\w+): secret,(?s:.*) \1 should be .*': [1-9]",
@@ -41,6 +44,14 @@ EVENTS = {
 }
 """What a step's name does not show, and the pattern that finds it in a story's lines."""
 KINDS = {*STEPS, *MISHAPS, *EVENTS} - {"none"}
+OUTAGES = {
+    "dead": r"n\d is dead",
+    "frozen": r"n\d is frozen",
+    "restarted": r"n\d is restarted",
+    "others-restarted": "the others are restarted",
+    "back": r"n\d is back",
+}
+"""The further kinds of a story on three nodes."""
 
 
 class Step(NamedTuple):
@@ -116,7 +127,7 @@ class Story:
     def kinds(self):
         """Those of `KINDS` that have happened. A step that was only refused does not count."""
         text = "\n".join(self.lines)
-        events = {name for name, pattern in EVENTS.items() if re.search(pattern, text)}
+        events = {name for name, pattern in (EVENTS | OUTAGES).items() if re.search(pattern, text)}
         return self._done | self.world.mishaps | events
 
     def close(self):
@@ -134,13 +145,14 @@ class Story:
 
     def take(self, step):
         self.offered += 1
-        world, choose = self.world, Choices(step.number)
+        has_three_nodes, number = divmod(step.number, THREE_NODES)
+        world, choose = self.world, Choices(number)
         self.taken.append(step)
         if self.offered == 1:
-            world.start(lambda line: self.lines.append(f"    {line}"))
+            world.start(lambda line: self.lines.append(f"    {line}"), 3 if has_three_nodes else 1)
             world.is_shared = choose.chance("shared store", 1 / 3)
-            world.club.has_electorates = step.number >= ELECTORATES
-            world.club.has_offline_votes = step.number >= OFFLINE_VOTES
+            world.club.has_electorates = number >= ELECTORATES
+            world.club.has_offline_votes = number >= OFFLINE_VOTES
         is_at_desk = choose.chance("at the desk")
         world.officer = Desk(world) if is_at_desk else CommandLine(world)
         mishap = step.mishap or _mishap(choose)
@@ -162,3 +174,5 @@ class Story:
             if world.is_shared and choose.chance("the machine is lost", 0.15):
                 world.hand_over()
             world.invariants.check()
+            if world.installation.nodes:
+                disturb(world, choose.about("outage"))

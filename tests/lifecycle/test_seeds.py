@@ -10,7 +10,7 @@ import pytest
 from lifecycle import test_restores, test_sign_in
 from lifecycle.machine import explore, kind_of_story
 from lifecycle.steps import SCRIPTED
-from lifecycle.story import ELECTORATES, KINDS, OFFLINE_VOTES, OLD_ROLL, parse_steps
+from lifecycle.story import ELECTORATES, KINDS, OFFLINE_VOTES, OLD_ROLL, OUTAGES, parse_steps
 
 GATE = {
     11: "missed-deadline",
@@ -23,6 +23,8 @@ GATE = {
 }
 """The gate's seeds, and the kinds that each must really take."""
 FURTHER = [each for each in range(1, 16) if each not in GATE]
+GATE_ON_THREE_NODES = {391: f"secret-count {' '.join(OUTAGES)}"}
+FURTHER_ON_THREE_NODES = [339, 456]
 
 
 @pytest.mark.long
@@ -31,11 +33,28 @@ FURTHER = [each for each in range(1, 16) if each not in GATE]
     "seed", [*GATE, *(pytest.param(each, marks=pytest.mark.extended) for each in FURTHER)]
 )
 def test_a_seed_keeps_every_promise(seed):
-    story = explore(seed, shrink=False).story
-    replay = f"to replay and shrink: make lifecycle SEED={seed}"
+    _play(seed, 1, GATE)
+
+
+@pytest.mark.long
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize(
+    "seed",
+    [
+        *GATE_ON_THREE_NODES,
+        *(pytest.param(each, marks=pytest.mark.extended) for each in FURTHER_ON_THREE_NODES),
+    ],
+)
+def test_a_majority_of_three_nodes_keeps_every_promise(seed):
+    _play(seed, 3, GATE_ON_THREE_NODES)
+
+
+def _play(seed, nodes, kinds):
+    story = explore(seed, shrink=False, nodes=nodes).story
+    replay = f"to replay and shrink: make lifecycle SEED={seed}" + " NODES=3" * (nodes == 3)
     if story.failure:
         pytest.fail(f"{story.failure.report()}\n{replay}", pytrace=False)
-    missing = set(GATE.get(seed, "").split()) - story.kinds
+    missing = set(kinds.get(seed, "").split()) - story.kinds
     assert not missing, "\n".join([*story.lines, f"seed {seed} no longer takes {missing}"])
 
 

@@ -122,7 +122,8 @@ class Voter:
         headers = self._world.authorization(election)
 
         def cast():
-            [answer] = json.loads(self._request("/sealed/cast", form, **headers)[1])["answers"]
-            return answer["outcome"] == CAST_SEALED_BALLOT_OUTCOME_ACCEPTED
+            answers = json.loads(self._request("/sealed/cast", form, **headers)[1])["answers"]
+            [outcome] = {each["outcome"] for each in answers}  # one for each node that was asked
+            return outcome == CAST_SEALED_BALLOT_OUTCOME_ACCEPTED
 
         return cast

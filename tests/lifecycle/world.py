@@ -48,8 +48,8 @@ class World(ExitStack):
         provider: the organisation's sign-in provider, once it has one.
     """
 
-    def start(self, say):
-        self.say = say
+    def start(self, say, nodes=1):
+        self.say, self._nodes = say, nodes
         cheap_hashing.set_cost()  # `make lifecycle` runs outside pytest
         self.drawer = Path(
             self.enter_context(tempfile.TemporaryDirectory(prefix="lifecycle-", dir="/dev/shm"))
@@ -95,7 +95,8 @@ class World(ExitStack):
         self.installation.start_desk()
 
     def new_installation(self):
-        return self.enter_context(Installation(self.drawer / f"office-{next(self.serial)}"))
+        folder = self.drawer / f"office-{next(self.serial)}"
+        return self.enter_context(Installation(folder, self._nodes))
 
     @property
     def now(self):
