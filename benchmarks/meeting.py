@@ -86,6 +86,12 @@ class Chair:
         if response.status != 303:
             raise QuorateError(f"{path}: status {response.status}")
 
+    async def load(self, path: str) -> None:
+        """Load a page of the desk."""
+        response = await self._desk.request(path, cookie=self._cookie)
+        if response.status != 200:
+            raise QuorateError(f"{path}: status {response.status}")
+
     async def project(self) -> None:
         """Reload the projector page, until cancelled."""
         while True:
@@ -100,6 +106,15 @@ class Chair:
             while not all(text in self.screen for text in texts):
                 self._reloaded.clear()
                 await self._reloaded.wait()
+
+
+async def log_in_chair(cluster: Path) -> Chair:
+    """Wait for a cluster's desk, and log in there."""
+    while not (cluster / DESK_LINK).exists():  # noqa: ASYNC110 - another process writes it
+        await asyncio.sleep(0.1)
+    chair = Chair((cluster / DESK_LINK).read_text())
+    await chair.log_in()
+    return chair
 
 
 class Benchmark(Demo):
@@ -123,7 +138,7 @@ class Benchmark(Demo):
             desk = Desk(self._folder, hall.folder, next(iter(hall.web_servers)))
             process = await start_process(desk.command, self._folder / LOGS / "desk.log")
             stack.push_async_callback(process.stop)
-            chair = await self._log_in_chair()
+            chair = await log_in_chair(self._folder)
             self.figures["nodes_idle_cpu_without_phones"] = await self._idle_cpu()
             before, began = self._counters(hall), time.monotonic()
             await hall.let_in(self._options.connections, within_s=CHECK_IN_TIMEOUT_S)
@@ -154,13 +169,6 @@ class Benchmark(Demo):
         self._caddy = await start_process(command, self._folder / LOGS / "caddy.log")
         stack.push_async_callback(self._caddy.stop, grace_s=0)
         await hall.use_site(lambda: [Http2Server(url, tls)])
-
-    async def _log_in_chair(self) -> Chair:
-        while not (self._folder / DESK_LINK).exists():  # noqa: ASYNC110 - another process writes it
-            await asyncio.sleep(0.1)
-        chair = Chair((self._folder / DESK_LINK).read_text())
-        await chair.log_in()
-        return chair
 
     async def _idle_cpu(self) -> float | None:
         """Return the share of one core that all nodes use while nothing happens."""
