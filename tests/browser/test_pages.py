@@ -55,6 +55,8 @@ def enter(page: Page) -> str:
     """Press Enter, wait for the next page, and return what is focused there."""
     with next_page(page):
         page.keyboard.press("Enter")
+    # A browser applies `autofocus` when it next draws the page, which may be after the load.
+    page.wait_for_function("() => new Promise((done) => requestAnimationFrame(() => done(true)))")
     words: str = page.evaluate("document.activeElement.textContent.trim()")
     return words
 
