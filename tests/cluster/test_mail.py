@@ -373,7 +373,8 @@ def test_a_notice_a_test_and_the_result_have_no_real_code(officer, server, clien
     assert "Who chairs?\nAnn is elected." in text_of(result)
     everything = "".join(text_of(mail) for mail in (notice, test, result)).replace("-", "")
     assert not [each for each in CodeList(Path("letters.csv")) if each.code in everything]
-    officer.type("mail", "forget", "chair", "--yes")
+    assert "has no mail of chiar" in officer.type("mail", "forget", "chiar", "--yes")
+    assert "erased" in officer.type("mail", "forget", "chair", "--yes")
     token = result["Message-ID"].split(".")[1][:32].encode()
     assert not [file for file in Path().glob(f"{STORE_FILE}*") if token in file.read_bytes()]
     assert Mailer(Path()).batches() == []

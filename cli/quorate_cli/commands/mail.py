@@ -329,9 +329,10 @@ def forget(
     Example: quorate mail forget board
     """
     confirm(f"Erase the record of who has had mail about {election}?", yes=yes)
-    MailOptions(codes).mailer(may_ask=False).forget(election)
-    document = {"election": election}
-    console.print_result(document, f"erased: the mail of {election}", as_json=settings.json)
+    had_mail = MailOptions(codes).mailer(may_ask=False).forget(election)
+    nothing = f"unchanged: this folder's queue has no mail of {election}; check the name"
+    line = f"erased: the mail of {election}" if had_mail else nothing
+    console.print_result({"election": election, "erased": had_mail}, line, as_json=settings.json)
 
 
 def _send(  # noqa: PLR0913 - the options

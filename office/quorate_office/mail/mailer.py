@@ -550,11 +550,12 @@ class Mailer:
         """Return the outbox that keeps a practice election's mail."""
         return Outbox(self._queue_folder, election)
 
-    def forget(self, election: str) -> None:
-        """Erase an election's mail: states, addresses, words, schedule and outbox."""
+    def forget(self, election: str) -> bool:
+        """Erase an election's mail and outbox. Return whether the queue had anything about it."""
         with MailQueue.open(self._folder, create=(self._folder / STORE_FILE).exists()) as queue:
-            queue.forget(election)
+            had_mail = queue.forget(election)
         self.outbox(election).clear()
+        return had_mail
 
     def _code_list(self) -> CodeList:
         if not (codes := open_codes(self.codes)).exists:

@@ -447,16 +447,19 @@ class MailQueue:
             for due in times:
                 database.execute("REPLACE INTO mail_reminders VALUES (?, ?)", (election, due))
 
-    def forget(self, election: str) -> None:
-        """Erase all that the queue has about an election, including the addresses."""
+    def forget(self, election: str) -> bool:
+        """Erase all about an election, including the addresses. Return whether there was any."""
+        erased = 0
         with self.store.transaction() as database:
             runs = "SELECT id FROM mail_runs WHERE election = ?"
             database.execute(f"DELETE FROM mail_resends WHERE run IN ({runs})", (election,))
             for table in ("batches", "words", "reminders", "runs", "problems", "marks"):
-                database.execute(f"DELETE FROM mail_{table} WHERE election = ?", (election,))
+                sql = f"DELETE FROM mail_{table} WHERE election = ?"
+                erased += database.execute(sql, (election,)).rowcount
         self.store.scrub()
         with open_queue((self.store.folder / RELEASED_QUEUE).parent) as released:
             released.forget(election)
+        return erased > 0
 
     def deliveries_to(self, voter: str) -> list[Delivery]:
         """Return a voter's deliveries in all batches."""
