@@ -120,7 +120,8 @@ def test_only_what_has_happened_counts_as_a_kind():
     steps = "found:200010:none vote:1:none announce:36:none erase:1:none back_up:1:killed"
     story = play(parse_steps(steps))
     assert not story.failure, story.failure.report()
-    assert story.kinds - {"shared-office"} == {"found", "announce", "back_up"}, story.lines
+    happened = {"found", "own-words", "announce", "back_up"}
+    assert story.kinds - {"shared-office"} == happened, story.lines
 
 
 def test_the_model_imports_only_the_standard_library():
