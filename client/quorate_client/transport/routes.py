@@ -6,8 +6,8 @@ Rule 1. A member that the profile names is also tried at the profile's address. 
         behind published ports, where advertised addresses do not work. Former members are dropped.
 Rule 2. Only a newer list counts, because a node may lag.
 Rule 3. An address is only a hint. The node there must still prove its identity by certificate.
-Rule 4. A new officers' route begins with the node that another route prefers. An upload is not
-        hedged, so it would wait for a frozen node that the client has already given up on.
+Rule 4. A new route begins with the node that another route prefers. Streams are not hedged, so
+        they would wait for a frozen node that the client has already given up on.
 """
 
 import random
@@ -106,8 +106,14 @@ class Routes:
         if self._clients is None:
             tls = None if self._profile.lab else load_tls(self._profile, None)
             endpoints = {node.name: node.client for node in self._profile.nodes}
-            self._clients = _route(endpoints, tls, self._profile)
+            self._clients = self._new_route(endpoints, tls)
         return self._clients
+
+    def _new_route(self, endpoint_of: Mapping[str, str], tls: Tls | None) -> Route:
+        route = _route(endpoint_of, tls, self._profile)
+        for other in filter(None, (*self._officers.values(), self._clients)):
+            route.discovery.follow(other.discovery)
+        return route
 
     def logins(self) -> Mapping[bytes | None, Route]:
         """Return the login routes by CA key hash, which is None in lab mode.
@@ -136,10 +142,7 @@ class Routes:
                     if not endpoints:
                         raise LocalError("the profile names no officers' endpoints")
                     tls = load_tls(self._profile, officer)
-                    route = _route(endpoints, tls, self._profile)
-                    for other in filter(None, (*self._officers.values(), self._clients)):
-                        route.discovery.follow(other.discovery)
-                    self._officers[role] = route
+                    self._officers[role] = self._new_route(endpoints, tls)
                 return self._officers[role]
         raise LocalError(
             f"this needs the {roles[0]}'s certificate; use a --cluster folder that has it"
