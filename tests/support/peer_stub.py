@@ -12,3 +12,6 @@ class AskingLine:
 
     def notify(self, peer: str, content: bytes) -> None:
         raise AssertionError(f"{peer} is told {content!r} unasked")
+
+    def silent_s(self, _peer: str) -> float:
+        return 0.0

@@ -83,7 +83,7 @@ class BlobSync:
             if digest in self._deleted:
                 return None
             known = await asyncio.to_thread(self._store.find, digest)
-            for name in () if known else sorted(self._others(), key=self._silent.__contains__):
+            for name in () if known else sorted(self._others(), key=self._silence):
                 with suppress(StoreError):
                     known = known or await self._fetch_from(name, digest)
         return known
@@ -129,6 +129,10 @@ class BlobSync:
 
     def _others(self) -> list[str]:
         return [name for name in self._config().names if name != self._name]
+
+    def _silence(self, name: str) -> tuple[float, bool]:
+        """Return a sort key. The status polls notice a frozen member before any blob is needed."""
+        return self._rpc.silent_s(name), name in self._silent
 
     def _is_majority(self, others: Iterable[str]) -> bool:
         """Return whether this node and these others are a majority of the voting members."""

@@ -121,3 +121,18 @@ def test_data_with_the_wrong_hash_is_rejected(among_three: Callable[[Talk], None
         assert first.store.read(file.sha256) == LONG
 
     among_three(talk)
+
+
+def test_a_member_that_is_silent_in_the_polls_is_asked_last(among_three, monkeypatch) -> None:
+    async def talk(first: Member, _: Member, __: Member) -> None:
+        asked = list[str]()
+
+        async def ask(peer: str, *_: object) -> None:
+            asked.append(peer)
+
+        monkeypatch.setattr(first.line, "ask", ask)
+        monkeypatch.setattr(first.line, "silent_s", lambda peer: 60.0 * (peer == "n2"))
+        assert await first.sharing.fetch(bytes(32)) is None
+        assert asked == ["n3", "n2"]
+
+    among_three(talk)
