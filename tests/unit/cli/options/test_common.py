@@ -26,7 +26,7 @@ def test_the_limits_are_the_clusters_own() -> None:
         (("chaos",), "the command is missing"),
         (("secret",), "the command is missing"),
         (("vot",), "there is no command 'vot' (perhaps 'vote', 'voter')"),
-        (("status", "--wiat"), "there is no option --wiat (perhaps --ca, --wait)"),
+        (("status", "--wiat"), "there is no option --wiat (perhaps --ca, --wait, --watch)"),
         (("status", "now"), "too many arguments: now"),
         (("status", "--timeout"), "--timeout needs a value"),
         (("status", "--timeout", "abc"), "--timeout must be a number"),
