@@ -360,6 +360,20 @@ def test_nobody_logs_in_to_an_electorate_before_its_announcement(club):
     assert club.client.drop_electorate(waiting.id)
 
 
+def test_a_mistyped_name_gets_only_suggestions_that_the_caller_may_see(club, capsys, tmp_path):
+    def complaint(name, *flags):
+        assert main(["election", "show", name, *flags]) == 3
+        return capsys.readouterr().err
+
+    endpoint, ca = Profile.load(club.cluster.folder).nodes[0].client, club.cluster.folder / "ca.pem"
+    stranger, hint = ("--endpoints", endpoint, "--ca", str(ca)), f"perhaps {PLAIN!r}"
+    (code := tmp_path / "code").write_text(club.plain.code("cyd"))
+    assert "perhaps 'zz-lunch'" in complaint("zz-lunhc", *stranger)
+    assert "perhaps" not in complaint(f"{PLAIN}x", *stranger)
+    assert hint in complaint(f"{PLAIN}x", *stranger, "--read-with", str(code))
+    assert hint in complaint(f"{PLAIN}x", "--cluster", str(club.cluster.folder))
+
+
 def test_a_later_record_of_the_old_kind_has_nothing_of_them(club):
     client, sealed = club.client, club.sealed
     misdirected = cast_sealed(club, sealed.key("bob"))
@@ -387,17 +401,3 @@ def test_a_later_record_of_the_old_kind_has_nothing_of_them(club):
     with club.cluster.channel("n1") as channel:
         assert WORD.encode() in walk(channel, PLAIN)["/quorate.v1.ElectionService/GetElection"]
         assert WORD.encode() in b"".join(walk(channel, club.files[0]).values())
-
-
-def test_a_mistyped_name_gets_only_suggestions_that_the_caller_may_see(club, capsys, tmp_path):
-    def complaint(name, *flags):
-        assert main(["election", "show", name, *flags]) == 3
-        return capsys.readouterr().err
-
-    endpoint, ca = Profile.load(club.cluster.folder).nodes[0].client, club.cluster.folder / "ca.pem"
-    stranger, hint = ("--endpoints", endpoint, "--ca", str(ca)), f"perhaps {PLAIN!r}"
-    (code := tmp_path / "code").write_text(club.plain.code("cyd"))
-    assert "perhaps 'zz-lunch'" in complaint("zz-lunhc", *stranger)
-    assert "perhaps" not in complaint(f"{PLAIN}x", *stranger)
-    assert hint in complaint(f"{PLAIN}x", *stranger, "--read-with", str(code))
-    assert hint in complaint(f"{PLAIN}x", "--cluster", str(club.cluster.folder))

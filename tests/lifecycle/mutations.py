@@ -132,9 +132,7 @@ MUTATIONS = {
         )
     ],
     "second-cross-is-dropped": [
-        _edit(
-            "quorate_office.paper", "left = headings[place - 1] if place else None", "return None"
-        )
+        _edit("quorate_office.paper", '_Heading(left.question, "names", left.position + 1)', "None")
     ],
     "percent-has-its-own-scale": [
         _edit("quorate_office.roll", "it.exact * (whole or own)", "it.exact * own")

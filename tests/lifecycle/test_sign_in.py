@@ -10,7 +10,7 @@ pytestmark = pytest.mark.long
 
 STEPS = (
     "found:200010:none offer_sign_in:1:none announce:36:none mark:1:none edit_member:5:none "
-    "count:21:none erase:1:none"
+    "count:24:none erase:1:none"
 )
 EVENTS = ("link, shared", "with a new code", "on-paper", "papers in", "erase:")
 
