@@ -25,7 +25,6 @@ from screenshots.pictures import save, save_screen
 from support.cluster import LocalCluster, free_ports
 from support.electorates import codes_of
 from support.pages.hosted_desk import enrol
-from support.pages.officer import QUORATE
 from support.pages.trustee import BrowserTrustee
 from support.pages.window import Window
 
@@ -277,7 +276,8 @@ def hosted(club: Club) -> None:
     url = f"http://localhost:{port}"
     options = ("--public-url", url, "--listen", f"127.0.0.1:{port}", "--site", PUBLIC_SITE)
     portal = ("--portal-url=https://members.example.org", f"--portal-listen=127.0.0.1:{port + 1}")
-    with serving(url, "-c", QUORATE, "desk", *options, *portal):
+    program = "from quorate_cli.main import main; main()"
+    with serving(url, "-c", program, "desk", *options, *portal):
         link = quorate("desk", "invite", "Grace Holt").strip()
         page = club.visit("about:blank", DESK)
         enrol(page, link)
