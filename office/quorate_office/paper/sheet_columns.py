@@ -135,7 +135,7 @@ class Headings:
             role = _role(title)
             if not title:
                 cells = filled[place]
-                headings[place] = self._read_untitled(place, cells, headings, len(rows))
+                headings[place] = self._read_untitled(place, cells, headings)
                 columns.unread += [place] * (bool(cells) and not headings[place])
             elif headings[place]:
                 continue
@@ -204,7 +204,7 @@ class Headings:
             )
 
     def _read_untitled(
-        self, place: int, cells: set[str], headings: Sequence[_Heading | None], rows: int
+        self, place: int, cells: set[str], headings: Sequence[_Heading | None]
     ) -> _Heading | None:
         """Return the question whose names go on in a column without a heading, if any."""
         left = headings[place - 1] if place else None
@@ -213,7 +213,7 @@ class Headings:
             if any(_is_meant_as_choice(question, cell) for cell in cells):
                 return _Heading(left.question, "names", left.position + 1)
         are_numbers = all(cell.removesuffix(".").isdigit() for cell in cells)
-        numbers_the_rows = not place and len(cells) == rows and are_numbers
+        numbers_the_rows = not place and are_numbers
         if not numbers_the_rows and any(self._answers_among(cells)):
             raise LocalError(
                 f"column {place + 1} has answers, but no heading: a row has more cells than the "

@@ -42,6 +42,7 @@ def read(question, content, marks=None, **options):
         (BOARD, "board\nAnn,Cy\n", [[0, 2]]),
         (BOARD, "Ballot no.,Ann,Ben,Cy\n1,Y,N,Y\n2,,TRUE,\n", [[0, 2], [1]]),
         (BOARD, ",Ann,Ben,Cy\n0,x,,\n1,,x,\n", [[0], [1]]),
+        (BOARD, ",board\n1,Ann\n,Ben\n3,Cy\n3,Ann\n", [[0], [1], [2], [0]]),
         (BOARD, "Who is board? [Ann],Who is board? [Ben],Who is board? [Cy]\nx,,\n", [[0]]),
         (BOARD, "board,,\nAnn,Ben,Cy\nx,,x\n", [[0, 2]]),
         (BOARD, "board\nAnn;Ben\nspoilt\nCy\n", [[0, 1], 0, [2]]),
