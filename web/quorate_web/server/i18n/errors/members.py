@@ -147,7 +147,7 @@ TEXTS = {
         "and change that."
     ),
     "account-guessed": lazy(
-        "Whoever signs in with an account under %(column)s gets that member's ballot. If these "
+        "Signing in with an account under %(column)s opens that member's ballot. If these "
         "are not their accounts, go back and change that."
     ),
     "email-column-unclear": lazy(
