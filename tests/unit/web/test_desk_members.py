@@ -148,7 +148,7 @@ def test_the_desk_warns_of_its_guesses_and_offers_no_supervisor(desk):
     assert filled["column-email"] == [""]
     plan = text(desk.post("/roll/look", data=filled))
     assert "The column Parts decides how much each ballot counts" in plan
-    assert "an account under Username gets that member's ballot" in plan
+    assert "an account under Username opens that member's ballot" in plan
 
 
 def preview(desk, lines):
