@@ -37,6 +37,8 @@ BACKUP_KEY = "backup.key"
 """The private key that opens scheduled backups."""
 BACKUP_RECIPIENT = "backup.pub"
 """Its public key. Each node's folder has a copy."""
+RECOVERY_FILE = "quorate-recovery.txt"
+"""The encrypted keys of a server. Root puts it into the desk's cluster folder, for download."""
 
 # In a node's folder.
 SETTINGS = "node.toml"
