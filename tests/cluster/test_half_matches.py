@@ -47,4 +47,8 @@ def test_a_new_surname_is_refused_while_she_could_vote(client, tmp_path, group):
     for each in (too_early, preview("Zeller")):
         with pytest.raises(LocalError, match="--new-people"):
             apply_import(client, codes, each)
+    names = f"Name\nNancy Alder\nBen {group}\nCy {group}"
+    file = MemberList(names.encode(), Path("names.csv"))
+    with pytest.raises(LocalError, match="--new-people"):
+        apply_import(client, codes, preview_import(client, codes, file, ImportChoices(group=group)))
     assert len(list(codes)) == 3

@@ -85,6 +85,11 @@ CHANGES = {
     "another number": lambda one, rest, new: [one._replace(number=new.number), *rest],
     "a spelling": lambda one, rest, _: [one._replace(last=one.last + one.last[-1]), *rest],
     "a surname": lambda one, rest, new: [one._replace(last=new.last), *rest],
+    "a first name": lambda one, rest, new: [one._replace(first=new.first), *rest],
+    "a surname and address": lambda one, rest, new: [
+        one._replace(last=new.last, email=new.email),
+        *rest,
+    ],
     "a reused number": lambda one, rest, new: [new._replace(number=one.number), *rest],
     "a spouse": lambda one, rest, new: [one, *rest, new._replace(last=one.last, email=one.email)],
 }

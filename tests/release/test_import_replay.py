@@ -76,10 +76,18 @@ def _half_matches(case):
     }.get(case.change, False)
 
 
-_RENAMES = ("a spelling", "a surname", "a reused number")
+def _replaces_a_name(case):
+    return case.is_voting and {
+        "a first name": not _has(case, "number", "email"),
+        "a surname and address": True,
+    }.get(case.change, False)
+
+
+_RENAMES = ("a spelling", "a surname", "a first name", "a surname and address", "a reused number")
 CORRECTIONS = (
     Correction("may be other people's", RELEASES, lambda case: case.layout == "supervisors"),
     Correction("[half matches]", RELEASES, _half_matches),
+    Correction("`Bob Smith` in a whole list that lacks `Rob Smith`", RELEASES, _replaces_a_name),
     Correction(
         "A guessed column of accounts renames nobody",
         [V0_4],
@@ -131,6 +139,7 @@ IN_GATE = {
     *(Case(layout, "other votes", is_voting=False) for layout in LAYOUTS.keys() - _IDENTIFYING),
     *(Case("numbers", change, is_voting=True) for change in (*_RENAMES, "a leaver and a newcomer")),
     *(Case(layout, "a spelling", is_voting=False) for layout in ("everything", "user names")),
+    Case("names", "a first name", is_voting=True),
 }
 
 

@@ -11,7 +11,8 @@ Rule 3. A line that agrees with somebody only in part is a doubt, which the offi
         Unanswered, the name decides, with a warning. Between namesakes it is an error.
 Rule 4. A removed voter who returns gets their former login id, and so no second ballot.
 Rule 5. While either of the two could vote, a doubt needs the officer's answer. So does a new line
-        that resembles a missing person, or shares a listed one's name, number or account.
+        that resembles a missing person, or shares a listed one's name, number or account. In a
+        whole list, one part of the missing person's name is enough.
 """
 
 from collections import Counter, defaultdict
@@ -34,6 +35,7 @@ from quorate_office.roll.similarity import (
     are_similar,
     first_name,
     may_be_relatives,
+    name_parts,
 )
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy, visual_form
 from quorate_proto.signing.folding import fold
@@ -205,8 +207,10 @@ def find_maybe_known(
             yield entry
 
 
-def _respelled(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[HalfMatch]:
-    """Yield the lines whose name is another spelling of a person's, and not a relative's."""
+def _respelled(
+    entries: Sequence[Entry], people: Sequence[Person], *, any_address: bool = False
+) -> Iterator[HalfMatch]:
+    """Yield the lines whose name is another spelling of a person's, or perhaps a relative's."""
     is_small = len(entries) * len(people) <= MAX_COMPARISONS
     forms_of = _forms if is_small else typo_variants
     named = defaultdict[str, list[Person]](list)
@@ -218,31 +222,37 @@ def _respelled(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[H
         if is_small:
             forms = {c for f in forms for c in get_close_matches(f, named, cutoff=MIN_RESEMBLANCE)}
         for each in (each for form in sorted(forms) for each in named.get(form, ())):
-            is_relative = may_be_relatives(entry.display_name, each.display_name)
-            if not is_relative and not _are_distinct(entry, each):
+            if not _are_distinct(entry, each, any_address=any_address):
                 yield HalfMatch(entry, each)
 
 
-def _resurnamed(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[HalfMatch]:
-    """Yield the lines that have a person's first name, as after a marriage."""
-    named = defaultdict[str, list[Person]](list)
+def _renamed(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[HalfMatch]:
+    """Yield the lines that keep a part of a person's name, as with a nickname or after a marriage.
+
+    An address often changes with the name, so only member numbers tell the two apart.
+    """
+    yield from _respelled(entries, people, any_address=True)
+    named = defaultdict[str, dict[tuple[str, bool], Person]](dict)
     for person in people if entries else ():
-        named[first_name(person.display_name)].append(person)
-    named.pop("", None)
-    for entry in entries:
-        namesakes = named.get(first_name(entry.display_name), ())
-        found = (HalfMatch(entry, each) for each in namesakes if not _are_distinct(entry, each))
-        yield from islice(found, MAX_CANDIDATES)
+        for part in name_parts(person.display_name):  # one of each kind is enough to ask about
+            named[part].setdefault((person.group, bool(person.member_number)), person)
+    for entry in entries if people else ():
+        for part in reversed(name_parts(entry.display_name)):
+            for each in named.get(part, {}).values():
+                if not _are_distinct(entry, each, any_address=True):
+                    yield HalfMatch(entry, each)
 
 
 def _may_share_first_name(match: HalfMatch) -> bool:
+    if may_be_relatives(match.entry.display_name, match.person.display_name):
+        return False
     mine, theirs = first_name(match.entry.display_name), first_name(match.person.display_name)
     return mine == theirs or len(mine) >= MIN_FIRST_NAME_LENGTH
 
 
-def _are_distinct(entry: Entry, person: Person) -> bool:
+def _are_distinct(entry: Entry, person: Person, *, any_address: bool) -> bool:
     """Return whether both have member numbers, or have different addresses."""
-    has_moved = entry.email and leaves_address(person.email, entry.email)
+    has_moved = not any_address and entry.email and leaves_address(person.email, entry.email)
     return bool(has_moved or (entry.member_number and person.member_number))
 
 
@@ -561,15 +571,27 @@ class Matcher:
         removed = [it for it in missing if not it.voter and it.group != sample_members.GROUP]
         replacing = [entry for entry in new.values() if entry.line in unsure]
         if any(each.voter for each in self.found.values()):
-            found += (*_respelled(replacing, absent), *_resurnamed(replacing, absent))
+            found += _respelled(replacing, absent)
         else:  # only new names: a list of latecomers
             found += filter(_may_share_first_name, _respelled(replacing, absent))
+        found += _renamed([*new.values()], self._expected(absent, new.values()))
         found += _respelled([*new.values()], removed)
         by_line = dict[int, HalfMatch]()
         for each in found:
             if not voting.isdisjoint((each.entry.group, each.person.group)):
                 by_line.setdefault(each.entry.line, each)
         return [by_line[line] for line in sorted(by_line)]
+
+    def _expected(self, absent: list[Person], new: Iterable[Entry]) -> list[Person]:
+        """Return the absent voters of whose roll or group this is a whole list.
+
+        A group's lines count, and not its matches: a list may write every name in a new way.
+        """
+        sizes = Counter(each.group for each in self._people if each.voter)
+        lines = Counter(each.group for each in self.found.values())
+        lines.update(entry.group for entry in new)
+        is_whole = len(absent) <= sizes.total() / 2
+        return [each for each in absent if is_whole or lines[each.group] > sizes[each.group] / 2]
 
     def _beside_listed(self, new: AbstractSet[int]) -> Iterator[tuple[int, Person]]:
         """Yield the new lines that may repeat a person who has a line already."""

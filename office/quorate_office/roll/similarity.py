@@ -11,6 +11,7 @@ MIN_RESEMBLANCE = 0.75
 NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
 _MIN_SHORT_FORM = 3  # Rob for Robert
 _GENERATIONS = frozenset({"jr", "jnr", "jun", "junior", "sr", "snr", "sen", "senior", "ii", "iii"})
+_NOT_A_NAME = re.compile(r"[a-z&]|mrs?|ms|dr|prof|herr|frau|v[ao]n|de[nr]?|and|und|the|ltd|gmbh")
 
 
 def are_similar(one: str, other: str) -> bool:
@@ -52,6 +53,16 @@ def first_name(name: str) -> str:
     """Return the first of several words, as it is compared. A name with digits has none."""
     words = _words(name)
     return words[0] if words[1:] and not any(map(str.isdecimal, "".join(words))) else ""
+
+
+def name_parts(name: str) -> list[str]:
+    """Return the words by which a changed name is recognised: no initials, titles or particles.
+
+    Each has the name's digits with it, so that `Flat 3` and `Flat 4` share no part.
+    """
+    words = _words(name)
+    digits = "".join(filter(str.isdecimal, "".join(words)))
+    return [word + digits for word in words if not _NOT_A_NAME.fullmatch(word)]
 
 
 def _words(name: str) -> list[str]:

@@ -132,6 +132,8 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     monkeypatch.setattr(
         "support.fake_admin_cluster._Threaded.list_elections", lambda *_, **__: [lunch]
     )
+    reworded = look(b"Name\nMrs Lee\nMr Ray\n")
+    assert desk.post("/roll/begin", data=form(reworded, "/roll/begin")).status_code == 422
     plan = look(b"Name\nAnne Lee\nBob Ray\n")
     assert "New:</strong> Anne Lee<br><strong>Missing:</strong> Ann Lee" in text(plan)
     filled = form(plan, "/roll/begin")

@@ -359,7 +359,12 @@ def test_a_script_can_add_a_relative_during_an_election(terminal, others, relati
     lunch = ("lunch", "--group", "board", "--choice", "soup", "--for", "1h")
     terminal.ask("election", "create", *lunch, *AS_ALICE)
     put(f"{others}{relative},board,1\n")
-    assert "second ballot" in imported(terminal)
+    is_whole = others == MEMBERS  # and lacks Paul, so this may be his new name
+    before = Path("letters.csv").read_bytes(), voters(terminal)
+    for options in ((), ("--yes",), ("--yes", "--remove-absent")) if is_whole else ():
+        assert "may be the voter 'Paul Meier'" in imported(terminal, *options, exit_code=6)
+    assert (Path("letters.csv").read_bytes(), voters(terminal)) == before
+    assert "second ballot" in imported(terminal, *["--new-people"] * is_whole)
     assert relative in voters(terminal)
 
 

@@ -173,6 +173,56 @@ def test_so_does_a_corrected_spelling_that_is_imported_alone(before, after):
     assert [each.person.login_id for each in plan.half_matches] == [before]
 
 
+@pytest.mark.parametrize(
+    ("former", "line"),
+    [(",{},", ",{},"), ("1,{},", ",{},"), (",{},", "1,{},"), (",{},a@x.org", ",{},b@x.org")],
+)
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("Rob Smith", "Bob Smith"),
+        ("Rob Smith", "Bob Smyth"),
+        ("Rob Smith", "R. Smith"),
+        ("Rob Smith", "Rob Smith Jr"),
+        ("Margaret Ng", "Peggy Ng"),
+        ("Margaret Ng", "NG Peggy"),
+        ("Ann Alder", "Ann Zeller"),
+        ("Ann Alder", "Zeller Ann"),
+        ("Alder Ann", "Zimmermann Ann"),
+        ("Ann", "Ann Alder"),
+        ("Flat 3 Rob Smith", "Flat 3 Bob Smith"),
+    ],
+)
+def test_so_does_a_part_of_a_name_that_a_whole_list_lacks(former, line, before, after):
+    lists = former.format(before), line.format(after)
+    assert half_matches(*lists) == [(after, before)]
+    assert half_matches(*lists, voting=["staff"]) == []
+
+
+def test_so_does_a_list_that_writes_every_name_differently():
+    before = imported(",Ann Alder,;,Ben Birch,;,Cyril Cedar,")
+    plan = plan_of(",Mrs Alder,;,Mr Birch,;,Dr Cedar,", before, voting={"members"})
+    assert [each.person.login_id for each in plan.half_matches] == [it.name for it in before]
+
+
+def test_so_does_a_nickname_after_the_member_was_removed():
+    assert half_matches(",Rob Smith,", ",Bob Smith,", removed=["Rob Smith"])
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        (",Rob Smith,", ",Zoe Young,"),
+        (",Rob Smith,", ",Rob Smith,;,Bob Smith,"),
+        ("1,Rob Smith,", "2,Bob Smith,"),
+        (",Dr Ann J. van Alder,", ",Dr Tom J. van Young,"),
+        (",Member 12,", ",Member 13,"),
+    ],
+)
+def test_other_newcomers_in_a_whole_list_need_no_answer(before, after):
+    assert half_matches(before, after) == []
+
+
 def test_so_does_an_account():
     accounts = {2: "aa1", "Ann Alder": "aa1"}
     assert half_matches(",Ann Alder,", ",Zoe Young,", accounts=accounts)
