@@ -3,10 +3,8 @@
 # ruff: noqa: PLC0415 - the store and pydantic are slow to import, and `quorate desk` needs neither
 
 import functools
-import os
-import sys
-from collections.abc import Callable, Generator
-from contextlib import contextmanager
+from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Literal
 
@@ -20,6 +18,7 @@ from quorate_cli.options.common import (
     non_empty,
     with_settings,
 )
+from quorate_cli.options.on_server import as_owner_of, uses_server
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
@@ -27,6 +26,8 @@ from quorate_client import LocalError
 from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_common.process import replace_process
 from quorate_office.accounts.address import host_of, invitation_link, parse_public_url
+from quorate_office.cluster_choice import KEY_FILE
+from quorate_operations import packaged
 from quorate_operations.processes.process_table import desk_command, hosted_desk_command
 
 if TYPE_CHECKING:
@@ -56,6 +57,13 @@ _STATES = {
 
 FolderOption = Annotated[
     Path | None, file_option("--folder", "The desk's folder. Default: the current one.", "DIR")
+]
+
+ServersFolderOption = Annotated[
+    Path | None,
+    file_option(
+        "--folder", "The desk's folder. Default: the current one, or with sudo the server's.", "DIR"
+    ),
 ]
 
 RoleName = Literal["administrator", "officer", "door"]
@@ -192,7 +200,7 @@ def invite(  # noqa: PLR0913 - one argument per option
         typer.Argument(metavar="NAME", help="The officer's name. Without it, the link asks."),
     ] = None,
     *,
-    folder: FolderOption = None,
+    folder: ServersFolderOption = None,
     first: Annotated[
         bool,
         typer.Option(
@@ -219,12 +227,13 @@ def invite(  # noqa: PLR0913 - one argument per option
     Run it on the desk's machine. If NAME is an officer already, their passkeys and sessions stop
     working: that is the way back in after a lost passkey.
 
-    Example: quorate desk invite "Ada Lovelace" --folder /var/lib/quorate-desk/files
+    Example: quorate desk invite "Ada Lovelace"
     """
     from quorate_office import sharing
     from quorate_office.accounts.store import AccountStore
 
-    folder, rights = folder or Path.cwd(), _rights(role, codes=show_codes, members=add_members)
+    rights = _rights(role, codes=show_codes, members=add_members)
+    folder = folder or (_default_folder(settings) if public_url is None else Path.cwd())
     store, given = AccountStore(folder), public_url is not None and parse_public_url(public_url)
 
     def issue() -> "tuple[list[Officer], Officer | None, tuple[Invitation, str] | None]":
@@ -239,7 +248,7 @@ def invite(  # noqa: PLR0913 - one argument per option
             issued[0].is_first = name is None and not enrolled and rights.is_administrator
             return enrolled, known, issued
 
-    with _as_owner_of(folder):  # even reading a shared folder writes to it
+    with as_owner_of(folder, settings):  # even reading a shared folder writes to it
         if not (url := given or store.current().public_url):
             raise LocalError(
                 f"{folder}: no hosted desk has run in this folder; give its folder with --folder,"
@@ -277,21 +286,22 @@ def change_role(  # noqa: PLR0913 - one argument per option
     *,
     show_codes: ShowCodesOption = False,
     add_members: AddMembersOption = False,
-    folder: FolderOption = None,
+    folder: ServersFolderOption = None,
 ) -> None:
     """Change an officer's role at a hosted desk.
 
     Run it on the desk's machine. It holds at once, at every desk that shares the folder. The last
     administrator keeps that role.
 
-    Example: quorate desk role "Ben Okri" door --show-codes --folder /var/lib/quorate-desk/files
+    Example: quorate desk role "Ben Okri" door --show-codes
     """
     from dataclasses import asdict
 
     from quorate_office import sharing
     from quorate_office.accounts.store import AccountStore
 
-    folder, rights = folder or Path.cwd(), _rights(role, codes=show_codes, members=add_members)
+    rights = _rights(role, codes=show_codes, members=add_members)
+    folder = folder or _default_folder(settings)
     store = AccountStore(folder)
 
     def change() -> str:
@@ -303,7 +313,7 @@ def change_role(  # noqa: PLR0913 - one argument per option
             return officer.name
 
     _check_exists(folder)
-    with _as_owner_of(folder):
+    with as_owner_of(folder, settings):
         if not store.current().officers:
             raise LocalError(
                 f"{folder}: has no officers; give a hosted desk's folder with --folder"
@@ -368,7 +378,7 @@ def share(
             f"Replace the cluster's office by the data in {folder}, and cut off every other desk?",
             yes=yes,
         )
-    with _as_owner_of(folder):
+    with as_owner_of(folder, settings):
         found = sharing.share(folder, cluster, replace=replace)
     write_file(output, sharing.handover(folder), replace=is_written)
     join_command = console.command_line("quorate", "desk", "join", output.name)
@@ -415,7 +425,7 @@ def join(
         after = []
     if file.resolve() == (folder / sharing.KEY_FILE).resolve():
         after = []
-    with _as_owner_of(folder):
+    with as_owner_of(folder, settings):
         found = sharing.join(folder, cluster, handover)
     powers = "This machine now holds the registrar's powers. `quorate desk` opens your desk."
     _report(settings, folder, found, powers, *after)
@@ -423,7 +433,7 @@ def join(
 
 @app.command()
 @with_settings
-def status(settings: Settings, *, folder: FolderOption = None) -> None:
+def status(settings: Settings, *, folder: ServersFolderOption = None) -> None:
     """Show whether this folder is shared, and bring it up to date.
 
     The state is local, current, unreachable, refused, restored, diverged or foreign. The exit
@@ -433,9 +443,9 @@ def status(settings: Settings, *, folder: FolderOption = None) -> None:
     """
     from quorate_office import sharing
 
-    folder = folder or Path.cwd()
+    folder = folder or _default_folder(settings)
     _check_exists(folder)
-    with _as_owner_of(folder):
+    with as_owner_of(folder, settings):
         found = sharing.catch_up(folder)
     _report(settings, folder, found)
 
@@ -453,7 +463,7 @@ def resume(
             help="If this folder and the cluster differ: the copy to keep. The other is discarded.",
         ),
     ] = None,
-    folder: FolderOption = None,
+    folder: ServersFolderOption = None,
 ) -> None:
     """Put an office into service that was restored from a backup, so that it sends mail again.
 
@@ -465,9 +475,9 @@ def resume(
     """
     from quorate_office import sharing
 
-    folder = folder or Path.cwd()
+    folder = folder or _default_folder(settings)
     _check_exists(folder)
-    with _as_owner_of(folder):
+    with as_owner_of(folder, settings):
         found = sharing.catch_up(folder)
         if found.state is sharing.State.DIVERGED and keep:
             found = sharing.choose_copy(folder, own=keep == "own")
@@ -521,20 +531,16 @@ def _report(settings: Settings, folder: Path, found: "Status", *lines: str, **mo
         )
 
 
-@contextmanager
-def _as_owner_of(folder: Path) -> Generator[None]:
-    """Let root write as the folder's owner. The desk could not read a private file of root's."""
-    if sys.platform == "win32" or os.geteuid() != 0 or not folder.is_dir():
-        yield
-        return
-    status, group = folder.stat(), os.getegid()
-    try:
-        try:
-            os.setegid(status.st_gid)
-            os.seteuid(status.st_uid)
-        except OSError:
-            raise LocalError(f"{folder}: run this as the user who owns the folder") from None
-        yield
-    finally:
-        os.seteuid(0)
-        os.setegid(group)
+def _default_folder(settings: Settings) -> Path:
+    """Return the current folder, or on a server its desk's, unless the current one has a desk."""
+    from quorate_office.accounts.store import FILE_NAME
+    from quorate_office.checkup import is_officers_folder
+
+    with suppress(OSError):
+        if is_officers_folder(Path()) or Path(FILE_NAME).exists() or Path(KEY_FILE).exists():
+            return Path.cwd()
+    if not uses_server(settings):
+        return Path.cwd()
+    if not packaged.has_desk():
+        raise LocalError("this server has no desk; run this on a server that has one")
+    return packaged.path(packaged.DESK)

@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Callable
+from contextlib import nullcontext
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Annotated
@@ -18,10 +19,19 @@ from quorate_cli.options.common import (
     folder_of,
     outer_settings,
 )
+from quorate_cli.options.on_server import as_owner_of, is_servers_desk, uses_server
 from quorate_cli.output import console
 from quorate_client import Client, LocalError, QuorateError
 from quorate_office.checkup import Checkup, check_folder, is_officers_folder
-from quorate_operations.doctor import DoctorReport, Finding, Level, run_checks, with_checkup
+from quorate_operations import packaged
+from quorate_operations.doctor import (
+    DoctorReport,
+    Finding,
+    Level,
+    check_server,
+    run_checks,
+    with_checkup,
+)
 from quorate_operations.doctor.model import SKIPPED
 from quorate_operations.doctor.office_checks import describe_lacking
 
@@ -36,7 +46,7 @@ def doctor(  # noqa: PLR0913 - one for each option
         file_argument(
             "DIR",
             "The cluster's folder, or a node's folder on its machine. Default: "
-            f"${CLUSTER_VARIABLE} or ./cluster.",
+            f"${CLUSTER_VARIABLE} or ./cluster, or with sudo this server.",
         ),
     ] = None,
     *,
@@ -70,32 +80,36 @@ def doctor(  # noqa: PLR0913 - one for each option
 
     Example: quorate doctor cluster
     """
-    given = directory or outer_settings(ctx).cluster
+    outer = outer_settings(ctx)
+    given = directory or outer.cluster
     folder = folder_of(given or Path(os.environ.get(CLUSTER_VARIABLE) or DEFAULT_FOLDER))
     if officers is not None and not is_officers_folder(officers):
         raise LocalError(f"{officers}: has neither a store nor letters.csv")
     nearby = (Path(), folder.resolve().parent)
     officers = officers or next(filter(is_officers_folder, nearby), None)
+    is_other = directory is not None or (officers is not None and not is_servers_desk(officers))
+    if on_server := not is_other and uses_server(outer):
+        folder = packaged.path(packaged.OPERATOR)
+        officers = next(filter(is_officers_folder, [packaged.path(packaged.DESK)]), None)
     if officers is None and repair:
         raise LocalError("there is no officer's folder to repair here; name it with --folder")
     is_alone = officers is not None and folder == DEFAULT_FOLDER and not folder.exists()
-    report = DoctorReport((), ()) if is_alone else run_checks(folder)
+    if on_server:
+        report = check_server()
+    else:
+        report = DoctorReport((), ()) if is_alone else run_checks(folder)
     if officers is not None:
-        outer = outer_settings(ctx)
-        settings = outer if outer.endpoints else replace(outer, cluster=folder)
+        is_servers = is_servers_desk(officers)  # its owner may be unable to read another profile
+        cluster = packaged.path(packaged.REGISTRAR) if is_servers else folder
+        settings = outer if outer.endpoints else replace(outer, cluster=cluster)
         connect = replace(settings, timeout=outer.timeout or _TIMEOUT_S).client
-        report = with_checkup(report, officers, _check(officers, connect, repair=repair, yes=yes))
+        with as_owner_of(officers, outer) if is_servers else nullcontext():
+            found = _check(officers, connect, repair=repair, yes=yes)
+        report = with_checkup(report, officers, found)
     if as_json:
         console.print_json(_document(folder, report))
     else:
-        for finding in report.findings:
-            if verbose or finding.level != Level.FACT:
-                _show(finding)
-        if report.fine:
-            console.print_line(f"fine: {', '.join(report.fine)}")
-        for each in report.unchecked:
-            console.print_line(f"{each.code.replace('-', ' ')}: {each.where}: {each.what}")
-        console.print_line(_summary(report))
+        _show_report(report, verbose=verbose)
     if not report.ok:
         raise typer.Exit(QuorateError.exit_code)
 
@@ -112,6 +126,17 @@ def _check(folder: Path, connect: Callable[[], Client], *, repair: bool, yes: bo
         return found
     after = check_folder(folder, connect, new_codes_for=found.consent)
     return replace(after, repaired=found.repaired)
+
+
+def _show_report(report: DoctorReport, *, verbose: bool) -> None:
+    for finding in report.findings:
+        if verbose or finding.level != Level.FACT:
+            _show(finding)
+    if report.fine:
+        console.print_line(f"fine: {', '.join(report.fine)}")
+    for each in report.unchecked:
+        console.print_line(f"{each.code.replace('-', ' ')}: {each.where}: {each.what}")
+    console.print_line(_summary(report))
 
 
 def _show(finding: Finding) -> None:

@@ -4,13 +4,14 @@ import math
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from datetime import UTC, datetime
 from typing import Annotated
 
 import typer
 
 from quorate_cli.options.common import Settings, with_settings
+from quorate_cli.options.on_server import uses_server
 from quorate_cli.output import console, live
 from quorate_cli.output.times import format_iso
 from quorate_client import Client, LocalError, NotDone, Profile, QuorateError, event_loop
@@ -20,6 +21,7 @@ from quorate_common.system import WINDOWS
 from quorate_office.sealed.signers import SigningNodes
 from quorate_office.troubles.backup_status import BackupStatus, OffSiteStatus
 from quorate_office.troubles.disk_space import describe_space, is_low
+from quorate_operations import packaged
 from quorate_operations.members.change import signing_nodes
 from quorate_operations.pki.inventory import RENEWAL_WINDOW
 from quorate_operations.pki.store import read_certificates
@@ -58,7 +60,7 @@ def status(
     """Show each node's role and whether it is ready.
 
     The answer comes from a node that is not cut off. For each running sealed election, it also
-    shows how many nodes can still sign.
+    shows how many nodes can still sign. On a server, `sudo quorate status` works in any folder.
 
     Exits with 0 if a majority is ready, otherwise with 4.
 
@@ -71,6 +73,8 @@ def status(
     """
     if watch and (wait or digest):
         raise typer.BadParameter("--watch cannot be used with --wait or --digest")
+    if uses_server(settings):
+        settings = replace(settings, cluster=packaged.path(packaged.OPERATOR))
     if watch:
         with suppress(KeyboardInterrupt):
             event_loop.run(_watch(Watcher(settings.profile()), as_json=settings.json))
@@ -150,6 +154,8 @@ def _officer_expiry_warnings(profile: Profile) -> Iterator[str]:
         if end - now <= RENEWAL_WINDOW:
             when = "has expired, on" if end <= now else "expires on"
             who = "the holder of ca.key can renew it"
+            if officer.certificate.is_relative_to(packaged.ROOT) and packaged.is_server():
+                who = "run `sudo quorate server renew`"
             yield f"the {role}'s certificate {when} {end:%Y-%m-%d} ({officer.certificate}); {who}"
 
 

@@ -6,11 +6,12 @@ check that omits something must yield `skipped` or `not_applicable`: no finding 
 
 import time
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
 from quorate_office.checkup import Checkup
+from quorate_operations.doctor import server_checks
 from quorate_operations.doctor.backup_checks import check_backups
 from quorate_operations.doctor.cluster_checks import check_cluster, check_sealed, check_web_servers
 from quorate_operations.doctor.config_checks import check_certificates, check_settings
@@ -36,10 +37,11 @@ from quorate_operations.doctor.model import (
 )
 from quorate_operations.doctor.office_checks import office_findings
 
-__all__ = ["CHECKS", "DoctorReport", "Finding", "Level", "run_checks"]
+__all__ = ["CHECKS", "DoctorReport", "Finding", "Level", "check_server", "run_checks"]
 
 TIMEOUT_S = 8.0
-CHECKS: Mapping[str, Callable[[Target], Iterator[Finding]]] = {
+Checks = Mapping[str, Callable[[Target], Iterator[Finding]]]
+CHECKS: Checks = {
     "cluster": check_cluster,
     "sealed": check_sealed,
     "backups": check_backups,
@@ -100,10 +102,24 @@ def run_checks(folder: Path) -> DoctorReport:
     Raises LocalError if the folder is neither.
     """
     end = time.monotonic() + TIMEOUT_S
-    target = load_target(folder)
+    return _run(load_target(folder), CHECKS, end)
+
+
+def check_server() -> DoctorReport:
+    """Like `run_checks`, for the packaged server that this machine is."""
+    end = time.monotonic() + TIMEOUT_S
+    checks = {**CHECKS, "pages": server_checks.check_sites}
+    checks["certificates"] = server_checks.check_all_certificates
+    del checks["settings"]  # it compares several nodes' folders
+    report = _run(server_checks.load_server(), checks, end)
+    found = (replace(it, todo=server_checks.ADVICE.get(it.code, it.todo)) for it in report.findings)
+    return replace(report, findings=tuple(found))
+
+
+def _run(target: Target, checks: Checks, end: float) -> DoctorReport:
     # Run the checks concurrently under one deadline: a disk or DNS may never answer.
     futures = {
-        name: run_in_thread(partial(list[Finding], check(target))) for name, check in CHECKS.items()
+        name: run_in_thread(partial(list[Finding], check(target))) for name, check in checks.items()
     }
     findings: dict[tuple[str, str], Finding] = {}
     fine: list[str] = []
