@@ -6,10 +6,11 @@ The tests take the looks themselves, instead of waiting for the jobs.
 import time
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from threading import Thread
+from unittest.mock import Mock
 
 import pytest
 from starlette.testclient import TestClient
@@ -268,3 +269,18 @@ def test_shared_desks_mail_once_while_the_cluster_can_arbitrate(
         eventually(lambda: are(sharing.State.CURRENT), "the desks have the node again")
         watch(*desks)
     assert subjects(server)[2:] == [STOPPED, STOPPED, WORKS]
+
+
+def test_an_open_trouble_is_repeated_weekly_by_one_desk(cluster, server, monkeypatch, tmp_path):
+    first, second = set_up(tmp_path / "first", server.url), tmp_path / "second"
+    sharing.share(first, cluster.folder, replace=True)
+    sharing.join(second, cluster.folder, sharing.handover(first))
+    monkeypatch.setattr(rule, "CERTIFICATE_WARNING", timedelta(days=1000))
+    monkeypatch.setattr(troubles, "datetime", clock := Mock())
+    with sharing.following(first, cluster.folder), sharing.following(second, cluster.folder):
+        for day, count in ((0, 1), (6, 1), (7, 2), (13, 2), (30, 3)):
+            clock.now.return_value = datetime.now(UTC) + timedelta(days=day)
+            watch(desk_at(first, cluster), desk_at(second, cluster))  # both have restarted
+            assert subjects(server) == ["Club: A certificate must be renewed"] * count
+        assert "quorate certificate renew" in first_page(desk_at(first, cluster))
+    assert "quorate certificate renew" in text_of(server.to(SENDER)[-1])

@@ -8,6 +8,7 @@ Rule 3. A mail that fails is tried again. A trouble that has ended by then is re
         For failing mail itself, that report is the retry.
 Rule 4. The heartbeat is called only while voting and its site work, and every trouble was mailed.
 Rule 5. A restored office that is not in service sends nothing. It may be a trial.
+Rule 6. A trouble that lasts is mailed again after REPEAT, together with all others that are seen.
 """
 
 import socket
@@ -15,7 +16,7 @@ import time
 from collections.abc import Callable, Generator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from threading import Lock
 
@@ -30,6 +31,7 @@ from quorate_office.mail.health import MailHealth
 from quorate_office.mail.replies import Outcome
 from quorate_office.preflight.checks import site_problem
 from quorate_office.troubles import probes
+from quorate_office.troubles.commands import Commands
 from quorate_office.troubles.debounce import LOOK_S, Sightings
 from quorate_office.troubles.disk_space import space_of
 from quorate_office.troubles.history import History, Stage
@@ -47,6 +49,7 @@ from quorate_office.troubles.wording import compose_alert, compose_test
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 LEASE = "alerts"
+REPEAT = timedelta(weeks=1)
 STATUS_TIMEOUT_S = 3.0
 HEARTBEAT_S = 60.0
 PROBE_S = 300.0
@@ -68,6 +71,7 @@ class Installation:
         mailer: makes a mailer with the settings of that moment, which reports to `mail`.
         mail: the health of the mail account.
         expects_backups: as in `Facts`.
+        commands: returns those that the mails name.
     """
 
     folder: Path
@@ -75,6 +79,7 @@ class Installation:
     mailer: Callable[[], Mailer]
     mail: MailHealth
     expects_backups: bool = False
+    commands: Callable[[], Commands] = dict
 
 
 class Watch:
@@ -125,7 +130,9 @@ class Watch:
         try:
             self._fetch()
             new, ended = self._sightings.changes(self._history.ongoing)
-            if new or ((ended or self._unmailed) and self._may_send):
+            if new or (
+                (ended or self._unmailed or self._to_repeat(self._sightings)) and self._may_send
+            ):
                 with self._turn() as is_mine:
                     if is_mine:
                         self._report(mailer)
@@ -203,6 +210,14 @@ class Watch:
     def _unmailed(self) -> list[Key]:
         return [key for key, each in self._history.ongoing.items() if each.stage == Stage.BEGUN]
 
+    def _to_repeat(self, sightings: Sightings) -> list[Key]:
+        """Apply rule 6."""
+        mailed = {key: it.mailed for key, it in self._history.ongoing.items() if it.mailed}
+        due = {key for key, at in mailed.items() if at + REPEAT <= datetime.now(UTC)}
+        if due.isdisjoint(sightings.lasting):
+            return []
+        return [key for key in mailed if key in sightings.seen and key not in sightings.gone]
+
     @property
     def _may_send(self) -> bool:
         """Whether the pause after the last failure is over."""
@@ -268,6 +283,7 @@ class Watch:
         ongoing, unmailed = self._history.ongoing, self._unmailed
         ended += [key for key in unmailed if key == _MAIL]  # it has, if this mail leaves
         begun = [key for key in unmailed if key in sightings.seen and key not in ended]
+        begun += self._to_repeat(sightings)
         if not (begun or ended) or not self._may_send:
             return
         mail = compose_alert(
@@ -275,10 +291,11 @@ class Watch:
             [sightings.seen[key].trouble for key in begun],
             {key: ongoing[key] for key in ended},
             [key for key in ongoing if key not in {*begun, *ended}],
+            self._of.commands(),
         )
         is_taken, _ = self._send(mailer, mail)
         if is_taken:
-            self._history.note_mail(begun, ended)
+            self._history.note_mail(begun, ended, datetime.now(UTC))
             self._forget(ended)
 
     def _send(self, mailer: Mailer, mail: Mail) -> tuple[bool, str]:

@@ -5,11 +5,13 @@ Rule 2. A desk's own copy is a file of fixed size, which is overwritten in place
         the cluster nor free space. A damaged file costs a second mail at worst.
 Rule 3. Shared desks also merge with a document of the store, whenever that works.
 Rule 4. A desk takes over another desk's own trouble only if it has that trouble too.
+Rule 5. A mailed trouble has the time of its last mail in place of its reason, since earlier
+        releases refuse a further field. At the same step, the later mail wins.
 """
 
 from collections.abc import Collection, Mapping
 from contextlib import suppress
-from datetime import datetime
+from datetime import UTC, datetime
 from enum import IntEnum
 from pathlib import Path
 from typing import NamedTuple
@@ -37,7 +39,7 @@ class Stage(IntEnum):
 
 
 class Entry(NamedTuple):
-    """The last time that a trouble occurred. `reason` is kept until it is over."""
+    """The last time that a trouble occurred. `reason` is kept until it is mailed."""
 
     step: int
     since: AwareDatetime
@@ -47,6 +49,15 @@ class Entry(NamedTuple):
     def stage(self) -> Stage:
         """The stage that the step stands for."""
         return Stage(self.step % len(Stage))
+
+    @property
+    def mailed(self) -> datetime | None:
+        """When an ongoing trouble was last mailed (rule 5)."""
+        if self.stage != Stage.MAILED:
+            return None
+        with suppress(ValueError):
+            return datetime.fromisoformat(self.reason).astimezone(UTC)
+        return self.since
 
 
 _CODEC = TypeAdapter(list[tuple[Key, Entry]])
@@ -72,13 +83,13 @@ class History:
         step = self._entries[key].step if key in self._entries else 0
         self._entries = {**self._entries, key: Entry(step + 1, since, reason)}
 
-    def note_mail(self, begun: Collection[Key], ended: Collection[Key]) -> None:
+    def note_mail(self, begun: Collection[Key], ended: Collection[Key], now: datetime) -> None:
         """Note a mail about ongoing troubles."""
         entries = dict(self._entries)
         for key in {*begun, *ended}:
             step = entries[key].step - entries[key].stage
             step += Stage.MAILED if key in begun else len(Stage)
-            entries[key] = Entry(step, entries[key].since)
+            entries[key] = Entry(step, entries[key].since, now.isoformat() if key in begun else "")
         self._entries = entries
 
     def save(self) -> None:
@@ -117,8 +128,12 @@ def _shared(store: Store) -> dict[Key, Entry]:
 
 
 def _merge(first: Mapping[Key, Entry], second: Mapping[Key, Entry]) -> dict[Key, Entry]:
-    newer = {k: it for k, it in second.items() if k not in first or it.step > first[k].step}
+    newer = {k: it for k, it in second.items() if k not in first or _rank(it) > _rank(first[k])}
     return {**first, **newer}
+
+
+def _rank(entry: Entry) -> tuple[int, float]:
+    return entry.step, entry.mailed.timestamp() if entry.mailed else 0
 
 
 def _encode(entries: Mapping[Key, Entry]) -> bytes:

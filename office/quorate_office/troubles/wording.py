@@ -11,6 +11,7 @@ from quorate_office.i18n import format_time, translations
 from quorate_office.mail.message import Mail, one_line
 from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_note
+from quorate_office.troubles.commands import NODE, Commands
 from quorate_office.troubles.history import Entry, Stage
 from quorate_office.troubles.rule import Key, Kind, Trouble
 
@@ -29,7 +30,7 @@ class _Words(NamedTuple):
     cure: str
 
 
-_DIAGNOSE = _("Tell the person who runs your server. The command “quorate doctor” finds the cause.")
+_TELL = _("Tell the person who runs your server.")
 _NO_VOTING = _Words(
     _("Voting has stopped"),
     _("Voting works again"),
@@ -37,7 +38,7 @@ _NO_VOTING = _Words(
         "Too few of the servers answer this desk. Unless only this desk is cut off, nobody can "
         "vote. Ballots that were accepted are safe."
     ),
-    _DIAGNOSE,
+    _TELL,
 )
 _SITE_DOWN = _Words(
     _("The voting site does not answer"),
@@ -55,7 +56,7 @@ _NODE = _Words(
     _("A server is out of service"),
     _("A server is back in service"),
     _("Members can vote as long as more than half of the servers work."),
-    _DIAGNOSE,
+    _TELL,
 )
 _DISK = _Words(
     _("A disk is running out of space"),
@@ -80,7 +81,7 @@ _BACKUPS = _Words(
     _("Your backups have stopped"),
     _("Backups work again"),
     _WITHOUT_BACKUP,
-    _DIAGNOSE,
+    _TELL,
 )
 _BACKUP_DISK = _Words(
     _("The disk for backups is running out of space"),
@@ -107,7 +108,7 @@ _CERTIFICATE = _Words(
     _("A certificate must be renewed"),
     _("A certificate was renewed"),
     _("Once it has expired, members cannot vote, or this desk cannot reach the servers."),
-    _("Tell the person who runs your server. The command “quorate certificate renew” renews it."),
+    _TELL,
 )
 _SITE_CERTIFICATE = _Words(
     _("The voting site's certificate must be renewed"),
@@ -154,14 +155,25 @@ class Notice(NamedTuple):
     reasons: list[str]
     meaning: str
     cure: str
+    commands: list[tuple[str, str]]
 
 
-def notices(troubles: Sequence[Trouble], language: str, zone: tzinfo | None) -> list[Notice]:
+def notices(
+    troubles: Sequence[Trouble],
+    language: str,
+    zone: tzinfo | None,
+    commands: Commands | None = None,
+) -> list[Notice]:
     """Return the notices for some troubles, the most urgent first."""
     gettext, found = translations(language).gettext, list[Notice]()
     ordered = sorted(troubles, key=lambda each: _order(each.key))
     for words, related in groupby(ordered, lambda each: _KINDS[each.key.kind][0]):
         group = list(related)
+        helpful = dict.fromkeys(
+            (gettext(purpose), command.replace(NODE, each.key.subject))
+            for each in group
+            for purpose, command in (commands or {}).get(each.key.kind, ())
+        )
         found.append(
             Notice(
                 kind=group[0].key.kind,
@@ -171,6 +183,7 @@ def notices(troubles: Sequence[Trouble], language: str, zone: tzinfo | None) -> 
                 reasons=list(dict.fromkeys(each.reason for each in group if each.reason)),
                 meaning=gettext(words.meaning),
                 cure=gettext(words.cure),
+                commands=list(helpful),
             )
         )
     return found
@@ -181,13 +194,15 @@ def compose_alert(
     begun: Sequence[Trouble],
     ended: Mapping[Key, Entry],
     others: Sequence[Key],
+    commands: Commands | None = None,
 ) -> Mail:
-    """Return the mail about troubles that have begun or ended. `others` go on."""
+    """Return the mail about troubles that are new, repeated or over. `others` go on."""
     gettext = translations(organisation.language).gettext
     sections = [
         *(
             [it.title, *it.facts, *_reasons(organisation, it.reasons), it.meaning, it.cure]
-            for it in notices(begun, organisation.language, organisation.zone)
+            + [" ".join(each) for each in it.commands]
+            for it in notices(begun, organisation.language, organisation.zone, commands)
         ),
         *_endings(organisation, ended),
     ]
@@ -203,7 +218,9 @@ def compose_test(organisation: Organisation) -> Mail:
     """Return the mail that shows who gets alerts."""
     gettext = translations(organisation.language).gettext
     title = gettext(_("Test of the alerts"))
-    text = _("This is only a test. You get one e-mail when a problem begins, and one when it ends.")
+    text = _(
+        "This is only a test. You get an e-mail when a problem begins, weekly, and at its end."
+    )
     return _mail(organisation, title, title, [gettext(text)])
 
 
@@ -219,7 +236,7 @@ def _endings(organisation: Organisation, ended: Mapping[Key, Entry]) -> Iterator
         if any(each.stage == Stage.BEGUN for each in group.values()):
             missed = _("No e-mail could be sent to tell you at the time: “%(title)s”.")
             lines.append(gettext(missed) % {"title": gettext(words.title)})
-            lines += _reasons(organisation, [each.reason for each in group.values()])
+            lines += _reasons(organisation, [it.reason for it in group.values() if not it.mailed])
         if words is _MAIL:
             lines.append(gettext(_("Open “Mail” at the desk to see whether any e-mails are left.")))
         yield lines

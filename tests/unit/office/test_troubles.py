@@ -1,5 +1,6 @@
 """The rule that finds troubles, their timing, their settings and the probes."""
 
+import json
 import ssl
 from collections.abc import Generator
 from contextlib import contextmanager, suppress
@@ -16,6 +17,7 @@ from quorate_client import LocalError
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_office.troubles import probes
+from quorate_office.troubles.commands import commands_for
 from quorate_office.troubles.debounce import LOOKS, Sightings
 from quorate_office.troubles.disk_space import LOW_DISK_BYTES
 from quorate_office.troubles.history import OWN_FILE, Entry, History
@@ -164,6 +166,38 @@ def test_a_trouble_that_cannot_be_seen_has_not_ended():
     full = three(node("n3", disk=disk(0)))
     sent = mails(*[full] * 20, *[DEAD] * 20, *[Facts(now=NOW)] * 20)
     assert [ended for _, ended in sent] == [set()] * 3
+
+
+@pytest.mark.parametrize("installation", ["server", "compose"])
+def test_each_trouble_but_mail_has_a_command_on_a_server(installation):
+    assert [kind for kind, it in commands_for(installation).items() if not it] == [Kind.MAIL]
+
+
+@pytest.mark.parametrize(
+    ("installation", "key", "command"),
+    [
+        ("server", DOWN, "sudo quorate server replace n3 you@NEW-SERVER"),
+        ("server", Key(Kind.CA_CERTIFICATE), "sudo quorate server renew"),
+        ("compose", Key(Kind.BACKUPS), "docker compose logs backups"),
+        ("start", Key(Kind.OFF_SITE), "quorate start 'my club' --off-site ask"),
+        ("playbooks", DOWN, "quorate doctor"),
+    ],
+)
+def test_an_alert_names_the_installations_command(installation, key, command):
+    commands = commands_for(installation, cluster=Path("my club"))
+    assert f"{command}\n" in compose_alert(Organisation(), [Trouble(key)], {}, [], commands).text
+
+
+def test_a_repeated_mail_is_noted_in_the_released_format(tmp_path):
+    released = [[DOWN, [2, "2030-01-01T00:00:00Z", ""]]]
+    (file := tmp_path / OWN_FILE).write_text(json.dumps(released))
+    history = History(tmp_path)
+    assert history.ongoing[DOWN].mailed == NOW
+    history.note_mail([DOWN], [], NOW + 7 * DAY)
+    history.save()
+    assert History(tmp_path).ongoing[DOWN].mailed == NOW + 7 * DAY
+    [[_, [step, since, reason]]] = json.loads(file.read_text())
+    assert (step, since, type(reason)) == (2, "2030-01-01T00:00:00Z", str)
 
 
 def test_a_damaged_history_counts_as_none(tmp_path):

@@ -314,3 +314,12 @@ def test_the_cures_fit_the_installation(hosted, variable, hosting, backups, tmp_
     with desk_of(site) as desk:
         assert hosting in desk.get("/going-public").text
         assert backups in desk.get("/off-site-backups").text
+
+
+def test_a_packaged_server_sets_its_off_site_target_itself(tmp_path, monkeypatch):
+    monkeypatch.setattr("quorate_operations.packaged.ROOT", tmp_path)
+    (tmp_path / "quorate-server").mkdir()
+    with desk_of(replace(OfficeStandIn().office(tmp_path), hosted=True)) as desk:
+        page = desk.get("/off-site-backups").text
+    assert "sudo quorate server configure --off-site ask" in page
+    assert not any(word in page for word in ("ansible", "quorate move", "backup.key"))

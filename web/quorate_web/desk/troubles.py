@@ -9,9 +9,11 @@ from zoneinfo import ZoneInfo
 from quorate_client import LocalError, QuorateError
 from quorate_office.jobs.troubles import Installation, Watch
 from quorate_office.mail.health import MailHealth
+from quorate_office.troubles.commands import Commands, commands_for
 from quorate_office.troubles.rule import Trouble
 from quorate_office.troubles.settings import load_alerts
 from quorate_office.troubles.wording import Notice, notices
+from quorate_web.desk.hosting.guides import installation_of, quoted_program
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
@@ -35,9 +37,14 @@ def watch_of(desk: DeskSite) -> Watch:
             mailer=lambda: mailer_for(desk),
             mail=desk.state.of(MailHealth),
             expects_backups=desk.hosted,
+            commands=lambda: _commands(desk),
         )
         state.watch = Watch(installation)
     return state.watch
+
+
+def _commands(desk: DeskSite) -> Commands:
+    return commands_for(installation_of(desk), quoted_program(), desk.settings.cluster.absolute())
 
 
 async def current_troubles(ctx: DeskContext) -> list[Trouble]:
@@ -66,5 +73,5 @@ async def report_of(ctx: DeskContext, troubles: Sequence[Trouble]) -> TroubleRep
             return bool(is_mailed or load_alerts(ctx.desk.folder).heartbeat)
         return False
 
-    found = notices(troubles, ctx.language, ZoneInfo(ctx.zone))
+    found = notices(troubles, ctx.language, ZoneInfo(ctx.zone), _commands(ctx.desk))
     return TroubleReport(found, await asyncio.to_thread(is_anybody_told))

@@ -1,0 +1,64 @@
+"""The commands that help with each trouble, by installation."""
+
+import shlex
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from quorate_office.troubles.rule import Kind
+
+
+def _(text: str) -> str:
+    """Mark a text for translation."""
+    return text
+
+
+Commands = Mapping[Kind, Sequence[tuple[str, str]]]
+"""Each command follows its purpose. NODE in it stands for the trouble's node."""
+NODE = "{node}"
+_FIND, _START, _RENEW = _("Find the cause:"), _("Start what has stopped:"), _("Renew it:")
+_RESTART, _LOST = _("Stop Quorate with Ctrl-C, and run:"), _("If that server is lost for good:")
+_NODES = (Kind.NO_VOTING, Kind.NODE_DOWN, Kind.NODE_NOT_READY)
+_BACKUPS = (Kind.BACKUPS, Kind.NO_BACKUP)
+_SITE = (Kind.SITE_DOWN, Kind.SITE_CERTIFICATE)
+_DISKS = (Kind.DESK_DISK, Kind.NODE_DISK, Kind.BACKUP_DISK)
+_CERTIFICATES = (Kind.CA_CERTIFICATE, Kind.NODE_CERTIFICATE, Kind.DESK_CERTIFICATE)
+_STOPPED, _OFF_SITE = (*_NODES, *_BACKUPS, Kind.SITE_DOWN), (Kind.OFF_SITE,)
+
+
+def commands_for(installation: str, program: str = "quorate", cluster: Path = Path()) -> Commands:
+    """Return the commands for "server", "compose", "start" or any other installation.
+
+    Only "start" uses `program`, which is quoted already, and `cluster`.
+    """
+    folder = shlex.quote(str(cluster))
+    rows: dict[str, list[tuple[Sequence[Kind], str, str]]] = {
+        "server": [
+            (_NODES, _FIND, "sudo quorate doctor"),
+            (_SITE, _FIND, "sudo journalctl -n 50 -u caddy -u quorate-web"),
+            (_BACKUPS + _OFF_SITE, _FIND, "sudo journalctl -n 50 -u quorate-backup"),
+            (_DISKS, _FIND, "sudo du -xh -t 200M /"),
+            (_STOPPED, _START, "sudo quorate server configure"),
+            ([Kind.NODE_DOWN], _LOST, f"sudo quorate server replace {NODE} you@NEW-SERVER"),
+            (_OFF_SITE, _("Change the storage:"), "sudo quorate server configure --off-site ask"),
+            (_CERTIFICATES, _RENEW, "sudo quorate server renew"),
+        ],
+        "compose": [
+            (_NODES, _FIND, "docker compose run --rm cli doctor"),
+            (_SITE, _FIND, "docker compose logs caddy"),
+            (_BACKUPS + _OFF_SITE, _FIND, "docker compose logs backups"),
+            (_DISKS, _FIND, "docker system df"),
+            (_CERTIFICATES, _FIND, "docker compose logs renew"),
+            (_STOPPED + _CERTIFICATES, _START, "docker compose up --detach --wait"),
+        ],
+        "start": [
+            (_STOPPED + _DISKS, _FIND, f"{program} doctor {folder}"),
+            (_STOPPED + _CERTIFICATES, _RESTART, f"{program} start {folder}"),
+            (_OFF_SITE, _RESTART, f"{program} start {folder} --off-site ask"),
+        ],
+        "other": [
+            (_STOPPED + _OFF_SITE, _FIND, "quorate doctor"),
+            (_CERTIFICATES, _RENEW, "quorate certificate renew"),
+        ],
+    }
+    own = rows.get(installation, rows["other"])
+    return {kind: [(why, line) for kinds, why, line in own if kind in kinds] for kind in Kind}
