@@ -42,6 +42,7 @@ ADMINISTRATION = {
     *(f"{m} /settings/{it}" for m in ("GET", "POST") for it in ("alerts", "mail/microsoft")),
     *(f"POST /settings/mail/microsoft/{it}" for it in ("cancel", "sign-out")),
     *("GET /settings/sign-in", "POST /settings/sign-in", "POST /settings/sign-in/off"),
+    *("GET /settings/recovery", "POST /settings/recovery"),
 }
 
 

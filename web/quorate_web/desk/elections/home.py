@@ -28,6 +28,7 @@ from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page
+from quorate_web.desk.settings import recovery
 from quorate_web.desk.sign_in.offer import count_attempts
 from quorate_web.desk.troubles import current_troubles, report_of
 from quorate_web.server.i18n.errors import error_text
@@ -104,6 +105,7 @@ async def _overview(
         error_text=error_text,
         freezes=await orphaned_freezes(ctx),
         held=held,
+        is_recovery_unsaved=await asyncio.to_thread(recovery.is_unsaved, ctx),
         on_hold=await ctx.desk.run(held_elections),
         restores=await ctx.desk.run(open_restores),
         meetings=await _current_meetings(ctx),

@@ -24,6 +24,7 @@ from quorate_office.accounts.model import (
     Role,
 )
 from quorate_office.accounts.names import MAX_NAME_CHARS
+from quorate_operations.cluster_folder import RECOVERY_FILE
 from quorate_proto.signing.confusables import tidy
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosted.access import access_of, signed_in
@@ -59,6 +60,8 @@ _EVENTS: Mapping[EventKind, Text] = {
 
 
 def _describe(event: Event) -> Text:
+    if event.kind is EventKind.KEY_DOWNLOADED and event.subject.startswith(RECOVERY_FILE):
+        return Text(lazy("Saved the file %(name)s").text, {"name": event.subject})
     return Text(_EVENTS[event.kind].text, {"name": event.subject or lazy("a new officer")})
 
 

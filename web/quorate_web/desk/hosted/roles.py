@@ -36,6 +36,7 @@ _ADMINISTRATION = (
     "/settings/officers",
     "/settings/sharing",  # the office key changes every account
     "/settings/shut-out",
+    "/settings/recovery",
     "/settings/mail",  # another mail server would get every member's code
     "/settings/sign-in",  # so would another provider
     "/settings/alerts",  # the desk calls any heartbeat URL

@@ -14,6 +14,7 @@ from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, c
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
+from quorate_web.desk.settings import recovery
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
@@ -110,6 +111,7 @@ def _form(ctx: DeskContext, filled: FormFields, errors: Sequence[FieldError] = (
         errors=errors,
         filled=filled,
         is_saved=bool(ctx.query("saved")),
+        has_recovery_file=recovery.is_offered(ctx),
         max_name=MAX_NAME_CHARS,
         organisation=ctx.desk.organisation,
         usual_colour=USUAL_COLOUR,

@@ -2,7 +2,7 @@
 
 from starlette.routing import Route
 
-from quorate_web.desk.settings import alerts, audit_log, check, organisation
+from quorate_web.desk.settings import alerts, audit_log, check, organisation, recovery
 
 _POST = ["POST"]
 ROUTES = [
@@ -12,6 +12,8 @@ ROUTES = [
     Route("/settings/alerts", alerts.show),
     Route("/settings/alerts", alerts.save, methods=_POST),
     Route("/settings/check", check.check, methods=["GET", *_POST]),
+    Route(recovery.PATH, recovery.show),
+    Route(recovery.PATH, recovery.download, methods=_POST),
     Route("/log", audit_log.log),
     Route("/log.json", audit_log.log_file),
     Route("/looks/organisation.toml", organisation.public_settings),
