@@ -11,8 +11,9 @@ from quorate_client import Unauthenticated
 from quorate_client.errors import local_error
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import quoted
-from quorate_office.roll.directory import Directory, Found, Member, spell_out, split_words
+from quorate_office.roll.directory import Directory, Found, Member, split_words
 from quorate_office.roll.electorates.announced import guests_of
+from quorate_office.roll.similarity import spell_out
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.folding import fold

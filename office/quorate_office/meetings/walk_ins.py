@@ -9,10 +9,10 @@ from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_office.meetings.attendance import unnamed_member
 from quorate_office.roll.csv_import import Entry, member_number_key
-from quorate_office.roll.directory import Directory, Member, spell_out, split_words
+from quorate_office.roll.directory import Directory, Member, split_words
 from quorate_office.roll.matching import Matcher, known_people
 from quorate_office.roll.members import MemberError, add_member
-from quorate_office.roll.similarity import are_similar
+from quorate_office.roll.similarity import look_alike
 from quorate_proto.signing.confusables import tidy
 
 MAX_LOOK_ALIKES = 10
@@ -64,11 +64,8 @@ def _searches(name: str) -> list[str]:
 
 def _is_alike(name: str, member_number: str, member: Member) -> bool:
     number = member_number_key(member_number)
-    return (
-        are_similar(name, member.display_name)
-        or spell_out(name) == spell_out(member.display_name)
-        or (bool(number) and number == member_number_key(member.member_number))
-    )
+    has_number = bool(number) and number == member_number_key(member.member_number)
+    return has_number or look_alike(name, member.display_name)
 
 
 def add_walk_in(

@@ -16,6 +16,7 @@ from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.intents import settle_if_idle
 from quorate_office.roll.matching import LoginIds, Person
 from quorate_office.roll.roll_copy import PAGE_SIZE, CodeState, RollCopy, trait_hashes
+from quorate_office.roll.similarity import UMLAUTS, spell_out
 from quorate_office.roll.stored_codes import ENTRY
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.folding import fold
@@ -26,11 +27,9 @@ from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
 MAX_SEARCH_WORDS = 20
 _MEMBER = "display_name, email, member_number, code_state, voter"
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
-_UMLAUTS = {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "ae", "Ö": "oe", "Ü": "ue", "ß": "ss"}
-_UMLAUTS |= {"ø": "oe", "Ø": "oe"}
 _NAME_WITHOUT_UMLAUTS = reduce(
     lambda sql, pair: "replace({}, '{}', '{}')".format(sql, *pair),
-    _UMLAUTS.items(),
+    UMLAUTS.items(),
     "lower(display_name)",
 )
 _BEFORE_UMLAUT = re.compile("(.*?[aou])e")
@@ -271,11 +270,6 @@ def split_words(text: str) -> list[str]:
     """Return the words that a search looks for."""
     words = unicodedata.normalize("NFKC", text).replace(",", " ").split()
     return list(filter(name_key, words))[:MAX_SEARCH_WORDS]
-
-
-def spell_out(name: str) -> str:
-    """Return the `fold` of a name whose umlauts are written as ae, oe and ue."""
-    return fold(name.translate(str.maketrans(_UMLAUTS)))
 
 
 def _member(name: str, email: str, member_number: str, state: str, written: bytes) -> Member:

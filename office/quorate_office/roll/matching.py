@@ -31,18 +31,16 @@ from quorate_office.roll.csv_import import Entry, member_number_key, without_lea
 from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.similarity import (
     MIN_RESEMBLANCE,
-    NAMESAKE_SUFFIX,
     are_similar,
     first_name,
     may_be_relatives,
     name_parts,
+    typo_variants,
 )
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy, visual_form
 from quorate_proto.signing.folding import fold
 from quorate_proto.v1.roll_pb2 import Voter
 
-MIN_TYPO_CHECK_LENGTH = 8
-"""In a shorter name, a typo cannot be distinguished from a different name."""
 MIN_FIRST_NAME_LENGTH = 5
 """In a shorter first name, one letter makes another person: Paul and Raul."""
 MAX_CANDIDATES = 5
@@ -143,17 +141,6 @@ def known_people(roll: Iterable[Voter], letters: Iterable[Letter]) -> list[Perso
             person_of(voter, letter) if voter else _listed(letter, letter.display_name, None)
         )
     return list(people.values())
-
-
-def typo_variants(name: str) -> set[str]:
-    """Return variants of a name. Two names share one if they differ by at most one letter.
-
-    Case, accents and word order are ignored. Names with digits must match exactly.
-    """
-    key = fold(NAMESAKE_SUFFIX.sub("", name))
-    if len(key) < MIN_TYPO_CHECK_LENGTH or any(map(str.isdecimal, key)):
-        return {key}
-    return {key, *(key[:place] + key[place + 1 :] for place in range(len(key)))}
 
 
 def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Finding]:

@@ -8,6 +8,10 @@ from quorate_proto.signing.folding import fold
 
 MIN_RESEMBLANCE = 0.75
 """Of a corrected spelling, by difflib's ratio. Jon and John have 0.86, Jon and Jan 0.67."""
+MIN_TYPO_CHECK_LENGTH = 8
+"""In a shorter name, a typo cannot be distinguished from a different name."""
+UMLAUTS = {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "ae", "Ö": "oe", "Ü": "ue", "ß": "ss"}
+UMLAUTS |= {"ø": "oe", "Ø": "oe"}
 NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
 _MIN_SHORT_FORM = 3  # Rob for Robert
 _GENERATIONS = frozenset({"jr", "jnr", "jun", "junior", "sr", "snr", "sen", "senior", "ii", "iii"})
@@ -32,6 +36,12 @@ def are_similar(one: str, other: str) -> bool:
     return bool(fewer)
 
 
+def look_alike(one: str, other: str) -> bool:
+    """Return whether two names are close enough to ask an officer if they are one person's."""
+    is_typo = not typo_variants(one).isdisjoint(typo_variants(other))
+    return is_typo or are_similar(one, other) or spell_out(one) == spell_out(other)
+
+
 def may_be_relatives(one: str, other: str) -> bool:
     """Return whether names differ as within a family: Tim and Tom, Paul and Paula, or by `Jr`."""
     mine, theirs = _words(one), _words(other)
@@ -47,6 +57,22 @@ def is_same_name(given: str, listed: str) -> bool:
     """Return whether a name that somebody has given is the listed one, or only leaves out words."""
     is_part = set(_words(given)) <= set(_words(listed))
     return is_part or (are_similar(given, listed) and not may_be_relatives(given, listed))
+
+
+def typo_variants(name: str) -> set[str]:
+    """Return variants of a name. Two names share one if they differ by at most one letter.
+
+    Case, accents and word order are ignored. Names with digits must match exactly.
+    """
+    key = fold(NAMESAKE_SUFFIX.sub("", name))
+    if len(key) < MIN_TYPO_CHECK_LENGTH or any(map(str.isdecimal, key)):
+        return {key}
+    return {key, *(key[:place] + key[place + 1 :] for place in range(len(key)))}
+
+
+def spell_out(name: str) -> str:
+    """Return the `fold` of a name whose umlauts are written as ae, oe and ue."""
+    return fold(name.translate(str.maketrans(UMLAUTS)))
 
 
 def first_name(name: str) -> str:

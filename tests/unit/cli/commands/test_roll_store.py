@@ -352,6 +352,15 @@ def test_letters_without_a_decomposition_are_found_and_asked_about(client, liste
     assert members.add_member(client, open_codes(FILE), typed, namesake=True) != member
 
 
+@pytest.mark.parametrize(
+    ("listed", "typed"), [("Rob Smith", "Bob Smith"), ("Jo Bär", "Jo Baer"), ("Al Lee", "Al B Lee")]
+)
+def test_the_door_asks_about_a_name_that_is_nearly_the_same(client, listed, typed):
+    member = members.add_member(client, open_codes(FILE), listed)
+    members.add_member(client, open_codes(FILE), "Greta Smith")
+    assert look_alikes(directory(client), typed) == [member]
+
+
 def test_a_copy_with_the_keys_of_an_older_version_is_made_again(client, monkeypatch):
     with monkeypatch.context() as older:
         older.setattr(roll_copy, "fold", name_key)
