@@ -35,6 +35,7 @@ from quorate_office.roll.similarity import (
     first_name,
     may_be_relatives,
     name_parts,
+    plain_name,
     typo_variants,
 )
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy, visual_form
@@ -213,6 +214,15 @@ def _respelled(
                 yield HalfMatch(entry, each)
 
 
+def _retyped(entries: Iterable[Entry], people: Iterable[Person]) -> Iterator[HalfMatch]:
+    """Yield the lines that have a person's name as somebody else would type it."""
+    named = {plain_name(entry.display_name): entry for entry in entries}
+    for each in people if named else ():
+        entry = named.get(plain_name(each.display_name))
+        if entry and not _are_distinct(entry, each, any_address=True):
+            yield HalfMatch(entry, each)
+
+
 def _renamed(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[HalfMatch]:
     """Yield the lines that keep a part of a person's name, as with a nickname or after a marriage.
 
@@ -303,7 +313,9 @@ def is_in_doubt(entry: Entry, person: Person, voting: Callable[[], AbstractSet[s
     if person.voter and agrees:
         return True
     is_relative = person.voter and not (mine.first_name and mine.first_name == theirs.first_name)
-    is_half_match = agrees or (has_email and not is_relative)
+    had_name = plain_name(entry.name) in map(plain_name, (person.display_name, person.login_id))
+    is_retyped = had_name and not _are_distinct(entry, person, any_address=True)
+    is_half_match = agrees or is_retyped or (has_email and not is_relative)
     return is_half_match and not voting().isdisjoint((entry.group, person.group))
 
 
@@ -561,6 +573,7 @@ class Matcher:
             found += _respelled(replacing, absent)
         else:  # only new names: a list of latecomers
             found += filter(_may_share_first_name, _respelled(replacing, absent))
+        found += _retyped(new.values(), (*self.found.values(), *absent, *removed))
         found += _renamed([*new.values()], self._expected(absent, new.values()))
         found += _respelled([*new.values()], removed)
         by_line = dict[int, HalfMatch]()

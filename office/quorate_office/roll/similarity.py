@@ -15,6 +15,7 @@ UMLAUTS |= {"ø": "oe", "Ø": "oe"}
 NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
 _MIN_SHORT_FORM = 3  # Rob for Robert
 _GENERATIONS = frozenset({"jr", "jnr", "jun", "junior", "sr", "snr", "sen", "senior", "ii", "iii"})
+_DECORATION = re.compile(r"[-.'\u2019]|\b(?:dr|prof)\b", re.IGNORECASE)
 _NOT_A_NAME = re.compile(r"[a-z&]|mrs?|ms|dr|prof|herr|frau|v[ao]n|de[nr]?|and|und|the|ltd|gmbh")
 
 
@@ -73,6 +74,13 @@ def typo_variants(name: str) -> set[str]:
 def spell_out(name: str) -> str:
     """Return the `fold` of a name whose umlauts are written as ae, oe and ue."""
     return fold(name.translate(str.maketrans(UMLAUTS)))
+
+
+def plain_name(name: str) -> str:
+    """Return one string for a name with or without umlauts, punctuation and academic titles."""
+    if any(map(str.isdecimal, name)):  # flat 1-2 is not flat 2-1
+        return name
+    return spell_out(_DECORATION.sub(" ", name)) or name
 
 
 def first_name(name: str) -> str:

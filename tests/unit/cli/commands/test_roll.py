@@ -408,6 +408,21 @@ def test_a_half_match_that_is_added_by_hand_needs_an_answer_too(terminal, detail
     assert "Ann Zeller" in voters(terminal)
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("name", ["Juergen Mueller", "Dr Ann Zeller Roy", "Ann Alder"])
+def test_a_retyped_or_former_name_that_is_added_by_hand_needs_an_answer(terminal, name):
+    put("name\nAnn Alder\nJürgen Müller\n")
+    imported(terminal)
+    lunch = ("lunch", "--group", "members", "--choice", "soup", "--for", "1h")
+    terminal.ask("election", "create", *lunch, *AS_ALICE)
+    terminal.ask("roll", "edit", "Ann Alder", "--name", "Ann Zeller-Roy", "--codes", "letters.csv")
+    add, before = ("roll", "add", name, "--codes", "letters.csv"), voters(terminal)
+    assert "--namesake" in terminal.ask(*add, exit_code=6)[1]
+    assert voters(terminal) == before
+    terminal.ask(*add, "--namesake")
+    assert len(voters(terminal)) == len(before) + 1
+
+
 def test_only_a_chosen_column_of_accounts_renames_a_member(terminal):
     put("Name,Username\nJohn Smith,jsmith\n")
     imported(terminal)

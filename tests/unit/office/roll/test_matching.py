@@ -223,6 +223,22 @@ def test_other_newcomers_in_a_whole_list_need_no_answer(before, after):
     assert half_matches(before, after) == []
 
 
+@pytest.mark.parametrize("is_alone", [True, False])
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("Jürgen Müller", "Juergen Mueller"),
+        ("Mary-Jo O'Neil", "Mary Jo O\N{RIGHT SINGLE QUOTATION MARK}Neil"),
+        ("Rob Smith", "Dr. Rob Smith"),
+    ],
+)
+def test_so_does_a_latecomer_whose_name_is_only_typed_differently(before, after, is_alone):
+    listed = f",{before},{OTHERS}"
+    lines = f",{after}," if is_alone else f"{listed};,{after},"
+    plan = plan_of(lines, imported(listed), voting={"members"})
+    assert [each.person.login_id for each in plan.half_matches] == [before]
+
+
 def test_so_does_an_account():
     accounts = {2: "aa1", "Ann Alder": "aa1"}
     assert half_matches(",Ann Alder,", ",Zoe Young,", accounts=accounts)
