@@ -1,4 +1,4 @@
-.PHONY: start bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak venv dev clean help
+.PHONY: start server bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -8,6 +8,11 @@ help:  ## say what can be made
 
 start: .venv/ready  ## run Quorate on this machine, and open your desk in the browser
 	@.venv/bin/quorate start $(if $(FOLDER),"$(FOLDER)")
+
+PASSED = QUORATE_ACME_DIRECTORY,QUORATE_ACME_ROOT
+SUDO = $(if $(filter 0,$(shell id -u)),,sudo --preserve-env=$(PASSED))
+server: .venv/ready  ## make this rented server your voting site: DOMAIN=vote.example.org
+	@$(SUDO) .venv/bin/quorate server install $(if $(DOMAIN),--domain "$(DOMAIN)") $(OPTIONS)
 
 demo: .venv/ready  ## an election on three nodes that loses its leader, in under a minute
 	@.venv/bin/quorate demo
@@ -28,7 +33,8 @@ LONG = .venv/bin/tox run -e long --
 POOL = $(LONG) --numprocesses=4
 CHAOS_RUNS = tests/chaos/test_chaos.py
 PLAYBOOKS = tests/cluster/test_operating.py tests/cluster/test_moving.py
-APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) tests/compose)
+ONE_SERVER = tests/cluster/test_one_server.py
+APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) $(ONE_SERVER) tests/compose)
 GATE = -m "long and not extended"
 SUITE = -m "long and not mutation"
 
@@ -42,7 +48,7 @@ test-deployment: .venv/ready  ## of the gate: the README's Compose job, on a rea
 	@$(LONG) $(GATE) tests/compose
 
 # Together with `make test`, these run every test once.
-SUITES = unit simulation lifecycle release cluster web browser chaos mutations compose playbooks pythons
+SUITES = unit simulation lifecycle release cluster web browser chaos mutations compose playbooks server pythons
 .PHONY: test-system test-faults test-deployment $(SUITES:%=test-%)
 
 test-all: test test-long  ## every test
@@ -81,6 +87,9 @@ test-compose: .venv/ready  ## the image and docker-compose.yml, on a real Docker
 
 test-playbooks: .venv/ready  ## the operators' guides and playbooks, on machines made of namespaces
 	@$(LONG) $(SUITE) $(PLAYBOOKS)
+
+test-server: .venv/ready  ## `quorate server` on one such machine
+	@$(LONG) $(SUITE) $(ONE_SERVER)
 
 test-pythons: .venv/ready  ## what must hold on every Python, on 3.12 to 3.14 where they are installed
 	@scripts/with-every-python .venv/bin/tox run-parallel --parallel 2 --parallel-live -e py3.14,py3.13,py3.12 \

@@ -127,6 +127,7 @@ ROLES = {
         "page": ("page", "app", "Check that a sealed election's voting page is genuine."),
     },
     "Commands for operators": {
+        "server": ("server", "app", "Install, upgrade and restore your rented servers."),
         "init": ("cluster", "init", "Create a cluster's folder: keys, certificates and settings."),
         "up": ("cluster", "up", "Run a cluster's nodes on this machine until Ctrl-C."),
         "down": ("cluster", "down", "Stop a cluster's nodes and web servers on this machine."),

@@ -16,6 +16,7 @@ _HAS_THE_FOLDER = "run it on the Linux machine that has the cluster's folder"
 INSTEAD = {
     "start": _RUNS_NODES,
     "move": "run it on the Linux machine, or in the WSL, that has the folder of `quorate start`",
+    "server": "run it in your server's console",
     "demo": _RUNS_NODES,
     "desk invite": "run it on the hosted desk's machine",
     "init": ON_A_LINUX_MACHINE,

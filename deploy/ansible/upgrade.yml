@@ -17,17 +17,41 @@
         msg: This machine has no node yet. Run install.yml first.
       when: not machine.cluster_id
 
+    - ansible.builtin.import_role: {name: quorate, tasks_from: upload}
+      when: is_outdated
+
+    - name: Try the new version on a copy
+      ansible.builtin.script:
+        cmd: roles/quorate/files/package.sh try {{ package_copy }} {{ inventory_hostname }}
+        executable: /bin/sh
+      changed_when: false
+      when: is_outdated and not (machine.by_hand or machine.own_web_settings)
+
+    - name: Keep the installed programs for a rollback
+      ansible.builtin.script:
+        cmd: roles/quorate/files/package.sh keep
+        executable: /bin/sh
+      when: is_outdated and machine.version != "" and machine.has_python
+
+    # All may be down, so none waits for the others.
+    - name: Repair the machines whose Python has changed
+      when: not (machine.has_python or machine.node_runs or machine.by_hand)
+      block:
+        - ansible.builtin.import_role: {name: quorate, tasks_from: package}
+        - name: Start the repaired node
+          ansible.builtin.command: systemctl restart quorate-node@{{ inventory_hostname }}
+        - ansible.builtin.set_fact: {is_outdated: false}
+
     - name: Check the cluster's health, and choose the order
       run_once: true
       delegate_to: localhost
       become: false
       ansible.builtin.command:
-        argv: ["{{ quorate_command }}", deploy, order, "{{ cluster }}", "--timeout={{ quorate_wait_seconds }}"]
+        argv: >-
+          {{ [quorate_command, 'deploy', 'order', cluster, '--timeout=' ~ quorate_wait_seconds]
+             + machines | selectattr('desk') | map(attribute='node') | map('regex_replace', '^', '--last=') | list }}
       register: restart_order
       changed_when: false
-
-    - ansible.builtin.import_role: {name: quorate, tasks_from: upload}
-      when: machine.version != package.version
 
     - name: Queue the machines
       ansible.builtin.add_host:
@@ -49,11 +73,11 @@
         executable: /bin/sh
       register: outdated
       changed_when: false
-      when: machine.version == package.version
+      when: not is_outdated
 
     # A running program loads modules and pages late, so it stops before its files are replaced.
     - name: Take the machine out of service
-      when: machine.version != package.version or outdated.stdout != ""
+      when: is_outdated or outdated.stdout != ""
       block:
         - name: Wait until all other nodes are ready
           delegate_to: localhost
@@ -75,19 +99,47 @@
         mv /opt/quorate /opt/quorate.by-hand
       when: machine.by_hand
 
-    - ansible.builtin.import_role: {name: quorate, tasks_from: package}
-      when: machine.version != package.version
+    - name: Run the new version
+      block:
+        - ansible.builtin.import_role: {name: quorate, tasks_from: package}
+          when: is_outdated
+        - ansible.builtin.import_role: {name: quorate, tasks_from: start}
+        - ansible.builtin.import_role: {name: quorate, tasks_from: start-office}
+          when: not machine.desk
+      rescue:
+        - ansible.builtin.import_role: {name: quorate, tasks_from: roll-back}
 
-    - ansible.builtin.import_role: {name: quorate, tasks_from: start}
-    - ansible.builtin.import_role: {name: quorate, tasks_from: start-office}
+# An old desk refuses a store that a new one has opened. So none starts until every old one has stopped.
+- name: Start the desks
+  hosts: quorate_queue
+  serial: 1
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Run the new desk
+      when: machine.desk
+      block:
+        - ansible.builtin.import_role: {name: quorate, tasks_from: start-office}
+      rescue:
+        - ansible.builtin.import_role: {name: quorate, tasks_from: roll-back}
 
 # Last, because the cluster keeps the desks' files only once every node has the new version.
-- name: Add the desks that the host list asks for
+- name: Finish, and add the desks that the host list asks for
   hosts: quorate
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Delete the former programs
+      ansible.builtin.file: {path: /var/cache/quorate-former.deb, state: absent}
+
+    # Before version 0.5, certificates ended after 825 days.
+    - ansible.builtin.import_role: {name: quorate, tasks_from: deliver}
+      when: >-
+        not ansible_check_mode and quorate_certificate_days | int == 0 and (cluster ~ '/ca.key') is exists
+        and machines | selectattr('by_hand') | list + machines | selectattr('own_web_settings') | list == []
+
     - name: End here if it asks for none
       ansible.builtin.meta: end_play
       when: >-

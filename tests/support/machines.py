@@ -26,17 +26,19 @@ NETWORK = "10.0.0.{}/24"
 CLONE_NEWNET = 0x40000000
 FOR_PACKAGES = ("PIP_", "UV_")  # variables that say where packages come from
 
-# $0 is an empty folder, in a mount namespace of its own.
+# $0 is an empty folder, in a mount namespace of its own. $1 may be an earlier layer.
 FILES = """\
 set -e
 mount --make-rprivate /
 mount -t tmpfs layer "$0"
 cd "$0"
 mkdir upper work root
+[ -z "$1" ] || cp -a "$1/." upper
 mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
 cd root
 mount -t proc proc proc
 mount --rbind /dev dev
+mount -t tmpfs shm dev/shm
 mount -t tmpfs run run
 """
 # sleep reaps no orphans, unless it ignores SIGCHLD.
@@ -51,8 +53,8 @@ else
     mkdir .{CGROUPS}/systemd
     mount -t cgroup -o none,name=systemd cgroup .{CGROUPS}/systemd
 fi
-rm -r etc/systemd/system
-mkdir etc/systemd/system
+[ -n "$1" ] || rm -r etc/systemd/system
+mkdir -p etc/systemd/system
 # The first boot would rebuild caches and scan hardware, which takes seconds.
 find lib/systemd/system/{{sysinit,sockets}}.target.wants -type l ! -name '*journald*' -delete
 printf '[Unit]\\nDefaultDependencies=no\\n' >etc/systemd/system/default.target
@@ -157,15 +159,31 @@ class Network:
 
     def add(self, name: str) -> Place:
         """Boot a bare machine, which all know by this name."""
-        number = len(self.addresses) + 1
+        machine = self._boot(name, len(self.addresses) + 1)
+        machine.run(SSHD, KEY=(self.desk.files / "root/.ssh/id_ed25519.pub").read_text())
+        return machine
+
+    def reboot(self, name: str) -> None:
+        """Cut a machine's power, and boot it from its disk. The enabled units start."""
+        number, pid = int(self.addresses[name].rpartition(".")[2]), self.machines[name].pid
+        outside = Path("/proc", Path(f"/proc/{pid}/stat").read_text().split()[3])
+        folder = (outside / "cmdline").read_text().split("\0")[-3]
+        layer = os.open(f"{outside}/root{folder}/upper", os.O_RDONLY)
+        _do("ip", "-n", self._switch, "link", "delete", f"port{number}")
+        self._power.pop(name).close()
+        machine = self._boot(name, number, f"/proc/{os.getpid()}/fd/{layer}")
+        os.close(layer)
+        enabled = "$(basename -a /etc/systemd/system/{multi-user,timers}.target.wants/*)"
+        machine.run(f"systemctl start --no-block ssh {enabled}")
+
+    def _boot(self, name: str, number: int, layer: str = "") -> Place:
         self._power[name] = self._stack.enter_context(ExitStack())
-        machine = self._power[name].enter_context(_machine(f"{self._switch}-{name}"))
+        machine = self._power[name].enter_context(_machine(f"{self._switch}-{name}", layer))
         _plug_in(self._switch, f"port{number}", machine, NETWORK.format(number))
         eventually(partial(_boots, machine), f"{name} has booted")
         self.machines[name] = machine
         self.addresses[name] = NETWORK.format(number).partition("/")[0]
         self.point(name, self.addresses[name])
-        machine.run(SSHD, KEY=(self.desk.files / "root/.ssh/id_ed25519.pub").read_text())
         return machine
 
     def destroy(self, name: str) -> None:
@@ -221,13 +239,15 @@ def _desk(switch: str) -> Generator[Place]:
 
 
 @contextmanager
-def _machine(name: str) -> Generator[Place]:
+def _machine(name: str, layer: str) -> Generator[Place]:
     groups = [place / name for place in _hierarchies()]
     apart = ["--cgroup", "--ipc", "--mount", "--net", "--pid", "--uts"]
     for group in groups:
         group.mkdir()
     try:
-        with _started(["unshare", *apart, "--fork", "--kill-child"], BOOT, *groups) as outside:
+        with _started(
+            ["unshare", *apart, "--fork", "--kill-child"], BOOT, *groups, layer=layer
+        ) as outside:
             yield Place(_first_process(outside, "systemd"), *apart)
     finally:
         for group in groups:
@@ -235,11 +255,11 @@ def _machine(name: str) -> Generator[Place]:
 
 
 @contextmanager
-def _started(apart: list[str], script: str, *groups: Path) -> Generator[int]:
+def _started(apart: list[str], script: str, *groups: Path, layer: str = "") -> Generator[int]:
     """Yield the pid of a script that runs in namespaces of its own, and in control groups."""
     join = "".join(f"echo $$ >{group}/cgroup.procs; " for group in groups)
     with tempfile.TemporaryDirectory() as folder:
-        command = ["setpriv", "--pdeathsig=KILL", *apart, "bash", "-c", script, folder]
+        command = ["setpriv", "--pdeathsig=KILL", *apart, "bash", "-c", script, folder, layer]
         process = subprocess.Popen(["bash", "-c", f'{join}exec "$@"', "bash", *command])
         try:
             yield process.pid

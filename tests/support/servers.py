@@ -31,6 +31,7 @@ _MORE_SETTINGS = f"""\
     quorate_acme_directory: {public_ca.DIRECTORY}
     quorate_acme_root: {public_ca.ROOTS}
     quorate_desk_domain: {DESK}
+    quorate_certificate_days: 825
 """
 # Building the package again would change only this.
 _RAISE_VERSION = """\
@@ -99,7 +100,7 @@ class Servers:
 
     def build(self) -> None:
         """Make the checkout, and run the guide's commands that need the internet."""
-        shutil.copytree(ROOT, self.checkout, ignore=_not_copied, symlinks=True)
+        shutil.copytree(ROOT, self.checkout, ignore=not_copied, symlinks=True)
         prepare, build, _ = commands("Install").split("\n", 2)
         self.network.desk.run(
             f"cd quorate\n{prepare.removeprefix('sudo ')}\n{self._reuse_venv()}\n{build}",
@@ -158,7 +159,7 @@ class Servers:
         return found
 
 
-def _not_copied(folder: str, names: list[str]) -> set[str]:
+def not_copied(folder: str, names: list[str]) -> set[str]:
     if Path(folder) == ROOT:
         return _NOT_COPIED(folder, names)
     return {"__pycache__"} & set(names)

@@ -77,7 +77,7 @@ def check(  # noqa: PLR0913  one argument per option
 
 
 @app.command()
-def pack(
+def pack(  # noqa: PLR0913  one argument per option
     directory: FolderArgument,
     target: Annotated[Path, file_argument("FOLDER", "The folder for the bundles.")],
     names: Annotated[list[str], typer.Argument(metavar="NAME...", help="The machines' nodes.")],
@@ -85,6 +85,16 @@ def pack(
     desk: Annotated[
         list[str] | None,
         typer.Option("--desk", metavar="NAME", help="A node whose machine has a desk. Repeatable."),
+    ] = None,
+    days: Annotated[
+        int | None,
+        typer.Option(
+            "--days",
+            metavar="N",
+            min=0,
+            max=825,
+            help="Let its certificates end within N days. 0 means with the CA.",
+        ),
     ] = None,
     as_json: JsonOption = False,
 ) -> None:
@@ -100,7 +110,7 @@ def pack(
         target.mkdir(0o700, exist_ok=True)
     files = {name: target / f"{name}.tar" for name in names}
     for name, file in files.items():
-        bundle.pack(directory, name, file, desk=name in (desk or ()))
+        bundle.pack(directory, name, file, desk=name in (desk or ()), days=days)
     written = list(map(str, files.values()))
     console.print_result({"files": written}, *written, as_json=as_json)
 
@@ -161,7 +171,16 @@ def wait(
 
 @app.command()
 def order(
-    directory: FolderArgument, *, timeout: TimeoutOption = WAIT_S, as_json: JsonOption = False
+    directory: FolderArgument,
+    *,
+    last: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--last", metavar="NAME", help="A node that goes after the others. Repeatable."
+        ),
+    ] = None,
+    timeout: TimeoutOption = WAIT_S,
+    as_json: JsonOption = False,
 ) -> None:
     """List the nodes in the order in which to restart them.
 
@@ -170,7 +189,7 @@ def order(
 
     Example: quorate deploy order cluster
     """
-    names = health.restart_order(directory, timeout)
+    names = health.restart_order(directory, timeout, last or ())
     console.print_result({"order": names}, *names, as_json=as_json)
 
 

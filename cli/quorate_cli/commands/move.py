@@ -7,22 +7,26 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands.backup import created_at, cut_short_warnings, sealed_lines
-from quorate_cli.options.backups import MoreTimeOption, ask_target, parse_more_time
+from quorate_cli.options.backups import MoreTimeOption, parse_more_time
 from quorate_cli.options.common import JsonOption, as_usage_error, file_option
-from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
+from quorate_cli.options.server import (
+    AcmeDirectoryOption,
+    AcmeRootOption,
+    DeskDomainOption,
+    ask_or_read,
+    check_acme,
+    domain_name,
+    off_site_target,
+)
 from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
-from quorate_client import LocalError
-from quorate_operations.backups.target import Target
 from quorate_operations.cluster_folder import BACKUP_KEY
+from quorate_operations.deploy.ssh import Login
 from quorate_operations.move import HOST_LIST, Arrival, Request
 from quorate_operations.move import move as run_move
-from quorate_operations.move.ssh import Login
-from quorate_operations.pki.store import read_certificates
 from quorate_operations.workspace import HOME_FOLDER, Workspace
 
 _LOST = "A lost server"
-_OTHER_CA = "Another certificate authority than Let's Encrypt"
 
 
 def move(  # noqa: PLR0913 - one argument per option
@@ -38,10 +42,7 @@ def move(  # noqa: PLR0913 - one argument per option
         str | None,
         typer.Option("--domain", metavar="NAME", help="The voting site's name. It is remembered."),
     ] = None,
-    desk_domain: Annotated[
-        str | None,
-        typer.Option("--desk-domain", metavar="NAME", help="The desk's name. Default: desk.NAME."),
-    ] = None,
+    desk_domain: DeskDomainOption = None,
     folder: Annotated[
         Path | None,
         file_option(
@@ -88,26 +89,8 @@ def move(  # noqa: PLR0913 - one argument per option
         ),
     ] = None,
     more_time: MoreTimeOption = None,
-    acme_directory: Annotated[
-        str | None,
-        typer.Option(
-            "--acme-directory",
-            metavar="URL",
-            envvar="QUORATE_ACME_DIRECTORY",
-            help="Its ACME directory.",
-            rich_help_panel=_OTHER_CA,
-        ),
-    ] = None,
-    acme_root: Annotated[
-        Path | None,
-        typer.Option(
-            "--acme-root",
-            metavar="FILE",
-            envvar="QUORATE_ACME_ROOT",
-            help="The root of that URL's certificate, in PEM.",
-            rich_help_panel=_OTHER_CA,
-        ),
-    ] = None,
+    acme_directory: AcmeDirectoryOption = None,
+    acme_root: AcmeRootOption = None,
     as_json: JsonOption = False,
 ) -> None:
     """Move from this computer to a server, and print the link to your desk there.
@@ -122,16 +105,13 @@ def move(  # noqa: PLR0913 - one argument per option
     """
     if (backup or key or more_time) and not restore:
         raise typer.BadParameter("--backup, --key and --more-time are only for --restore")
-    if acme_directory and not acme_directory.startswith("https://"):
-        raise typer.BadParameter("must start with https://", param_hint="--acme-directory")
-    if acme_root:
-        read_certificates(acme_root)
+    check_acme(acme_directory, acme_root)
     with as_usage_error():
         request = Request(
             login=Login.parse(server),
-            domain=_name(domain),
-            desk_domain=_name(desk_domain),
-            off_site=_target(off_site),
+            domain=domain_name(domain),
+            desk_domain=domain_name(desk_domain),
+            off_site=off_site_target(off_site),
             without_off_site=off_site == "none",
             acme_directory=acme_directory,
             acme_root=acme_root,
@@ -140,7 +120,7 @@ def move(  # noqa: PLR0913 - one argument per option
             key=key,
             more_time=parse_more_time(more_time),
         )
-    done = run_move(Workspace.at(folder), request, console.print_note, _ask_password)
+    done = run_move(Workspace.at(folder), request, console.print_note, ask_or_read)
     warnings = [*done.warnings, *(cut_short_warnings(done.restored) if done.restored else ())]
     document = {
         "site": done.moved.site,
@@ -154,29 +134,6 @@ def move(  # noqa: PLR0913 - one argument per option
     console.print_result(document, *_lines(done), as_json=as_json)
     if not as_json:
         console.warn(*warnings)
-
-
-def _name(typed: str | None) -> str | None:
-    return typed and typed.lower().removeprefix("https://").rstrip("/.")
-
-
-def _target(typed: str | None) -> Target | None:
-    if typed is None:
-        return Target.from_environment()
-    if typed == "none":
-        return None
-    return ask_target() if typed == "ask" else Target.parse(typed)
-
-
-def _ask_password(question: str) -> str:
-    if in_terminal():
-        return ask_secret(question)
-    try:
-        return read_line(Path("-"), "the password")
-    except LocalError:
-        raise LocalError(
-            "sudo on the server needs a password: run this in a terminal, or pipe the password in"
-        ) from None
 
 
 def _lines(done: Arrival) -> Iterator[str]:

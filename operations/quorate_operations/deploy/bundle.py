@@ -6,7 +6,8 @@ Rule 1: a bundle never holds the CA's key, the backups' private key, or a key of
 Each machine's backups get a certificate of their own, which can be revoked. The desks share one.
 Rule 2: a node's settings and data come from its archive, and only if the node has no folder yet.
 Afterwards only its credentials are replaced, which it reloads by itself.
-Rule 3: unpacking replaces files atomically, and only those that differ.
+Rule 3: unpacking replaces files atomically, and only those that differ. The node's come last, so
+a machine that has a node has the rest.
 Rule 4: each service's files are written as that service's user. A link that it has planted in its
 folder therefore leads nowhere that it could not write itself.
 Rule 5: these clusters are public, so `course_login` is off unless the operator has set it.
@@ -34,6 +35,7 @@ from quorate_operations.cluster_folder import (
     BACKUP_RECIPIENT,
     NODES,
     PROFILE,
+    RECOVERY_FILE,
     SECRET,
     SETTINGS,
     file_errors,
@@ -41,6 +43,8 @@ from quorate_operations.cluster_folder import (
     replace_files,
     to_toml,
 )
+from quorate_operations.pki.due import set_lifetime
+from quorate_operations.pki.inventory import can_sign
 from quorate_operations.pki.issue import issue_officer
 from quorate_operations.pki.store import CA_CERTIFICATE, NODE_CERTIFICATE, REVOKED, CertificateStore
 from quorate_operations.provision import write_files
@@ -51,29 +55,44 @@ NODE, WEB, BACKUP, DESK = "quorate", "quorate-web", "quorate-backup", "quorate-d
 ARCHIVE_SUFFIX = ".tar.gz"
 DESK_OFFICER = "hosted desk"
 _NODE_CREDENTIALS = (CA_CERTIFICATE, "node.key", NODE_CERTIFICATE, SECRET)
-_IF_PRESENT = (REVOKED, FORMER_CAS, FORMER_REGISTRAR_KEY)
+_IF_PRESENT = (REVOKED, FORMER_CAS, FORMER_REGISTRAR_KEY, RECOVERY_FILE)
 
 
-def pack(directory: Path, name: str, target: Path, *, desk: bool = False) -> None:
-    """Write the bundle for the machine of the node `name`. Raises LocalError."""
+def pack(
+    directory: Path, name: str, target: Path, *, desk: bool = False, days: int | None = None
+) -> None:
+    """Write the bundle for the machine of the node `name`. Raises LocalError.
+
+    If the CA's key is here, its certificates end within `days`, or for 0 with the CA.
+    """
+    officers: dict[OfficerRole, str] = {"operator": f"backups on {name}"}
+    if desk:
+        officers["registrar"] = DESK_OFFICER
+    now = dt.datetime.now(dt.UTC)
+    own = {
+        role: _officer_folder(directory, role, who) or issue_officer(directory, role, who, now)
+        for role, who in officers.items()
+    }
+    if days is not None and can_sign(directory):
+        set_lifetime(directory, [name, *officers.values()], days, now)
     folder = directory / NODES / name
     _switch_course_login_off(folder)
     ensure_backup_key(directory)  # older clusters have none
     profile = read_toml(directory / PROFILE)
     profile.pop("officers", None)
     files = [
-        *_copies(folder, f"{NODE}/{name}", *_NODE_CREDENTIALS, REVOKED, BACKUP_RECIPIENT),
         *_copies(directory, WEB, CA_CERTIFICATE),
         NewFile(f"{WEB}/{PROFILE}", to_toml(profile)),
-        *_officer_files(directory, f"{BACKUP}/cluster", "operator", f"backups on {name}"),
+        *_officer_files(directory, f"{BACKUP}/cluster", "operator", own["operator"]),
         *_copies(directory, f"{BACKUP}/cluster", BACKUP_RECIPIENT),
     ]
     if desk:
-        files += _officer_files(directory, f"{DESK}/cluster", "registrar", DESK_OFFICER)
-        files += _copies(directory, f"{DESK}/cluster", BACKUP_RECIPIENT)
+        files += _officer_files(directory, f"{DESK}/cluster", "registrar", own["registrar"])
+        files += _copies(directory, f"{DESK}/cluster", BACKUP_RECIPIENT, RECOVERY_FILE)
     with file_errors(target):
         if (archive := directory / archive_path(name)).exists():
-            files.insert(0, NewFile(f"{NODE}/{archive.name}", archive.read_bytes(), secret=True))
+            files.append(NewFile(f"{NODE}/{archive.name}", archive.read_bytes(), secret=True))
+        files += _copies(folder, f"{NODE}/{name}", *_NODE_CREDENTIALS, REVOKED, BACKUP_RECIPIENT)
         atomic_write(target, _to_tar(files), mode=PRIVATE)
 
 
@@ -83,7 +102,7 @@ def unpack(bundle: Path, root: Path) -> list[Path]:
     Raises LocalError. The call can then be repeated.
     """
     with file_errors(bundle):
-        files = _from_tar(bundle.read_bytes(), bundle)
+        files = from_tar(bundle.read_bytes(), bundle)
     if strange := [file for file in files if _service(file) not in {NODE, WEB, BACKUP, DESK}]:
         raise LocalError(f"{bundle} is not a bundle: it holds {strange[0].path!r}")
     changed: list[Path] = []
@@ -115,10 +134,10 @@ def _officer_folder(directory: Path, role: OfficerRole, name: str) -> Path | Non
     return next((it.files[0].parent for it in known if (it.name, it.role) == (name, role)), None)
 
 
-def _officer_files(directory: Path, target: str, role: OfficerRole, name: str) -> Iterator[NewFile]:
-    """Yield a profile with the certificate of the officer `name`, which is issued if it is new."""
-    now = dt.datetime.now(dt.UTC)
-    folder = _officer_folder(directory, role, name) or issue_officer(directory, role, name, now)
+def _officer_files(
+    directory: Path, target: str, role: OfficerRole, folder: Path
+) -> Iterator[NewFile]:
+    """Yield a profile with the certificate in an officer's `folder`."""
     own = {"certificate": f"{role}.pem", "key": f"{role}.key"}
     yield from _copies(folder, target, *own.values())
     yield from _copies(directory, target, CA_CERTIFICATE, FORMER_CAS)
@@ -135,7 +154,7 @@ def _update_node(root: Path, files: Sequence[NewFile]) -> list[Path]:
     if not (folder / SETTINGS).exists():
         if len(credentials) == len(files):
             raise LocalError(f"{folder} is missing, and the bundle has no archive to make it from")
-        packed = _from_tar(files[0].content, root / files[0].path)
+        packed = from_tar(files[0].content, root / files[0].path)
         with atomic_folder(folder) as staging:
             write_files(staging, (replace(it, path=it.path.partition("/")[2]) for it in packed))
         changed.append(folder)
@@ -183,7 +202,7 @@ def _to_tar(files: Iterable[NewFile]) -> bytes:
     return packed.getvalue()
 
 
-def _from_tar(packed: bytes, source: Path) -> list[NewFile]:
+def from_tar(packed: bytes, source: Path) -> list[NewFile]:
     """Return the regular files of a tar file. Raises LocalError."""
     files: list[NewFile] = []
     try:

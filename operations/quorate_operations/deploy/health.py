@@ -2,19 +2,22 @@
 
 Rule 1: a node may be stopped only while every other member is ready.
 Rule 2: a node that is not ready goes first. Stopping it costs nothing, and an interrupted upgrade
-resumes there. The leader goes last, so that leadership moves once.
+resumes there. The desks' machines go last. Otherwise the leader does, so leadership moves once.
 """
 
 import time
 from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from pathlib import Path
 
-from quorate_client import Client, NotDone
+from quorate_client import Client, NotDone, Profile
 from quorate_client.status_check import cross_check
+from quorate_office.troubles.backup_status import BackupStatus
 from quorate_operations.pki.inventory import POLL_INTERVAL_S, STATUS_TIMEOUT_S, officer_profile
 from quorate_operations.pki.store import CertificateStore
 from quorate_proto.v1.cluster_pb2 import NodeStatus, Role
 
+OFF_SITE_TIMEOUT_S = 90.0
 Blockers = Callable[[Sequence[NodeStatus]], Sequence[NodeStatus]]
 """Picks the nodes to wait for, from those that are not ready."""
 
@@ -29,11 +32,25 @@ def wait_until_stoppable(directory: Path, name: str, timeout_s: float) -> None:
     _wait(directory, lambda down: [node for node in down if node.name != name], timeout_s)
 
 
-def restart_order(directory: Path, timeout_s: float) -> list[str]:
+def restart_order(directory: Path, timeout_s: float, last: Collection[str] = ()) -> list[str]:
     """Wait until some member may be stopped, and return all in order (rule 2). Raises NotDone."""
     nodes = _wait(directory, lambda down: down if len(down) > 1 else (), timeout_s)
-    nodes.sort(key=lambda node: (_is_ready(node), node.role == Role.ROLE_LEADER))
+    nodes.sort(key=lambda node: (_is_ready(node), node.name in last, node.role == Role.ROLE_LEADER))
     return [node.name for node in nodes]
+
+
+def wait_for_copy(directory: Path) -> list[str]:
+    """Wait for an off-site copy, and return a warning if there is none."""
+    deadline, problem = time.monotonic() + OFF_SITE_TIMEOUT_S, ""
+    with Client(Profile.load(directory)) as client:
+        while not problem and time.monotonic() < deadline:
+            with suppress(NotDone):
+                if status := BackupStatus.of(client.cluster_status().nodes).off_site:
+                    if status.is_current:
+                        return []
+                    problem = status.problem
+            time.sleep(1)
+    return [f"no backup has left the server yet: {problem or 'your desk shows when one has'}"]
 
 
 def _wait(directory: Path, blockers: Blockers, timeout_s: float) -> list[NodeStatus]:

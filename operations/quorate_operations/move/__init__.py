@@ -9,7 +9,6 @@ Rule 4: a restore marks the folder first, because members may vote as soon as th
 """
 
 import shutil
-import time
 from collections.abc import Callable, Generator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
@@ -17,11 +16,10 @@ from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
-from quorate_client import Client, LocalError, NotDone, Profile
+from quorate_client import LocalError, NotDone, Profile
 from quorate_client.files.io import read_file, write_file
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_office.sharing import is_shared
-from quorate_office.troubles.backup_status import BackupStatus
 from quorate_operations.backups.off_site import OffSiteFolder, check_target
 from quorate_operations.backups.source import Source
 from quorate_operations.backups.target import Target
@@ -33,13 +31,15 @@ from quorate_operations.cluster_folder import (
     WEB_SETTINGS,
     file_errors,
 )
+from quorate_operations.deploy import bootstrap
+from quorate_operations.deploy import machine as remote
+from quorate_operations.deploy.ansible import Tools, require_programs
+from quorate_operations.deploy.health import wait_for_copy
+from quorate_operations.deploy.host_list import literal, text_of, write_host_list
 from quorate_operations.deploy.inventory import check_domains
-from quorate_operations.move import machine as remote
+from quorate_operations.deploy.machine import NODE, Machine
+from quorate_operations.deploy.ssh import Login, Server, connect
 from quorate_operations.move import new_desk, old_folder
-from quorate_operations.move.ansible import Tools
-from quorate_operations.move.host_list import literal, text_of, write_host_list
-from quorate_operations.move.machine import NODE, Machine
-from quorate_operations.move.ssh import Login, Server, connect
 from quorate_operations.moved import LOCK, Moved
 from quorate_operations.provision import Ports, plan_machines
 from quorate_operations.recovery.recover import Restored, restore
@@ -47,7 +47,6 @@ from quorate_operations.supervisor.preflight import LockHeld, check_owner, file_
 from quorate_operations.workspace import Workspace
 
 SERVER_FOLDER, HOST_LIST, LOG = "server", "hosts.yml", "move.log"
-OFF_SITE_TIMEOUT_S = 90.0
 _DOMAIN, _DESK_DOMAIN = "quorate_domain", "quorate_desk_domain"
 _OFF_SITE = "quorate_backup_off_site"
 
@@ -106,7 +105,8 @@ def move(
         )
     check_owner(workspace.cluster)
     folder = workspace.folder / SERVER_FOLDER
-    tools = Tools.find(folder / LOG, report)
+    require_programs("ssh", "dpkg-deb")
+    tools = Tools(folder / LOG, report)
     workspace.make_folder()
     with _locked(workspace):
         job = _Move(workspace, request, tools, folder)
@@ -115,7 +115,7 @@ def move(
         report(f"Checking {' and '.join(job.domains)}")
         addresses = remote.resolve(job.domains)
         with connect(request.login, ask_secret) as server:
-            machine = Machine.survey(server, tools.probe)
+            machine = Machine.survey(server)
             job.check_machine(machine, moved)
             remote.check_ports(server, machine, addresses)
             return job.run(server, machine, moved)
@@ -149,7 +149,8 @@ class _Move:
         self._workspace, self._request, self._tools = workspace, request, tools
         self._folder, self._report = folder, tools.report
         self._cluster, self._desk = folder / "cluster", folder / "desk"
-        self._settings = self._merged(tools.read_host_list(folder / HOST_LIST))
+        self._settings = self._merged(tools.read_host_list(folder / HOST_LIST).get(NODE, {}))
+        self._package: dict[str, str] = {}
         self.domains = [text_of(self._settings[name]) for name in (_DOMAIN, _DESK_DOMAIN)]
         check_domains(self.domains)
         self._site = f"https://{self.domains[0]}"
@@ -205,7 +206,6 @@ class _Move:
             self._report(f"Warning: {caveat}")
         with file_errors(self._folder):
             self._folder.mkdir(PRIVATE_FOLDER, exist_ok=True)
-        self._tools.install_missing()
         restored = None
         if moved and moved.cluster_id in machine.cluster_ids:
             self._report(f"{server.login.host} has your elections already, and keeps them")
@@ -215,9 +215,10 @@ class _Move:
         if not machine.python:
             self._report("Installing Python on the server")
             remote.install_python(server)
-            machine = Machine.survey(server, self._tools.probe)
+            machine = Machine.survey(server)
         if not (moved and machine.cluster_ids):
-            self._tools.build_package(machine)
+            dist = bootstrap.shipped() / "dist" if bootstrap.is_checkout() else None
+            self._package = {"quorate_package": str(self._tools.build_package(machine, dist))}
         write_host_list(self._folder / HOST_LIST, self._settings)
         return self._open_desk(server, moved or self._move_site(server, machine), restored)
 
@@ -231,7 +232,7 @@ class _Move:
                 remote.discard_node(server)
             self._new_cluster(backup, self._workspace.cluster / BACKUP_KEY)
             self._report(f"Setting up the voting site on {server.login.host}")
-            self._tools.install(server, self._folder / HOST_LIST, {_DESK_DOMAIN: "", _OFF_SITE: ""})
+            self._install(server, {_DESK_DOMAIN: "", _OFF_SITE: ""})
         except NotDone as error:
             raise NotDone(
                 f"{error}. Nothing has moved: repeat this command, or go on here with"
@@ -293,11 +294,14 @@ class _Move:
         self._report(f"Setting up the desk and the backups on {server.login.host}")
         files = {"quorate_desk_files": str(self._desk)} if self._desk.exists() else {}
         try:
-            self._tools.install(server, self._folder / HOST_LIST, files)
+            self._install(server, files)
         except NotDone as error:
             raise NotDone(f"{error}. Correct that, and repeat this command") from error
         has_off_site = bool(self._settings.get(_OFF_SITE))
-        warnings = new_desk.mail_warnings(self._desk) + (self._await_copy() if has_off_site else [])
+        warnings = new_desk.mail_warnings(self._desk)
+        if has_off_site:
+            self._report("Waiting for a backup to leave the server")
+            warnings += wait_for_copy(self._cluster)
         link = remote.invite_first_officer(server)
         desk = f"https://{self.domains[1]}"
         moved = replace(moved, server=str(server.login), desk=desk, is_finished=True)
@@ -306,19 +310,8 @@ class _Move:
         keys = tuple(old_folder.opening_keys(self._workspace))
         return Arrival(moved, link, self._folder, has_off_site, restored, keys, tuple(warnings))
 
-    def _await_copy(self) -> list[str]:
-        """Wait for the server's first off-site copy, and return a warning if there is none."""
-        self._report("Waiting for a backup to leave the server")
-        deadline, problem = time.monotonic() + OFF_SITE_TIMEOUT_S, ""
-        with Client(Profile.load(self._cluster)) as client:
-            while not problem and time.monotonic() < deadline:
-                with suppress(NotDone):
-                    if status := BackupStatus.of(client.cluster_status().nodes).off_site:
-                        if status.is_current:
-                            return []
-                        problem = status.problem
-                time.sleep(1)
-        return [f"no backup has left the server yet: {problem or 'your desk shows when one has'}"]
+    def _install(self, server: Server, overrides: dict[str, str]) -> None:
+        self._tools.play("install", self._folder / HOST_LIST, self._package | overrides, server)
 
 
 def _remove(*folders: Path) -> None:

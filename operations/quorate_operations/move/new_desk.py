@@ -12,7 +12,7 @@ from quorate_client.files.io import read_file, write_file
 from quorate_office import sharing
 from quorate_office.organisation.mail_account import MailAccount, parse_server
 from quorate_office.organisation.settings import Organisation, change_settings
-from quorate_operations.move.machine import DESK_FILES
+from quorate_operations.deploy.machine import DESK_FILES
 
 MAIL_CA = "mail-ca.pem"
 

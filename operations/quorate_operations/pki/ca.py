@@ -97,9 +97,11 @@ class CertificateAuthority:
         [common_name] = old.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
         return self._leaf(str(common_name.value), list(names), list(uses))
 
-    def extend(self, old: x509.Certificate) -> x509.Certificate:
+    def extend(
+        self, old: x509.Certificate, lifetime: dt.timedelta = LEAF_LIFETIME
+    ) -> x509.Certificate:
         """Issue a certificate that differs from `old` only in its end and its serial number."""
-        return self._copy(old, min(self._now + LEAF_LIFETIME, self._end))
+        return self._copy(old, min(self._now + lifetime, self._end))
 
     def extended(self) -> "CertificateAuthority":
         """Return this CA with the same key and name, and a whole lifetime ahead of it."""

@@ -16,9 +16,9 @@ from pathlib import Path
 from cryptography import x509
 
 from quorate_common.files.staging import NewContent
-from quorate_operations.cluster_folder import replace_files
+from quorate_operations.cluster_folder import lock_folder, replace_files
 from quorate_operations.pki import inventory
-from quorate_operations.pki.ca import LEAF_LIFETIME, CertificateAuthority
+from quorate_operations.pki.ca import CA_LIFETIME, LEAF_LIFETIME, CertificateAuthority
 from quorate_operations.pki.inventory import CA_NAME, CA_ROLE, open_for_signing
 from quorate_operations.pki.issue import Renewal
 from quorate_operations.pki.revoke import active_credentials, record_replaced
@@ -72,6 +72,24 @@ def renew_due(
     return Renewal(tuple(renewed), end, ca_end, FileChanges.of(store, files), reinstated=())
 
 
+def set_lifetime(directory: Path, names: Sequence[str], days: int, now: dt.datetime) -> None:
+    """Let the named certificates end within `days`, or for 0 with the CA. Raises LocalError."""
+    lifetime = dt.timedelta(days=days) or CA_LIFETIME
+    with lock_folder(directory):
+        store = CertificateStore.of(directory)
+        ca_keys = load_ca_keys(store, now)
+        authority = ca_keys.current.authority
+        end = min(now + lifetime, authority.certificate.not_valid_after_utc)
+        for each in active_credentials(store):
+            old = each.certificate
+            differs = old.not_valid_after_utc > end if days else old.not_valid_after_utc < end
+            if differs and each.name in names and has_issued(authority.certificate, old):
+                chain = ca_keys.cross_certificate if each.role == NODE_ROLE else b""
+                copies = {file: read_certificates(file)[0] for file in each.files}
+                files = _certificate_files(authority, copies, chain, lifetime)
+                replace_files([record_replaced(directory, copies.values(), now), *files])
+
+
 def _is_due(certificate: x509.Certificate, now: dt.datetime) -> bool:
     return certificate.not_valid_after_utc - now <= inventory.RENEWAL_WINDOW
 
@@ -98,14 +116,17 @@ def _due_credentials(
 
 
 def _certificate_files(
-    authority: CertificateAuthority, copies: Copies, chain: bytes
+    authority: CertificateAuthority,
+    copies: Copies,
+    chain: bytes,
+    lifetime: dt.timedelta = LEAF_LIFETIME,
 ) -> Iterator[NewContent]:
     """Yield a new certificate for each copy. Copies with the same key get the same one."""
     by_key: dict[bytes, bytes] = {}
     for file, old in copies.items():
         key = x509.SubjectKeyIdentifier.from_public_key(old.public_key()).digest
         if key not in by_key:
-            by_key[key] = to_pem([authority.extend(old)])
+            by_key[key] = to_pem([authority.extend(old, lifetime)])
         yield NewContent(file, by_key[key] + chain)
 
 

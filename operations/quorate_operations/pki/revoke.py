@@ -62,7 +62,7 @@ def revoke(
     with open_for_signing(directory, also) as store:
         ca_keys = load_ca_keys(store, now)
         candidates = [
-            *_replaced_certificates(directory),
+            *replaced_certificates(directory),
             *(() if replaced_only else _current_certificates(store)),
         ]
         numbers: set[int] = set()
@@ -116,11 +116,12 @@ def record_replaced(
     directory: Path, added: Iterable[x509.Certificate], now: dt.datetime
 ) -> NewContent:
     """Return `replaced.pem` with `added` appended and expired certificates dropped."""
-    known = [each for each in _replaced_certificates(directory) if each.not_valid_after_utc > now]
+    known = [each for each in replaced_certificates(directory) if each.not_valid_after_utc > now]
     return NewContent(directory / REPLACED, to_pem(dict.fromkeys([*known, *added])))
 
 
-def _replaced_certificates(directory: Path) -> list[x509.Certificate]:
+def replaced_certificates(directory: Path) -> list[x509.Certificate]:
+    """Return the certificates that are known, and no longer in use here."""
     path = directory / REPLACED
     known = read_certificates(path) if path.exists() and path.stat().st_size else []
     excluded = sorted((directory / FORMER).glob(f"*/{NODE_CERTIFICATE}"))

@@ -135,14 +135,14 @@ class KeyFile(TrusteeFile):
         trustee = derive_keys(seed, election_id).public(name)
         salt = secrets.token_bytes(_SALT_BYTES)
         bare = cls(election_id, title, trustee, salt, b"")
-        sealed = AESGCM(_derive_key(passphrase, salt)).encrypt(_NONCE, seed, bare.written)
+        sealed = AESGCM(passphrase_key(passphrase, salt)).encrypt(_NONCE, seed, bare.written)
         return cls(election_id, title, trustee, salt, sealed)
 
     def unlock(self, passphrase: str) -> TrusteeKeys:
         """Return the private keys. Raises ValueError for a wrong passphrase."""
         bare = KeyFile(self.election_id, self.title, self.trustee, self.salt, b"")
         try:
-            seed = AESGCM(_derive_key(passphrase, self.salt)).decrypt(
+            seed = AESGCM(passphrase_key(passphrase, self.salt)).decrypt(
                 _NONCE, self.sealed, bare.written
             )
         except InvalidTag:
@@ -185,7 +185,7 @@ class KeyFile(TrusteeFile):
 def unlock_seed(locked_seed: bytes, passphrase: str) -> bytes:
     """Decrypt a `KeyFile.locked_seed`. Only the public keys tell whether the result is right."""
     salt, encrypted = locked_seed[:_SALT_BYTES], locked_seed[_SALT_BYTES:]
-    cipher = AESGCM(_derive_key(passphrase, salt))
+    cipher = AESGCM(passphrase_key(passphrase, salt))
     return cipher.encrypt(_NONCE, encrypted, None)[:-_TAG_BYTES]  # counter mode is its own inverse
 
 
@@ -194,7 +194,7 @@ def new_passphrase() -> str:
     return " ".join(secrets.choice(WORDS) for _ in range(PASSPHRASE_WORDS))
 
 
-def _derive_key(passphrase: str, salt: bytes) -> bytes:
+def passphrase_key(passphrase: str, salt: bytes) -> bytes:
     """Derive the encryption key from a passphrase, ignoring case and all but letters."""
     letters = _NO_LETTERS.sub("", passphrase.lower()).encode()
     return Scrypt(salt, length=32, n=SCRYPT_COST, r=8, p=1).derive(letters)

@@ -13,10 +13,10 @@ from quorate_client import LocalError
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation, load_password, save_password
 from quorate_operations.move import lost_backups, new_desk
-from quorate_operations.move.ansible import cause_of
-from quorate_operations.move.host_list import literal, text_of, write_host_list
-from quorate_operations.move.machine import Machine
-from quorate_operations.move.ssh import Login, login_error
+from quorate_operations.deploy.ansible import cause_of
+from quorate_operations.deploy.host_list import literal, text_of, write_host_list
+from quorate_operations.deploy.machine import Machine
+from quorate_operations.deploy.ssh import Login, login_error
 from quorate_operations.moved import LOCK, MARK, Moved, check_not_moved
 from quorate_operations.supervisor.preflight import file_lock
 from quorate_operations.workspace import Workspace
@@ -150,7 +150,7 @@ def test_bad_options_are_refused_before_any_connection(
     options, advice, tmp_path, monkeypatch, capsys
 ):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("quorate_operations.move.ansible._CHECKOUT", Path(__file__).parents[4])
+    monkeypatch.setattr("quorate_operations.deploy.bootstrap._CHECKOUT", Path(__file__).parents[4])
     Workspace.at(tmp_path).ensure_cluster()
     assert main(["move", "you@server.invalid", *options]) in {2, 6}
     assert advice in capsys.readouterr().err

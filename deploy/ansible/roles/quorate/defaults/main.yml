@@ -17,6 +17,9 @@ quorate_backup_every: 1h
 quorate_backup_keep: 35d
 quorate_backup_off_site: ""
 
+quorate_certificate_days: 0
+quorate_security_updates: true
+
 quorate_acme_email: ""
 quorate_acme_directory: https://acme-v02.api.letsencrypt.org/directory
 quorate_acme_root: ""

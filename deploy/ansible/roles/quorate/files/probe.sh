@@ -32,14 +32,14 @@ can_share() { ls /opt/quorate/lib/*/site-packages/quorate_office/sharing.py >/de
 
 has_portal() { ls -d /opt/quorate/lib/*/site-packages/quorate_web/desk/portal >/dev/null 2>&1; }
 
-lacks_tools() { ! { command -v caddy && command -v curl; } >/dev/null; }
+lacks_tools() { ! { command -v caddy && getent passwd caddy && command -v curl; } >/dev/null; }
 
 lacks_rclone() { ! { command -v rclone && command -v ssh-keyscan; } >/dev/null; }
 
 can_copy() { ls /opt/quorate/lib/*/site-packages/quorate_operations/backups/off_site.py >/dev/null 2>&1; }
 
 checksums() {
-    sha1sum /var/lib/quorate-web/web.toml /etc/default/quorate-* $caddyfile /etc/caddy/quorate-* 2>/dev/null |
+    sha1sum /var/lib/quorate-web/web.toml /var/lib/quorate-server/server.json /etc/default/quorate-* $caddyfile /etc/caddy/quorate-* 2>/dev/null |
         tr '\n' ' '
 }
 
@@ -55,6 +55,9 @@ cat <<END
   "architecture": "$(dpkg --print-architecture 2>/dev/null)",
   "python": "$(/usr/bin/python3 -c 'import sys; print(*sys.version_info[:2], sep=".")')",
   "version": "$(version quorate)",
+  "has_python": $(flag [ -x /opt/quorate/bin/python ]),
+  "node_runs": $(flag systemctl --quiet is-active "quorate-node@$node"),
+  "updates": $(flag [ -e /etc/apt/apt.conf.d/52quorate ]),
   "lacks_tools": $(flag lacks_tools),
   "lacks_rclone": $(flag lacks_rclone),
   "can_copy": $(flag can_copy),

@@ -107,6 +107,7 @@ start_office() {
     if [ -e /etc/default/quorate-backup ]; then
         keep_current quorate-backup /etc/default/quorate-backup /etc/quorate-off-site.env
     fi
+    if [ -e /lib/systemd/system/quorate-renew.timer ]; then run quorate-renew.timer; fi
 }
 
 stop() {
@@ -142,7 +143,7 @@ publish() {
     for domain in "$@"; do
         ask "$domain" --insecure --retry "$seconds" --retry-max-time "$seconds" --retry-delay 1 --retry-all-errors || fail \
             "https://$domain does not answer. Check that the name points at the machines and at no dead one, that ports 80 and 443 are open, and that quorate_site_root names a private root" caddy
-        ask "$domain" --cacert $roots ||
+        ! grep -q :7809 /etc/caddy/Caddyfile || ask "$domain" --cacert $roots ||
             echo "warning: this machine cannot verify the certificate of $domain, so it cannot pass requests to another one. Set quorate_site_root." >&2
     done
     touch $caddy_loaded

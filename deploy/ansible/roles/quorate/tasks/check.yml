@@ -34,6 +34,9 @@
     - about: backup schedule
       ok: "{{ (quorate_backup_every ~ ' ' ~ quorate_backup_keep) is match('([1-9][0-9]*[smhd])+ ([1-9][0-9]*[smhd])+$') }}"
       problem: "quorate_backup_every and quorate_backup_keep must be durations, such as 30m, 1h or 35d."
+    - about: quorate_certificate_days
+      ok: "{{ quorate_certificate_days | int(-1) == 0 or 60 <= quorate_certificate_days | int <= 825 }}"
+      problem: "quorate_certificate_days must be 60 to 825, or 0 for as long as the CA lasts."
     - about: files
       ok: "{{ local_files.values() | select | reject('exists') | list == [] }}"
       problem: "No such file: {{ local_files.values() | select | reject('exists') | join(', ') }}"
@@ -126,9 +129,9 @@
     - name: Check that the package fits the machine
       ansible.builtin.fail:
         msg: >-
-          The package is for {{ package.depends.split(',')[0] }} on {{ package.architecture }}. This machine needs:
+          The package is for {{ package_python }} on {{ package.architecture }}. This machine needs:
           make deb PYTHON_VERSION={{ machine.python }} ARCH={{ machine.architecture }}
-      when: package.architecture != machine.architecture or package.depends.split(',')[0] != 'python' ~ machine.python
+      when: package.architecture != machine.architecture or package_python != 'python' ~ machine.python
 
 - name: Check the host list against the cluster's folder
   run_once: true

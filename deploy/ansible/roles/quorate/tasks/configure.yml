@@ -1,8 +1,6 @@
 # Bring machines that have the software to a running cluster with HTTPS.
 # A task whose file has the right checksum is skipped, which saves two calls to the machine.
 
-- ansible.builtin.import_tasks: deliver.yml
-
 - name: Copy the logo
   ansible.builtin.copy:
     src: "{{ local_files.logo }}"
@@ -17,14 +15,6 @@
     mode: "0644"
   when: quorate_site_root != "" and quorate_desk_domain != ""
 
-- name: Configure the web server
-  ansible.builtin.template:
-    src: web.toml.j2
-    dest: /var/lib/quorate-web/web.toml
-    mode: "0644"
-    validate: quorate-web --config %s --check
-  when: lookup('template', 'web.toml.j2') | hash('sha1') not in machine.checksums
-
 - name: Copy your certificates for Caddy
   ansible.builtin.copy:
     src: "{{ item.value }}"
@@ -35,6 +25,36 @@
   loop: "{{ local_files | dict2items | rejectattr('key', 'in', ['logo', 'desk']) | selectattr('value') | list }}"
   loop_control: {label: "{{ item.key }}"}
   when: (lookup('file', item.value, rstrip=false) | hash('sha1') ~ '  /etc/caddy/quorate-' ~ item.key ~ ' ') not in machine.checksums
+
+- name: Set the backups' off-site target
+  ansible.builtin.copy:
+    content: "{{ off_site.stdout | default('') }}"
+    dest: /etc/quorate-off-site.env
+    mode: "0600"
+  diff: false
+  no_log: true
+  when: has_off_site or machine.off_site
+
+- name: Make the folder of `quorate server`
+  ansible.builtin.file: {path: /var/lib/quorate-server, state: directory, mode: "0700"}
+  when: "'server.json' not in machine.checksums"
+
+- name: Record the settings for `quorate server`
+  ansible.builtin.template:
+    src: server.json.j2
+    dest: /var/lib/quorate-server/server.json
+    mode: "0600"
+
+# Only now, so that a machine with a node has all that an interrupted run needs to go on.
+- ansible.builtin.import_tasks: deliver.yml
+
+- name: Configure the web server
+  ansible.builtin.template:
+    src: web.toml.j2
+    dest: /var/lib/quorate-web/web.toml
+    mode: "0644"
+    validate: quorate-web --config %s --check
+  when: lookup('template', 'web.toml.j2') | hash('sha1') not in machine.checksums
 
 - name: Configure Caddy to pass on challenges and requests
   ansible.builtin.template:
@@ -66,15 +86,6 @@
     dest: /etc/default/quorate-backup
     mode: "0644"
   when: lookup('template', 'quorate-backup.j2') | hash('sha1') not in machine.checksums
-
-- name: Set the backups' off-site target
-  ansible.builtin.copy:
-    content: "{{ off_site.stdout | default('') }}"
-    dest: /etc/quorate-off-site.env
-    mode: "0600"
-  diff: false
-  no_log: true
-  when: has_off_site or machine.off_site
 
 - ansible.builtin.import_tasks: start-office.yml
 

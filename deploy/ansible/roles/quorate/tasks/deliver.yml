@@ -16,7 +16,7 @@
   become: false
   ansible.builtin.command:
     argv: >-
-      {{ [quorate_command, 'deploy', 'pack', cluster, cluster ~ '/bundles']
+      {{ [quorate_command, 'deploy', 'pack', cluster, cluster ~ '/bundles', '--days=' ~ quorate_certificate_days]
          + desk_nodes | map('regex_replace', '^', '--desk=') | list + ansible_play_hosts }}
   changed_when: false
 

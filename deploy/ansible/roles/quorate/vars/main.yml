@@ -21,8 +21,12 @@ members: >-
     {%- set given = host.quorate_address | default(host.ansible_host) | default(name) -%}
     {%- set address = given | regex_replace('^([^[].*:.*:.*|::.*)$', '[\\1]') -%}
     {%- set peer = host.quorate_peer_address | default('') -%}
+    {%- set user = host.ansible_user | default('') -%}
+    {%- set port = host.ansible_port | default('') -%}
+    {%- set ssh = host.ansible_host | default(name) | regex_replace('^(.*:.*)$', '[\\1]') -%}
     {%- set _ = found.append({
           'name': name,
+          'login': host.quorate_login | default((user and user ~ '@') ~ ssh ~ (port and ':' ~ port)),
           'host': address | regex_replace(':[0-9]+$', ''),
           'address': address ~ (peer and ',peer=' ~ peer),
           'option': '--node=' ~ name ~ '=' ~ address ~ (peer and ',peer=' ~ peer),
@@ -50,6 +54,8 @@ has_off_site: "{{ (quorate_backup_off_site or '') != '' }}"
 machines: "{{ ansible_play_hosts | map('extract', hostvars, ['probe', 'stdout']) | map('from_json') | list }}"
 machine: "{{ probe.stdout | from_json }}"
 package: "{{ package_fields.stdout | from_yaml }}"
+package_python: "{{ package.depends | regex_search('python[0-9.]+') }}"
+is_outdated: "{{ machine.version != package.version or not machine.has_python }}"
 backup_files: "{{ listing.files | map(attribute='path') | sort }}"  # the oldest first
 package_copy: /var/cache/quorate.deb
 managed: Written by Quorate's playbook, which overwrites changes.

@@ -1,8 +1,9 @@
-"""Commands as root on a server, over one SSH connection that the playbook shares.
+"""Commands as root on a server, which is this machine or one SSH connection that playbooks share.
 
 So a password or a key's passphrase is typed once. That of sudo passes only through pipes.
 """
 
+import os
 import re
 import shlex
 import subprocess
@@ -52,17 +53,17 @@ class Login:
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """An open connection. `options` let another `ssh` use it."""
+    """An open connection. `options` let another `ssh` use it. This machine has none."""
 
     login: Login
     options: tuple[str, ...]
     as_root: tuple[str, ...] = ()
     password: str | None = field(default=None, repr=False)
 
-    def run(self, script: str, *arguments: str) -> str:
-        """Run a shell script as root, and return its output. Raises NotDone."""
+    def run(self, script: str, *arguments: str, given: str = "") -> str:
+        """Run a script as root on the input `given`, and return its output. Raises NotDone."""
         with self.start(script, *arguments) as process:
-            output, errors = process.communicate()
+            output, errors = process.communicate(given)
         if process.returncode:
             raise NotDone(f"a command failed on {self.login.host}: {_last_line(errors)}")
         return output
@@ -79,6 +80,8 @@ class Server:
         return process
 
     def _ssh(self, *words: str) -> list[str]:
+        if not self.options:
+            return ["env", "--chdir=/", f"PATH={server_path()}", "sh", "-c", *words]
         user = ["-l", self.login.user] if self.login.user else []
         port = ["-p", str(self.login.port)] if self.login.port else []
         return ["ssh", "-T", *self.options, *user, *port, self.login.host, *words]
@@ -95,9 +98,17 @@ class Server:
         )
 
 
+def server_path() -> str:
+    """Return a PATH on which `quorate` is the installed one, which the services' users can run."""
+    return f"/opt/quorate/bin:{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin"
+
+
 @contextmanager
-def connect(login: Login, ask_secret: Callable[[str], str]) -> Generator[Server]:
-    """Log in, and find the way to root. Raises LocalError and NotDone."""
+def connect(login: Login | None, ask_secret: Callable[[str], str]) -> Generator[Server]:
+    """Log in, and find the way to root. None is this machine. Raises LocalError and NotDone."""
+    if login is None:
+        yield _with_root(Server(Login("this server"), ()), ask_secret)
+        return
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         shared = ("ControlMaster=auto", "ControlPersist=20m", f"ControlPath={folder}/ssh")
         server = Server(login, tuple(f"-o{option}" for option in (*_OPTIONS, *shared)))

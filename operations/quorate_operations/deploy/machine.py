@@ -4,15 +4,16 @@ import errno
 import json
 import secrets
 import socket
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Generator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
-from pathlib import Path
 from typing import Self
 
 from quorate_client import LocalError, NotDone
-from quorate_operations.move.ssh import Server
+from quorate_operations.deploy.bootstrap import shipped
+from quorate_operations.deploy.ssh import Server
 
 NODE = "n1"
 WEB_PORTS, NODE_PORTS = (80, 443), (7401, 7501)
@@ -22,11 +23,11 @@ CONNECT_TIMEOUT_S = 8.0
 _SURVEY = r"""
 ss -Hltn | awk '{sub(/.*:/, "", $4); printf "%s ", $4}'; echo
 sed -n 's/^cluster_id *= *.\([0-9a-f]*\).*/\1/p' /var/lib/quorate/*/node.toml 2>/dev/null | xargs
+hostname -I
 """
-# Answers with the token $1 on the ports $3..., until its input ends. It then says whether the
-# server reaches itself at $2, as its web server must.
+# Answers with the token $1 on the ports $2..., until its input ends.
 _ANSWER = r"""
-token=$1 self=$2; shift 2
+token=$1; shift
 for port in "$@"; do
     timeout 120 systemd-socket-activate -l $port -a --inetd echo $token >/dev/null 2>&1 &
     pids="$pids $!"
@@ -34,8 +35,12 @@ for port in "$@"; do
 done
 echo listening
 cat >/dev/null
-timeout 8 bash -c ": </dev/tcp/$self" && echo reached
 [ -z "$pids" ] || { kill $pids; wait; }
+"""
+_REACH = """
+host=$1; shift
+for port; do timeout 8 bash -c ': <"/dev/tcp/$0/$1"' "$host" $port 2>/dev/null || echo $port & done
+wait
 """
 # The node's folder goes last and at once, so that an interrupted run is recognised again.
 _DISCARD = f"""
@@ -64,19 +69,26 @@ class Machine:
     cluster_ids: frozenset[str]
     has_desk: bool
     busy_ports: frozenset[int]
+    addresses: tuple[str, ...] = ()
+    version: str = ""
+    has_programs: bool = False
+    """Whether Quorate is installed, and its Python is still there."""
 
     @classmethod
-    def survey(cls, server: Server, probe: Path) -> Self:
-        """Run the playbook's `probe`. Raises LocalError if Quorate cannot be installed there."""
-        output = server.run(f"{probe.read_text()}{_SURVEY}", NODE)
+    def survey(cls, server: Server) -> Self:
+        """Run the playbook's probe. Raises LocalError if Quorate cannot be installed there."""
+        output = server.run(f"{role_script('probe')}{_SURVEY}", NODE)
         described, _, rest = output[output.find("{\n") :].partition("\n}\n")
-        found, (ports, clusters, *_) = json.loads(described + "}"), rest.split("\n")
+        found, (ports, clusters, addresses, *_) = json.loads(described + "}"), rest.split("\n")
         machine = cls(
             found["python"],
             found["architecture"],
             frozenset(clusters.split()),
             found["desk"] or found["desk_files"],
             frozenset(map(int, ports.split())),
+            tuple(addresses.split()),
+            found["version"],
+            bool(found["version"]) and found["has_python"],
         )
         if problem := machine.problem(found):
             raise LocalError(f"{server.login.host} {problem}; nothing was changed")
@@ -98,9 +110,14 @@ class Machine:
         return ""
 
 
+def role_script(name: str) -> str:
+    """Return a shell script of the playbooks."""
+    return (shipped() / f"deploy/ansible/roles/quorate/files/{name}.sh").read_text()
+
+
 def resolve(domains: Sequence[str]) -> dict[str, list[str]]:
     """Return each name's addresses. Raises NotDone if one has none."""
-    found = {domain: _addresses(domain) for domain in domains}
+    found = {domain: addresses_of(domain) for domain in domains}
     if missing := [domain for domain in domains if not found[domain]]:
         raise NotDone(
             f"DNS does not know {' and '.join(missing)}. Where you manage your domain, give both"
@@ -110,7 +127,8 @@ def resolve(domains: Sequence[str]) -> dict[str, list[str]]:
     return found
 
 
-def _addresses(domain: str) -> list[str]:
+def addresses_of(domain: str) -> list[str]:
+    """Return what DNS has for a name."""
     try:
         found = socket.getaddrinfo(domain, 0, type=socket.SOCK_STREAM)
     except OSError:
@@ -119,32 +137,49 @@ def _addresses(domain: str) -> list[str]:
 
 
 def check_ports(server: Server, machine: Machine, addresses: Mapping[str, Sequence[str]]) -> None:
-    """Raise NotDone unless each name leads to this server, through its firewalls.
-
-    The server answers with a random token for a moment, which also works behind NAT. A port that
-    Quorate or Caddy has already only needs to accept a connection. The first name is the site's.
-    """
-    token, site = secrets.token_hex(16), next(iter(addresses))
-    free = [port for port in WEB_PORTS + NODE_PORTS if port not in machine.busy_ports]
-    with server.start(_ANSWER, token, f"{site}/{NODE_PORTS[0]}", *map(str, free)) as process:
-        if process.stdout is None or "listening\n" not in process.stdout:
-            raise NotDone(f"lost the connection to {server.login.host}; try again")
+    """Raise NotDone unless each name, the site's first, leads to this server."""
+    site = next(iter(addresses))
+    with answering(server, machine, WEB_PORTS + NODE_PORTS) as leads_there:
         for domain, found in addresses.items():
             for address in found:
                 ports = WEB_PORTS + NODE_PORTS * (domain == site)
                 with ThreadPoolExecutor(len(ports)) as pool:
-                    answers = pool.map(partial(_answers, address, token, free), ports)
+                    answers = pool.map(partial(leads_there, address), ports)
                 closed = [port for port, is_open in zip(ports, answers, strict=True) if not is_open]
                 if closed:
                     raise _unreachable(server, f"{domain} ({address})", closed, ports)
-        if "reached" not in process.communicate()[0]:
+        if closed_ports(server, site, NODE_PORTS[:1]):
             raise NotDone(
                 f"{server.login.host} cannot reach itself as {site}. Wait until its DNS knows that"
                 f" name, or add `127.0.0.1 {site}` to its /etc/hosts; nothing was changed"
             )
 
 
-def _answers(address: str, token: str, free: Collection[int], port: int) -> bool:
+@contextmanager
+def answering(
+    server: Server, machine: Machine, ports: Sequence[int]
+) -> Generator[Callable[[str, int], bool]]:
+    """Yield a check whether an address and one of `ports` lead to this server.
+
+    The server answers with a random token meanwhile, which also works behind NAT. A port that
+    Quorate or Caddy has already only needs to accept a connection.
+    """
+    token, free = secrets.token_hex(16), [port for port in ports if port not in machine.busy_ports]
+    with server.start(_ANSWER, token, *map(str, free)) as process:
+        if process.stdout is None or "listening\n" not in process.stdout:
+            raise NotDone(f"lost the connection to {server.login.host}; try again")
+        try:
+            yield partial(_answers, token, free)
+        finally:
+            process.communicate()
+
+
+def closed_ports(server: Server, host: str, ports: Sequence[int]) -> list[int]:
+    """Return the ports of `host` to which a server cannot connect."""
+    return sorted(map(int, server.run(_REACH, host, *map(str, ports)).split()))
+
+
+def _answers(token: str, free: Collection[int], address: str, port: int) -> bool:
     try:
         with socket.create_connection((address, port), CONNECT_TIMEOUT_S) as connection:
             return port not in free or connection.recv(len(token)) == token.encode()

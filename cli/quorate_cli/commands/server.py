@@ -1,0 +1,335 @@
+"""`quorate server`: install, upgrade and restore rented servers."""
+
+# ruff: noqa: PLR0913 - one argument per option
+
+import functools
+import os
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from quorate_cli.commands.backup import created_at, restored_lines, sealed_lines
+from quorate_cli.options.backups import MoreTimeOption, parse_more_time
+from quorate_cli.options.common import JsonOption, as_usage_error, non_empty
+from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.options.server import (
+    AcmeDirectoryOption,
+    AcmeRootOption,
+    DeskDomainOption,
+    RecoveryOption,
+    ask_or_read,
+    check_acme,
+    domain_name,
+    off_site_target,
+    open_recovery,
+)
+from quorate_cli.output import console
+from quorate_cli.output.times import format_time
+from quorate_cli.version import VERSION_LINE
+from quorate_operations.backups.off_site import LABEL, OffSiteFolder
+from quorate_operations.backups.target import Target
+from quorate_operations.cluster_folder import RECOVERY_FILE
+from quorate_operations.deploy import bootstrap
+from quorate_operations.deploy.ssh import Login
+from quorate_operations.recovery.recover import Restored
+from quorate_operations.server import install as installing
+from quorate_operations.server import keys
+from quorate_operations.server.gathering import HOME
+from quorate_operations.server.install import Installed
+from quorate_operations.server.installation import Installation, Operator
+from quorate_operations.server.settings import DESK, DOMAIN, OFF_SITE, PORTAL, parse_changes
+from quorate_operations.server.upgrade import upgrade as upgrade_programs
+
+app = typer.Typer(help="Install, upgrade and restore your rented servers.")
+
+ServerOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--server",
+        metavar="USER@HOST",
+        help="Your SSH login on a server, if you work elsewhere or it has changed. Repeatable.",
+    ),
+]
+OffSiteOption = Annotated[
+    str | None,
+    typer.Option(
+        "--off-site",
+        metavar="TARGET",
+        help="Where backups are copied: `ask` to type its URL unseen, or `none`. Default:"
+        " $QUORATE_BACKUP_OFF_SITE, or the present one.",
+    ),
+]
+SetOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--set",
+        metavar="NAME=VALUE",
+        help="A setting, such as backup_keep=90d or web.contact=Ada. Repeatable.",
+    ),
+]
+
+
+class _Session(Installation):
+    """An installation whose operator is at this console."""
+
+    def __init__(
+        self, logins: Sequence[str] | None = None, file: Path | None = None, *, as_json: bool
+    ) -> None:
+        self._as_json, self._words = as_json, ""
+        recovery = functools.cache(functools.partial(open_recovery, file))
+        if file:  # before any password, and any waiting
+            recovery()
+        super().__init__(
+            Operator(console.print_note, ask_or_read, recovery, self._show_words, _logins(logins))
+        )
+
+    def _show_words(self, words: str) -> None:
+        self._words = words
+        if not self._as_json:
+            console.print_line(
+                "",
+                "Write these words on paper. They open your recovery file, and are shown once:",
+                "",
+                f"  {words}",
+                "",
+            )
+            console.flush()
+
+    def conclude(self, *lines: str, warnings: Sequence[str] = (), **fields: object) -> None:
+        """Print the result."""
+        if self._words:
+            where = "at the desk" if self.desks else f"from {HOME}/{RECOVERY_FILE}"
+            lines = (
+                f"Save the recovery file {where}, and keep it apart from the words. With both,",
+                "anyone can read your backups and members' codes, and act as any officer or node.",
+                "They cannot open secret ballots.",
+                "",
+                *lines,
+            )
+        urls = {"site": DOMAIN, "desk": DESK, "portal": PORTAL}
+        document = {key: self._url(name) for key, name in urls.items()} | fields
+        document |= {"words": self._words or None, "warnings": list(warnings)}
+        if not self._as_json:
+            console.warn(*warnings)
+        console.print_result(document, *lines, as_json=self._as_json)
+
+    def _url(self, setting: str) -> str | None:
+        return f"https://{name}" if (name := self.settings.get(setting)) else None
+
+    def conclude_with_links(
+        self, done: Installed, *first: str, warnings: Sequence[str] = ()
+    ) -> None:
+        """Print the result, which ends with the desk's link."""
+        lines = list(first)
+        if not self.settings[OFF_SITE] and self.is_single:
+            lines += ["Backups stay on this server, and would be lost with it. To change that:"]
+            lines += ["  sudo quorate server configure --off-site ask", ""]
+        if done.link and not self._words and self.is_single:
+            lines.append("If you lack the recovery file's words: sudo quorate server recovery-file")
+        if done.link:
+            lines.append(
+                "Open your desk within 3 days, and make your passkey. The link works once."
+            )
+        lines.append(f"  The voting site:  {self._url(DOMAIN)}")
+        if self.desks:
+            lines.append(f"  Your desk:        {done.link or self._url(DESK)}")
+        self.conclude(*lines, warnings=[*warnings, *done.warnings], link=done.link)
+
+
+def _logins(typed: Sequence[str] | None) -> list[Login]:
+    with as_usage_error():
+        return [Login.parse(each) for each in typed or ()]
+
+
+def _changes(
+    settings: Sequence[str] | None,
+    off_site: str | None,
+    acme_directory: str | None = None,
+    acme_root: Path | None = None,
+) -> dict[str, Any]:
+    check_acme(acme_directory, acme_root)
+    acme = {"acme_directory": acme_directory, "acme_root": acme_root}
+    changes = parse_changes(
+        [*(f"{name}={it}" for name, it in acme.items() if it), *(settings or ())]
+    )
+    with as_usage_error():
+        if (target := off_site_target(off_site)) or off_site:
+            changes[OFF_SITE] = target.portable() if target else ""
+    return changes
+
+
+@app.command()
+def install(
+    *,
+    domain: Annotated[
+        str | None, typer.Option("--domain", metavar="NAME", help="The voting site's name.")
+    ] = None,
+    desk_domain: DeskDomainOption = None,
+    off_site: OffSiteOption = None,
+    settings: SetOption = None,
+    acme_directory: AcmeDirectoryOption = None,
+    acme_root: AcmeRootOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Make this bare Debian or Ubuntu server your voting site, and print your desk's link.
+
+    Run it as root, with the ports 80 and 443 open. It shows the DNS records to make, and waits for
+    them. It gets certificates from Let's Encrypt, whose terms you thereby accept. If it is
+    interrupted, run it again.
+
+    Example: quorate server install --domain vote.example.org
+    """
+    changes = _changes(settings, off_site, acme_directory, acme_root)
+    changes |= {name: domain_name(it) for name, it in ((DOMAIN, domain), (DESK, desk_domain)) if it}
+    with _Session(as_json=as_json) as servers:
+        servers.conclude_with_links(installing.install(servers, changes))
+
+
+@app.command()
+def configure(
+    *,
+    off_site: OffSiteOption = None,
+    settings: SetOption = None,
+    server: ServerOption = None,
+    recovery_file: RecoveryOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Change the servers' settings, and start any service that is down.
+
+    Example: quorate server configure --off-site ask
+    """
+    changes = _changes(settings, off_site)
+    with _Session(server, recovery_file, as_json=as_json) as servers:
+        servers.open()
+        servers.conclude_with_links(installing.configure(servers, changes))
+
+
+@app.command()
+def upgrade(
+    source: Annotated[
+        str | None,
+        typer.Argument(
+            metavar="SOURCE",
+            parser=non_empty,
+            help="A checkout, a wheel, or a git URL with any @TAG. Default: this version.",
+        ),
+    ] = None,
+    *,
+    server: ServerOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Install a new version, or repair a server whose Python has changed.
+
+    It makes a backup, and first tries the version on a copy without a network. If the version then
+    fails, the former programs return, provided that they still open the data. Data is never rolled
+    back. Several servers go one at a time. No secret ballot may be waiting for its outcome.
+
+    Example: quorate server upgrade ~/quorate
+    """
+    replaces_itself = sys.prefix == "/opt/quorate"
+    if (source or replaces_itself) and bootstrap.HANDED_OVER not in os.environ:
+        options = [f"--server={login}" for login in _logins(server)] + ["--json"] * as_json
+        console.print_note("Getting that version" if source else "Taking the installed version")
+        raise typer.Exit(bootstrap.hand_over(source, options))
+    with _Session(server, as_json=as_json) as servers:
+        servers.open()
+        notes = upgrade_programs(servers)
+        done = installing.finish(servers)
+        servers.conclude_with_links(done, f"It runs {VERSION_LINE}.", warnings=notes)
+
+
+@app.command()
+def restore(
+    *,
+    recovery_file: RecoveryOption = None,
+    off_site: OffSiteOption = None,
+    backup: Annotated[
+        str | None,
+        typer.Option(
+            "--backup",
+            metavar="FILE",
+            help="Another backup than the newest: off-site/FILE, or a file or folder here.",
+        ),
+    ] = None,
+    more_time: MoreTimeOption = None,
+    yes: YesOption = False,
+    settings: SetOption = None,
+    acme_directory: AcmeDirectoryOption = None,
+    acme_root: AcmeRootOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Bring back a lost installation on this bare server, from its off-site backups.
+
+    Run it as root. It asks for the backups' target, the recovery file and its words, and says what
+    is lost before it changes anything. Links and passkeys go on working. It issues a new file.
+
+    Example: quorate server restore --recovery-file quorate-recovery.txt --more-time 2d
+    """
+    extra, chosen = parse_more_time(more_time), Path(backup or "")
+    is_here = bool(backup) and (chosen.exists() or chosen.parent != LABEL)
+    if off_site == "none" and not is_here:
+        raise typer.BadParameter("without an off-site target, name a file with --backup")
+    changes = _changes(
+        settings, off_site or (None if is_here else "ask"), acme_directory, acme_root
+    )
+    source = chosen if is_here else OffSiteFolder(Target.parse(changes[OFF_SITE]), chosen.name)
+
+    def ask(restored: Restored) -> None:
+        console.print_note("", *_losses(restored), "")
+        confirm("Is the old server off for good, and shall this backup be restored?", yes=yes)
+
+    with _Session(None, recovery_file, as_json=as_json) as servers:
+        done = installing.restore(servers, source, changes, extra, ask)
+        servers.conclude_with_links(done, "Restored. The desk's first page says what to do now.")
+
+
+def _losses(restored: Restored) -> Iterator[str]:
+    yield f"The backup is of {format_time(created_at(restored.backup))}. It has:"
+    yield from (f"  {line}" for line in restored_lines(restored)[:-1])
+    yield "All later ballots and changes are lost. Removed members and replaced codes work again."
+    yield from sealed_lines(restored)
+    for name in restored.cut_short:
+        yield f"{name} has ended since. To let members cast lost ballots again, add --more-time 2d"
+
+
+@app.command("recovery-file")
+def new_recovery_file(
+    *,
+    server: ServerOption = None,
+    recovery_file: RecoveryOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Make a new recovery file with new words. A single server needs no former one for that.
+
+    Former files keep working. To shut one out, use `quorate server new-ca`.
+
+    Example: quorate server recovery-file
+    """
+    with _Session(server, recovery_file, as_json=as_json) as servers:
+        servers.open()
+        servers.unlock()
+        keys.issue_recovery_file(servers)
+        servers.conclude()
+
+
+@app.command()
+def renew(
+    *,
+    server: ServerOption = None,
+    recovery_file: RecoveryOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Renew the cluster's certificates, if they end within six weeks.
+
+    A single server does that by itself. Several need it once in ten years, with the recovery file.
+
+    Example: quorate server renew
+    """
+    with _Session(server, recovery_file, as_json=as_json) as servers:
+        servers.open()
+        renewed = keys.renew(servers)
+        line = f"Renewed: {', '.join(renewed)}." if renewed else "No certificate is due."
+        servers.conclude(line, renewed=renewed)

@@ -1,0 +1,182 @@
+"""Building the package and running the playbook, with their output in a log."""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import zipfile
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from hashlib import sha256
+from pathlib import Path
+from typing import Any
+
+from quorate_client import LocalError, NotDone
+from quorate_operations.cluster_folder import file_errors
+from quorate_operations.deploy.bootstrap import cache, shipped, tool, wheel_of
+from quorate_operations.deploy.machine import Machine
+from quorate_operations.deploy.ssh import Server, server_path
+
+_DEBIAN_PACKAGES = {"ssh": "openssh-client", "dpkg-deb": "dpkg"}
+_STEPS = {
+    "Finish an interrupted installation of packages": "  Installing the system's packages",
+    "Copy the package": "  Unpacking Quorate",
+    "Try the new version on a copy": "  Tried the new version on a copy of your data",
+    "Stop the services": "  Restarting a server",
+    "Halt the new version": "  The new version has failed: rolling back",
+    "Install the files that differ": "  Starting the services",
+    "Configure Caddy's sites": "  Waiting for HTTPS",
+}
+"""What the playbook does after a task. Ansible names a task once it has ended."""
+_FAILURE = re.compile(r"(?:fatal|failed): \[.*? => (\{.*)")
+
+
+def require_programs(*programs: str) -> None:
+    """Raise LocalError if this computer lacks `ssh` or `dpkg-deb`."""
+    if missing := [program for program in programs if not shutil.which(program)]:
+        packages = " ".join(_DEBIAN_PACKAGES[program] for program in missing)
+        raise LocalError(
+            f"this computer lacks {' and '.join(missing)}. On Debian and Ubuntu, run:"
+            f" sudo apt-get install {packages}"
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Tools:
+    """This version's scripts and playbooks, which write to `log`. Everything raises NotDone."""
+
+    log: Path
+    report: Callable[[str], None]
+
+    def build_package(self, machine: Machine, folder: Path | None = None) -> Path:
+        """Return this version's package for a machine. The same files give the same revision."""
+        require_programs("dpkg-deb")
+        python, architecture = machine.python, machine.architecture
+        folder = folder or cache() / f"package-{python}-{architecture}"
+        with tempfile.TemporaryDirectory() as scratch:
+            wheel = wheel_of(None, Path(scratch))
+            revision = _revision(wheel)
+            pattern = f"quorate_*-{revision}+py{python}_{architecture}.deb"
+            if not any(folder.glob(pattern)):
+                self.report(f"Building Quorate for Python {python} on {architecture}")
+                variables = {"PYTHON_VERSION": python, "ARCH": architecture, "REVISION": revision}
+                variables |= {"WHEEL": str(wheel), "DIST": str(folder)}
+                variables |= {"UV": tool("uv", pypi="uv"), "UV_PYTHON": sys.executable}
+                self._run("building the package", ["sh", "scripts/make-deb"], variables)
+        return next(folder.glob(pattern))
+
+    def read_host_list(self, file: Path) -> dict[str, dict[str, Any]]:
+        """Return each node's variables in a host list, with any that its owner has added."""
+        if not file.exists():
+            return {}
+        found = json.loads(self._output([_ansible("inventory"), "-i", str(file), "--list"]))
+        nodes = found.get("quorate", {}).get("hosts", ())
+        return {node: found["_meta"]["hostvars"].get(node, {}) for node in nodes}
+
+    def play(
+        self,
+        playbook: str,
+        host_list: Path,
+        overrides: Mapping[str, str],
+        server: Server | None = None,
+    ) -> None:
+        """Run a playbook, over the connection of `server` if the list has only that."""
+        own = shutil.which("quorate", path=f"{sys.prefix}/bin:{os.environ.get('PATH', '')}")
+        command = [_ansible("playbook"), "-i", str(host_list), f"deploy/ansible/{playbook}.yml"]
+        command += ["-e", json.dumps({"quorate_command": own, **overrides})]
+        if password := server and server.password:
+            command.append("--become-password-file=-")
+        variables = {"ANSIBLE_SSH_ARGS": shlex.join(server.options)} if server else {}
+        self._run(
+            "the upgrade" if playbook == "upgrade" else "installing",
+            command,
+            variables,
+            password or "",
+        )
+
+    def _start(
+        self, command: Sequence[str], variables: Mapping[str, str], errors: int
+    ) -> subprocess.Popen[str]:
+        own = {
+            "PATH": server_path(),
+            "LC_ALL": "C.UTF-8",
+            "ANSIBLE_CONFIG": str(shipped() / "ansible.cfg"),
+            "ANSIBLE_STDOUT_CALLBACK": "default",
+            "ANSIBLE_CALLBACK_RESULT_FORMAT": "json",
+            "ANSIBLE_NOCOLOR": "1",
+            "ANSIBLE_NOCOWS": "1",
+        }
+        with file_errors(command[0]):
+            return subprocess.Popen(  # noqa: S603 - no shell
+                command,
+                cwd=shipped(),
+                env={**os.environ, **own, **variables},
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=errors,
+                text=True,
+                errors="replace",
+            )
+
+    def _output(self, command: Sequence[str]) -> str:
+        with self._start(command, {}, subprocess.PIPE) as process:
+            output = process.communicate()[0]
+        if process.returncode:  # its message could quote a line with a password
+            raise NotDone(f"this command fails; run it to see why: {shlex.join(command)}")
+        return output
+
+    def _run(
+        self,
+        what: str,
+        command: Sequence[str],
+        variables: Mapping[str, str] | None = None,
+        given: str = "",
+    ) -> None:
+        with self._start(command, variables or {}, subprocess.STDOUT) as process:
+            try:
+                if process.stdin is not None:
+                    with suppress(BrokenPipeError), process.stdin:
+                        process.stdin.write(given)
+                lines = list(self._logged(process.stdout or ()))
+            except BaseException:
+                process.terminate()
+                raise
+        if process.returncode:
+            raise NotDone(f"{what} failed: {cause_of(lines)} (more in {self.log})")
+
+    def _logged(self, lines: Iterable[str]) -> Iterator[str]:
+        with file_errors(self.log), self.log.open("a", buffering=1) as log:
+            for line in lines:
+                log.write(re.sub(r"/invitation#[\w-]+", "/invitation#...", line))
+                if (task := re.match(r"TASK \[(?:quorate : )?(.*)\]", line)) and task[1] in _STEPS:
+                    self.report(_STEPS[task[1]])
+                if warning := re.search(r'"msg": "(warning: .*?)(\\n|"$)', line):
+                    self.report(warning[1])
+                yield line
+
+
+def _ansible(program: str) -> str:
+    return tool(f"ansible-{program}", debian="ansible-core", pypi="ansible-core>=2.14")
+
+
+def _revision(wheel: Path) -> str:
+    with zipfile.ZipFile(wheel) as archive:
+        own = (it for it in archive.infolist() if it.filename.startswith("quorate_"))
+        files = sorted((it.filename, it.CRC) for it in own if not it.filename.endswith(".pyc"))
+    return f"0.{sha256(repr(files).encode()).hexdigest()[:12]}"
+
+
+def cause_of(lines: Sequence[str]) -> str:
+    """Return why a playbook or another program has failed, from its output."""
+    for found in filter(None, map(_FAILURE.match, reversed(lines))):
+        with suppress(ValueError):
+            result = json.loads(found[1])
+            lines = str(result.get("stderr") or result.get("msg")).splitlines()
+            break
+    errors = [line for line in lines if line.lower().startswith("error")]
+    return " ".join(" ".join(errors[:1] or lines[-3:]).removeprefix("error: ").split())[:1000]

@@ -1,0 +1,61 @@
+"""Telling the operator which DNS records to make, and waiting for them."""
+
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from ipaddress import IPv4Address, IPv6Address, ip_address
+
+from quorate_client import NotDone
+from quorate_operations.deploy.machine import addresses_of, answering
+from quorate_operations.server.gathering import Host
+
+TIMEOUT_S, POLL_S, _PORT = 2 * 3600, 3, 80
+
+Records = Mapping[str, Sequence[Host]]
+"""Each name, with the servers to which it may lead."""
+
+
+def describe(records: Records) -> Iterator[str]:
+    """Yield the records as a table."""
+    width = max(map(len, records))
+    rows = [(name, _address(host)) for name, hosts in records.items() for host in hosts]
+    for name, address in rows:
+        yield f"  {name:<{width}}  {'A' if isinstance(address, IPv4Address) else 'AAAA'}  {address}"
+    if not all(address.is_global for _, address in rows):
+        yield "If your provider shows another, public address for a server, take that one."
+
+
+def _address(host: Host) -> IPv4Address | IPv6Address:
+    found = map(ip_address, host.machine.addresses or ["127.0.0.1"])
+    return min(found, key=lambda each: (each.version, not each.is_global))
+
+
+def wait_for(records: Records, report: Callable[[str], None]) -> None:
+    """Return once each name leads to its servers, and nowhere else. Raises NotDone."""
+    for line in ("Your domain needs these DNS records:", *describe(records)):
+        report(line)
+    deadline, reported = time.monotonic() + TIMEOUT_S, ""
+    while problem := "; ".join(_problems(records)):
+        if time.monotonic() > deadline:
+            raise NotDone(f"{problem}. Correct that, and repeat this command")
+        if not reported:
+            report("Make them where you manage your domain. They can take an hour to work.")
+        if problem != reported:
+            report(f"Waiting: {(reported := problem)}")
+        time.sleep(POLL_S)
+    report("The records are there.")
+
+
+def _problems(records: Records) -> Iterator[str]:
+    found = {name: addresses_of(name) for name in records}
+    if missing := [name for name in records if not found[name]]:
+        yield f"no record yet for {', '.join(missing)}"
+    for name, hosts in records.items():
+        own = {address for host in hosts for address in host.machine.addresses}
+        for address in found[name]:
+            if address not in own and not any(_leads_to(address, host) for host in hosts):
+                yield f"{name} leads to {address}: remove that record if wrong, or open port 80"
+
+
+def _leads_to(address: str, host: Host) -> bool:
+    with answering(host.server, host.machine, [_PORT]) as leads_there:
+        return leads_there(address, _PORT)

@@ -1,0 +1,179 @@
+"""Installing, restoring and configuring a server.
+
+Rule 1: until the server has a node, a repeated command begins again, with new keys.
+Rule 2: the keys, and a restored desk's files, are stored before that. So from then on any of these
+commands finishes the work.
+Rule 3: the recovery file comes last, and marks an installation as finished.
+"""
+
+import os
+import shutil
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from datetime import timedelta
+from pathlib import Path
+from typing import Any
+
+from quorate_client import LocalError, NotDone
+from quorate_client.files.io import write_file
+from quorate_operations.backups.off_site import check_target
+from quorate_operations.backups.source import Source
+from quorate_operations.backups.target import Target
+from quorate_operations.cluster_folder import BACKUP_KEY, RECOVERY_FILE
+from quorate_operations.deploy.bootstrap import tool
+from quorate_operations.deploy.health import wait_for_copy
+from quorate_operations.deploy.inventory import check_domains
+from quorate_operations.deploy.machine import NODE, invite_first_officer
+from quorate_operations.deploy.ssh import Login
+from quorate_operations.hostnames import LOOPBACK
+from quorate_operations.pki.ca import LEAF_LIFETIME
+from quorate_operations.pki.inventory import can_sign
+from quorate_operations.provision import Ports, plan_machines, provision
+from quorate_operations.recovery import recover
+from quorate_operations.server import dns
+from quorate_operations.server.gathering import HOME, Host
+from quorate_operations.server.installation import Installation
+from quorate_operations.server.keys import issue_recovery_file
+from quorate_operations.server.settings import (
+    DAYS,
+    DESK,
+    DOMAIN,
+    OFF_SITE,
+    PORTAL,
+    merged,
+    public_names,
+)
+
+_PLAN = plan_machines([f"{NODE}={LOOPBACK}"], Ports())
+_RESTORED_DESK = Path(HOME, "restored-desk")
+
+
+@dataclass(frozen=True, slots=True)
+class Installed:
+    """A working installation. `link` is the first officer's, unless one has a passkey."""
+
+    link: str | None
+    warnings: tuple[str, ...]
+
+
+def install(servers: Installation, changes: Mapping[str, Any]) -> Installed:
+    """Make this machine a single server, or bring the installation that it has up to date."""
+    host = _this_server(servers)
+    if host.machine.cluster_ids:
+        servers.include(host)
+        servers.complete()
+        return configure(servers, changes)
+    if not (domain := changes.get(DOMAIN)):
+        raise LocalError("name the voting site: --domain vote.example.org, or for make, DOMAIN=...")
+    _begin(servers, host, {DESK: f"desk.{domain}", PORTAL: f"members.{domain}", **changes})
+    provision(servers.cluster, _PLAN)
+    return _set_up(servers)
+
+
+def restore(
+    servers: Installation,
+    source: Source,
+    changes: Mapping[str, Any],
+    more_time: timedelta | None,
+    confirm: Callable[[recover.Restored], None],
+) -> Installed:
+    """Bring back a lost installation on this machine. Nothing changes before `confirm` returns."""
+    host = _this_server(servers)
+    if host.machine.cluster_ids:
+        if not _RESTORED_DESK.exists():
+            raise LocalError(
+                "this server has an installation, and a restore needs a bare one: rent another, or"
+                " reinstall its system; nothing was changed"
+            )
+        servers.report("Finishing the restore that was interrupted")
+        servers.include(host)
+        servers.complete()
+        return configure(servers, changes)
+    recovery, key = servers.operator.recovery(), servers.folder / BACKUP_KEY
+    _begin(servers, host, merged(recovery.settings, changes))
+    write_file(key, recovery.backup_key.encode())
+    servers.report("Reading the backup")
+    desk = servers.folder / "restored/desk"
+    desk.mkdir(parents=True)
+    try:
+        restored = recover.restore(
+            source, servers.cluster, _PLAN, key=key, desk_folder=desk, more_time=more_time
+        )
+    except LocalError as error:
+        raise LocalError(f"{error}. To choose a backup, add --backup FILE") from error
+    confirm(restored)
+    return _set_up(servers, desk)
+
+
+def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
+    """Apply changed settings, and start whatever is down."""
+    before, after = servers.settings, merged(servers.settings, changes)
+    for name in (DOMAIN, DESK):
+        if before[name] not in {"", after[name]}:
+            raise LocalError(
+                f"{before[name]} cannot become {after[name]!r}, because links and passkeys depend"
+                " on it. To start afresh, reinstall the server's system"
+            )
+    _check(servers, after, changes.get(OFF_SITE))
+    if any(before.get(name) != after.get(name) for name in (DAYS, DESK)):
+        servers.unlock()
+    if new := [name for name in public_names(after) if name not in public_names(before)]:
+        dns.wait_for(dict.fromkeys(new, tuple(servers.hosts.values())), servers.report)
+    servers.settings = after
+    return finish(servers)
+
+
+def _this_server(servers: Installation) -> Host:
+    if os.geteuid() != 0:
+        raise LocalError("this makes the machine a public server, which needs root: use sudo")
+    return servers.log_in(None)
+
+
+def _begin(servers: Installation, host: Host, settings: Mapping[str, Any]) -> None:
+    if host.machine.has_desk:
+        raise LocalError("this server has the desk of another installation: use a bare server")
+    _check(servers, settings, settings.get(OFF_SITE))
+    servers.settings = merged({DAYS: LEAF_LIFETIME.days}, settings)
+    servers.hosts[NODE] = host
+    servers.logins[NODE] = Login(servers.own_name(NODE), os.environ.get("SUDO_USER", "root"))
+
+
+def _check(servers: Installation, settings: Mapping[str, Any], target: str | None) -> None:
+    check_domains(public_names(settings))
+    if target:
+        servers.report("Checking the off-site target")
+        tool("rclone", debian="rclone")
+        tool("ssh-keyscan", debian="openssh-client")
+        if caveat := check_target(Target.parse(target)):
+            servers.report(f"warning: {caveat}")
+
+
+def _set_up(servers: Installation, desk: Path | None = None) -> Installed:
+    names = public_names(servers.settings)
+    dns.wait_for(dict.fromkeys(names, (servers.hosts[NODE],)), servers.report)
+    shutil.rmtree(HOME, ignore_errors=True)
+    servers.store_keys()
+    if desk:
+        shutil.copytree(desk, _RESTORED_DESK)
+        os.sync()
+    return finish(servers)
+
+
+def finish(servers: Installation) -> Installed:
+    """Run the playbook, and issue the first recovery file."""
+    servers.report(f"Setting up {servers.settings[DOMAIN]}")
+    has_desk = os.access(_RESTORED_DESK, os.R_OK) and any(_RESTORED_DESK.iterdir())
+    try:
+        servers.play("install", quorate_desk_files=str(_RESTORED_DESK) if has_desk else "")
+    except NotDone as error:
+        raise NotDone(f"{error}. Correct that, and repeat this command") from error
+    servers.reread()
+    warnings = []
+    if servers.settings[OFF_SITE]:
+        servers.report("Waiting for a backup to leave the server")
+        warnings = wait_for_copy(servers.cluster)
+    link = invite_first_officer(servers.hosts[servers.desks[0]].server) if servers.desks else None
+    if can_sign(servers.cluster) and not (servers.cluster / RECOVERY_FILE).exists():
+        issue_recovery_file(servers)
+    shutil.rmtree(_RESTORED_DESK, ignore_errors=True)  # no erasure would reach it
+    return Installed(link, tuple(warnings))

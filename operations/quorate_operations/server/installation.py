@@ -1,0 +1,274 @@
+"""The servers of one cluster, for the length of one command.
+
+Rule 1: the servers hold the truth. The cluster's folder is gathered from them, into memory, and a
+watchdog deletes it even if the command is killed.
+Rule 2: a command locks each server that it logs in to, so two never work at once.
+Rule 3: only a single server keeps the CA's key and the backups' key.
+"""
+
+import base64
+import os
+import subprocess
+import tempfile
+from collections.abc import Callable, Collection, Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from pathlib import Path
+from shlex import join
+from typing import Any
+
+from quorate_client import Client, LocalError, NotDone, Profile
+from quorate_client.files.io import read_file, write_file
+from quorate_common.address import parse_address
+from quorate_operations.cluster_folder import BACKUP_KEY, RECOVERY_FILE
+from quorate_operations.deploy import bundle
+from quorate_operations.deploy.ansible import Tools
+from quorate_operations.deploy.bootstrap import cache, tool
+from quorate_operations.deploy.host_list import literal, write_host_list
+from quorate_operations.deploy.machine import install_python, role_script
+from quorate_operations.deploy.ssh import Login, connect
+from quorate_operations.hostnames import is_loopback
+from quorate_operations.pki.inventory import can_sign, officer_profile
+from quorate_operations.pki.store import CA_KEY, CertificateStore, load_ca_keys
+from quorate_operations.server.gathering import (
+    HOME,
+    ISSUED,
+    KEYS,
+    Host,
+    gather,
+    issued_certificates,
+)
+from quorate_operations.server.recovery_file import Recovery
+from quorate_operations.server.settings import DAYS, DESK_NODES, DOMAIN, public_names
+
+ADOPT = (
+    "it was installed by `quorate move` or the playbooks: on your workstation, run"
+    " `quorate server adopt hosts.yml` first"
+)
+_MEMORY = "/dev/shm"  # noqa: S108 - only for a private folder with a random name
+_WATCHDOG = 'trap "" HUP INT TERM; cat; rm -rf "$0"'
+_LOCK = "exec flock --wait 10 /run/quorate-server.lock sh -c 'echo locked; exec cat'"
+_STORE = f"""
+set -e; umask 077; mkdir -p {HOME}; cd {HOME}
+base64 -d >.new; [ "$(wc -c <.new)" = "$2" ]; sync .new; mv .new "$1"; sync .
+"""
+_UNPACK = "base64 -d | quorate deploy unpack /dev/stdin"
+_BACK_UP = """
+cd /var/lib/quorate-backup
+runuser -u quorate-office -- quorate --cluster cluster backups run backups --once \
+    $(sed -n 's/^OPTIONS=//p' /etc/default/quorate-backup)
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class Operator:
+    """The person at the console.
+
+    Attributes:
+        report: shows a step.
+        ask_secret: asks for a password.
+        recovery: opens their recovery file, and asks only once.
+        show_words: shows the words of a new recovery file.
+        logins: servers that they have named. These replace the logins that are remembered.
+    """
+
+    report: Callable[[str], None]
+    ask_secret: Callable[[str], str]
+    recovery: Callable[[], Recovery]
+    show_words: Callable[[str], None]
+    logins: Sequence[Login] = ()
+
+
+class Installation(ExitStack):
+    """Connections and a private `folder`, which end with the `with` block.
+
+    `logins` has every node's server, and `hosts` those that this command works on.
+    """
+
+    def __init__(self, operator: Operator) -> None:
+        super().__init__()
+        self.operator, self.report = operator, operator.report
+        self.tools = Tools(cache() / "server.log", operator.report)
+        self.hosts: dict[str, Host] = {}
+        self.logins: dict[str, Login] = {}
+        self.settings: dict[str, Any] = {}
+        memory = _MEMORY if os.access(_MEMORY, os.W_OK) else None
+        self.folder = Path(tempfile.mkdtemp(prefix="quorate-", dir=memory))
+        self.cluster = self.folder / "cluster"
+        watchdog = ["/bin/sh", "-c", _WATCHDOG, str(self.folder)]
+        self.enter_context(
+            subprocess.Popen(watchdog, stdin=subprocess.PIPE, start_new_session=True)  # noqa: S603
+        )
+
+    def log_in(self, login: Login | None) -> Host:
+        """Connect to a server, or for None to this machine, and lock it."""
+        if login:
+            tool("ssh", debian="openssh-client")
+        server = self.enter_context(connect(login, self.operator.ask_secret))
+        lock = self.enter_context(server.start(_LOCK))
+        if lock.stdout is None or "locked\n" not in lock.stdout:
+            raise NotDone(
+                f"{server.login.host} is named twice, or another `quorate server` is working on it"
+            )
+        if not (host := Host.read(server)).machine.python:
+            install_python(server)
+            return Host.read(server)
+        return host
+
+    def open(self, *, without: Collection[str] = ()) -> None:
+        """Begin with this machine and the operator's logins, and go on to the other servers."""
+        here = [None] if Path(HOME).exists() else []
+        if not (entries := [*here, *self.operator.logins]):
+            raise LocalError(
+                f"this server cannot be managed here yet, as {ADOPT}"
+                if Path("/etc/default/quorate-backup").exists()
+                else "run this on your server, or name one with --server you@n1.vote.example.org"
+            )
+        for login in entries:
+            self.include(self.log_in(login))
+        self.complete(without)
+
+    def include(self, host: Host) -> None:
+        """Add an installed server. The first one gives the settings and the other logins."""
+        record, login = host.record, host.server.login
+        if not host.has_node(node := record.get("node", "")):
+            why = ADOPT if host.machine.cluster_ids else "it has no installation"
+            raise LocalError(f"{login.host} cannot be managed, as {why}")
+        if not self.hosts:
+            self.settings = host.settings(self.folder)
+            self.logins = {name: Login.parse(text) for name, text in record["logins"].items()}
+        self.hosts[node] = host
+        if host.server.options:
+            self.logins[node] = login
+
+    def complete(self, without: Collection[str] = ()) -> None:
+        """Log in to the remaining servers, and gather the cluster's folder."""
+        for name, login in self.logins.items():
+            if name not in {*self.hosts, *without}:
+                try:
+                    self.hosts[name] = self.log_in(login)
+                except (NotDone, LocalError) as error:
+                    raise type(error)(
+                        f"{name}: {error}. Name another login with --server. If that server is"
+                        f" lost: quorate server replace {name} you@NEW-SERVER"
+                    ) from error
+        self.hosts = {name: self.hosts[name] for name in self.logins if name in self.hosts}
+        gather(self.hosts, self.cluster)
+        own = Profile.load(self.cluster).cluster_id
+        for host in self.hosts.values():
+            if host.machine.cluster_ids and own not in host.machine.cluster_ids:
+                raise LocalError(f"{host.server.login.host} has another installation of Quorate")
+
+    @property
+    def is_single(self) -> bool:
+        """Whether the cluster has one node."""
+        return len(Profile.load(self.cluster).nodes) == 1
+
+    def own_name(self, node: str) -> str:
+        """Return the DNS name that leads to one server alone."""
+        return f"{node.lower()}.{self.settings[DOMAIN]}"
+
+    def client(self) -> Client:
+        """Return a client with the servers' own certificates."""
+        self._check_reachable()
+        return Client(officer_profile(CertificateStore.of(self.cluster)))
+
+    def _check_reachable(self) -> None:
+        first = Profile.load(self.cluster).nodes[0]
+        if is_loopback(parse_address(first.client)[0]) and self.hosts[first.name].server.options:
+            raise LocalError("a single server opens only its web ports, so run this in its console")
+
+    def unlock(self, *, from_file: bool = False) -> None:
+        """Put the recovery file's keys into the cluster's folder, unless the server had them."""
+        if can_sign(self.cluster) and not from_file:
+            return
+        recovery = self.operator.recovery()
+        write_file(self.cluster / CA_KEY, recovery.ca_key.encode())
+        write_file(self.cluster / BACKUP_KEY, recovery.backup_key.encode())
+        try:
+            load_ca_keys(CertificateStore.of(self.cluster), datetime.now(UTC))
+        except LocalError:
+            raise LocalError(
+                f"this recovery file is not the current one of {self.settings[DOMAIN]}: a restore"
+                " or a new CA replaces it. Save the new one at the desk; nothing was changed"
+            ) from None
+
+    def play(self, playbook: str, *, moved: str = "", **overrides: str) -> None:
+        """Run a playbook on all hosts. The node `moved` is at its own name from now on."""
+        self._check_reachable()
+        addresses = {node.name: node.client for node in Profile.load(self.cluster).nodes}
+        hosts = {}
+        for name, host in self.hosts.items():
+            own = hosts[name] = self._connection(name)
+            own["quorate_address"] = (name != moved and addresses.get(name)) or self.own_name(name)
+            if playbook == "upgrade" or not host.machine.version:
+                own["quorate_package"] = str(self.tools.build_package(host.machine))
+        file = self.folder / "hosts.yml"
+        variables = {name: literal(value) for name, value in self.settings.items()}
+        write_host_list(file, variables, {name: literal(own) for name, own in hosts.items()})
+        self.tools.play(playbook, file, overrides)
+        self._store_public_files()
+
+    def _connection(self, name: str) -> dict[str, object]:
+        server, login = self.hosts[name].server, self.logins[name]
+        if login.host in public_names(self.settings):  # those may lead to any server later
+            login = replace(login, host=self.own_name(name))
+        variables: dict[str, object] = {
+            "quorate_login": str(login),
+            "ansible_become_password": server.password,
+            "ansible_become": None if server.as_root else False,
+            "ansible_connection": "local",
+        }
+        if server.options:
+            variables |= {
+                "ansible_connection": None,
+                "ansible_host": server.login.host,
+                "ansible_user": server.login.user,
+                "ansible_port": server.login.port,
+                "ansible_ssh_args": join(server.options),
+            }
+        return {name: value for name, value in variables.items() if value is not None}
+
+    def deliver(self) -> None:
+        """Bring changed certificates and profiles to the hosts. Nothing restarts."""
+        file, days = self.folder / "bundle.tar", int(self.settings.get(DAYS, 0))
+        for name, host in self.hosts.items():
+            if host.has_node(name):
+                bundle.pack(self.cluster, name, file, desk=name in self.desks, days=days)
+                host.server.run(_UNPACK, given=base64.b64encode(file.read_bytes()).decode())
+        self._store_public_files()
+
+    @property
+    def desks(self) -> list[str]:
+        """The nodes whose servers have a desk."""
+        return list(self.settings.get(DESK_NODES, ()))
+
+    def _store_public_files(self) -> None:
+        self._store(ISSUED, issued_certificates(self.cluster))
+        if (file := self.cluster / RECOVERY_FILE).exists():
+            self._store(RECOVERY_FILE, read_file(file))
+
+    def store_keys(self) -> None:
+        """Leave the keys on the server, if rule 3 allows it."""
+        for name in KEYS if self.is_single else ():
+            self._store(name, read_file(self.cluster / name))
+
+    def _store(self, name: str, content: bytes) -> None:
+        for host in self.hosts.values():
+            host.server.run(
+                _STORE, name, str(len(content)), given=base64.b64encode(content).decode()
+            )
+
+    def reread(self) -> None:
+        """Look at the hosts again, after a playbook has changed them."""
+        self.hosts = {name: Host.read(host.server) for name, host in self.hosts.items()}
+        self.settings = next(iter(self.hosts.values())).settings(self.folder)
+
+    def services(self, node: str, action: str) -> None:
+        """Run an action of the playbooks' `services.sh` on a node's server."""
+        self.hosts[node].server.run(role_script("services"), action, node)
+
+    def back_up(self, node: str) -> None:
+        """Have a node's server make a backup now."""
+        self.hosts[node].server.run(_BACK_UP)

@@ -1,0 +1,89 @@
+"""The recovery file: the CA's key, the backups' key and the site's settings, encrypted under words.
+
+Rule 1: it has no node, no revocation and no election's key, so it lasts as long as the CA's key.
+Rule 2: it is short text, so that it can be pasted into a console. Only its Base64 counts.
+
+That holds a salt, AES-256-GCM of compressed JSON, and a CRC-32, which tells damage from wrong
+words. The key comes from the words as that of a trustee's key file does.
+"""
+
+import base64
+import json
+import re
+import secrets
+import zlib
+from dataclasses import asdict, dataclass
+from typing import Any, Self
+
+from cryptography.exceptions import InvalidTag
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
+from quorate_client import LocalError
+from quorate_record.trustees.keystore import WORDS, passphrase_key
+
+BEGIN, END = "-----BEGIN QUORATE RECOVERY FILE 1-----", "-----END QUORATE RECOVERY FILE 1-----"
+MAX_BYTES = 64 << 10
+WORD_COUNT = 8
+"""82 bits, since the thief of a server has the file and years to guess."""
+_SALT_BYTES, _CHECK_BYTES = 16, 4
+_NONCE = bytes(12)  # each key is used once: its salt is new
+
+
+class WrongWordsError(LocalError):
+    """The file is intact, but the words do not open it."""
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class Recovery:
+    """What a recovery file holds. The keys are the texts of their files."""
+
+    ca_key: str
+    backup_key: str
+    settings: dict[str, Any]
+
+    def lock(self) -> tuple[bytes, str]:
+        """Return a new file, and its words."""
+        words = " ".join(secrets.choice(WORDS) for _ in range(WORD_COUNT))
+        salt, plain = secrets.token_bytes(_SALT_BYTES), json.dumps(asdict(self)).encode()
+        cipher = AESGCM(passphrase_key(words, salt))
+        body = salt + cipher.encrypt(_NONCE, zlib.compress(plain), BEGIN.encode())
+        text = base64.encodebytes(body + _checksum(body)).decode()
+        title = f"The recovery file of {self.settings['quorate_domain']}, for `quorate server`."
+        return f"{title}\n{BEGIN}\n{text}{END}\n".encode(), words
+
+    @classmethod
+    def unlock(cls, body: bytes, words: str) -> Self:
+        """Decrypt the result of `parse`. Raises WrongWordsError."""
+        cipher = AESGCM(passphrase_key(words, body[:_SALT_BYTES]))
+        try:
+            plain = cipher.decrypt(_NONCE, body[_SALT_BYTES:], BEGIN.encode())
+        except InvalidTag:
+            raise WrongWordsError(_describe(re.findall("[a-z]+", words.lower()))) from None
+        return cls(**json.loads(zlib.decompress(plain)))
+
+
+def parse(content: bytes) -> bytes:
+    """Return a file's encrypted body, in whichever encoding it was saved. Raises LocalError."""
+    text = re.sub(rb"[^A-Za-z0-9+/=]", b"", content)
+    if not (found := re.search(rb"BEGINQUORATERECOVERYFILE1(.*?)(ENDQUORATE|$)", text)):
+        raise LocalError("that is not a recovery file; give the one that you saved from the desk")
+    try:
+        whole = base64.b64decode(found[1])
+    except ValueError:
+        whole = b""
+    body = whole[:-_CHECK_BYTES]
+    if whole[-_CHECK_BYTES:] != _checksum(body):
+        raise LocalError("the recovery file is cut short or damaged; copy all of it again")
+    return body
+
+
+def _checksum(body: bytes) -> bytes:
+    return zlib.crc32(body).to_bytes(_CHECK_BYTES)
+
+
+def _describe(typed: list[str]) -> str:
+    if len(typed) != WORD_COUNT:
+        return f"the recovery file has {WORD_COUNT} words, and you gave {len(typed)}"
+    if unknown := [number for number, word in enumerate(typed, 1) if word not in WORDS]:
+        return f"word {unknown[0]} is misspelt"
+    return "these words do not open this recovery file; check them, and their order"

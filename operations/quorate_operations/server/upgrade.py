@@ -1,0 +1,42 @@
+"""Bringing servers to this program's version. `upgrade.yml` has the trial and the rollback."""
+
+from quorate_client import NotDone, SealedStage
+from quorate_operations.server.installation import Installation
+
+_BEING_COUNTED = {SealedStage.CLOSED, SealedStage.OPENING, SealedStage.COUNTED}
+_BEFORE_THE_END = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
+
+
+def upgrade(servers: Installation) -> list[str]:
+    """Upgrade or repair the programs, and return what the operator should know."""
+    for host in servers.hosts.values():  # first, since a ballot may end meanwhile
+        servers.tools.build_package(host.machine)
+    try:
+        stages = _secret_ballots(servers)
+    except NotDone:  # an upgrade may be the cure
+        servers.report("warning: the nodes do not answer, so the last hourly backup must do")
+        stages = {}
+    else:
+        able = [name for name, host in servers.hosts.items() if host.machine.has_programs]
+        ended = [repr(name) for name, stage in stages.items() if stage in _BEING_COUNTED]
+        if ended and able:
+            raise NotDone(
+                f"the secret ballot {', '.join(ended)} has ended, and has no outcome yet. Upgrade"
+                " once an officer has published its result or annulled it; nothing was changed"
+            )
+        for name in sorted(able, key=lambda name: name not in servers.desks)[:1]:
+            servers.report("Making a backup")
+            servers.back_up(name)
+    servers.report("Upgrading")
+    servers.play("upgrade")
+    return [
+        f'if the desk asks for it, have an officer choose "Approve the new page" for {name!r}'
+        for name, stage in stages.items()
+        if stage in _BEFORE_THE_END
+    ]
+
+
+def _secret_ballots(servers: Installation) -> dict[str, SealedStage]:
+    with servers.client() as client:
+        sealed = [each for each in client.list_elections() if each.sealed]
+        return {it.name: client.get_sealed_election(it.name, e=it.sealed).stage for it in sealed}
