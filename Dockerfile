@@ -39,7 +39,7 @@ COPY . /build/source/
 RUN cd /build/source && ../pip/bin/hatchling build -t wheel -d /build/dist \
  && ../pip/bin/pip --python /opt/quorate install -q --no-deps --no-index /build/dist/*.whl \
  && install /build/caddy deploy/compose/* /opt/quorate/bin \
- && install -D -m 0644 deploy/caddy/Caddyfile /opt/quorate/etc/Caddyfile
+ && install -D -m 0644 -t /opt/quorate/etc deploy/caddy/Caddyfile deploy/caddy/snippets
 
 
 # The base without pip, documentation, and setuid or setgid bits. It has the volumes' mount points,

@@ -26,5 +26,6 @@ def caddy_command(folder: Path, port: int, upstreams: Sequence[int]) -> list[str
         if old not in text:
             raise SystemExit(f"{CADDYFILE} no longer has {old!r}: change {__file__}")
         text = text.replace(old, new)
+    shutil.copy(CADDYFILE.with_name("snippets"), folder)
     (folder / "Caddyfile").write_text(text)
     return ["env", "-i", f"HOME={folder}", program, "run", "--config", str(folder / "Caddyfile")]

@@ -58,6 +58,7 @@ def port(log):
     for offset, name in enumerate(("w1", "w2", "w3", "desk"), 1):
         text = text.replace(f"{name}:7800", f"127.0.0.1:{site + offset}")
     text = text.replace("desk:7810", f"127.0.0.1:{site + 2}")
+    shutil.copy(ROOT / "deploy/caddy/snippets", log.parent)
     (log.parent / "Caddyfile").write_text(text)
     variables = {"SITE_URL": f"http://127.0.0.1:{site}", "DESK_URL": f"http://desk.test:{site}"}
     variables |= {"PORTAL_URL": f"http://members.test:{site}", "HAS_PORTAL": "yes"}
@@ -115,6 +116,8 @@ def test_the_portal_is_served_only_if_it_has_a_name(portal, tmp_path):
 )
 def test_caddy_keeps_many_idle_connections_but_not_as_long_as_a_web_server(name):
     text = (ROOT / "deploy" / name).read_text()
+    assert "import quorate_pages" in text
+    text += (ROOT / "deploy/caddy/snippets").read_text()
     assert max(map(int, re.findall(r"keepalive (\d+)s", text))) < KEEP_ALIVE_S
     assert int(re.findall(r"keepalive_idle_conns_per_host (\d+)", text)[0]) >= 1000 / 3
 

@@ -142,7 +142,7 @@ publish() {
     grep -qs $roots /etc/caddy/Caddyfile || roots=/etc/ssl/certs/ca-certificates.crt
     for domain in "$@"; do
         ask "$domain" --insecure --retry "$seconds" --retry-max-time "$seconds" --retry-delay 1 --retry-all-errors || fail \
-            "https://$domain does not answer. Check that the name points at the machines and at no dead one, that ports 80 and 443 are open, and that quorate_site_root names a private root" caddy
+            "https://$domain does not answer. Check that the name points at this machine and at no dead one, that ports 80 and 443 are open, and that quorate_site_root names a private root" caddy
         ! grep -q :7809 /etc/caddy/Caddyfile || ask "$domain" --cacert $roots ||
             echo "warning: this machine cannot verify the certificate of $domain, so it cannot pass requests to another one. Set quorate_site_root." >&2
     done

@@ -56,6 +56,13 @@
     validate: quorate-web --config %s --check
   when: lookup('template', 'web.toml.j2') | hash('sha1') not in machine.checksums
 
+- name: Copy Caddy's snippets
+  ansible.builtin.copy:
+    src: "{{ checkout }}/deploy/caddy/snippets"
+    dest: /etc/caddy/quorate-snippets
+    mode: "0644"
+  when: lookup('file', checkout ~ '/deploy/caddy/snippets', rstrip=false) | hash('sha1') not in machine.checksums
+
 - name: Configure Caddy to pass on challenges and requests
   ansible.builtin.template:
     src: Caddyfile.j2
@@ -99,7 +106,10 @@
 
 - name: Get the certificates and wait for HTTPS
   ansible.builtin.script:
-    cmd: services.sh publish {{ quorate_wait_seconds | int }} {{ quorate_domain }} {{ quorate_desk_domain ~ ' ' ~ quorate_portal_domain if serves_desk else '' }}
+    cmd: >-
+      services.sh publish {{ quorate_wait_seconds | int }} {{ quorate_domain }}
+      {{ inventory_hostname | lower ~ '.' ~ quorate_domain if quorate_server_names | default(false) | bool else '' }}
+      {{ quorate_desk_domain ~ ' ' ~ quorate_portal_domain if serves_desk else '' }}
     executable: /bin/sh
   register: published
   changed_when: published.stdout != ""
