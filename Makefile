@@ -34,7 +34,8 @@ POOL = $(LONG) --numprocesses=4
 CHAOS_RUNS = tests/chaos/test_chaos.py
 PLAYBOOKS = tests/cluster/test_operating.py tests/cluster/test_moving.py
 ONE_SERVER = tests/cluster/test_one_server.py
-APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) $(ONE_SERVER) tests/compose)
+THREE_SERVERS = tests/cluster/test_three_servers.py tests/cluster/test_adopting.py
+APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) $(ONE_SERVER) $(THREE_SERVERS) tests/compose)
 GATE = -m "long and not extended"
 SUITE = -m "long and not mutation"
 
@@ -48,7 +49,7 @@ test-deployment: .venv/ready  ## of the gate: the README's Compose job, on a rea
 	@$(LONG) $(GATE) tests/compose
 
 # Together with `make test`, these run every test once.
-SUITES = unit simulation lifecycle release cluster web browser chaos mutations compose playbooks server pythons
+SUITES = unit simulation lifecycle release cluster web browser chaos mutations compose playbooks server servers pythons
 .PHONY: test-system test-faults test-deployment $(SUITES:%=test-%)
 
 test-all: test test-long  ## every test
@@ -90,6 +91,9 @@ test-playbooks: .venv/ready  ## the operators' guides and playbooks, on machines
 
 test-server: .venv/ready  ## `quorate server` on one such machine
 	@$(LONG) $(SUITE) $(ONE_SERVER)
+
+test-servers: .venv/ready  ## growth to three, replacement, upgrades, and taking over a released server
+	@$(LONG) $(SUITE) $(THREE_SERVERS)
 
 test-pythons: .venv/ready  ## what must hold on every Python, on 3.12 to 3.14 where they are installed
 	@scripts/with-every-python .venv/bin/tox run-parallel --parallel 2 --parallel-live -e py3.14,py3.13,py3.12 \

@@ -86,7 +86,7 @@ def test_it_waits_for_dns_and_a_kill_leaves_no_keys_in_memory(club):
     log.touch()
     club.console(f"cd quorate; setsid {INSTALL} >../install.log 2>&1 & echo $! >../pid")
     shows(f"no record yet for {SITE}, {DESK}, {PORTAL}")
-    assert re.search(rf"{PORTAL} +A +10\.0\.0\.1", log.read_text())
+    assert re.search(rf" {SITE} +A +10\.0\.0\.1\n +{DESK} +CNAME +{SITE}", log.read_text())
     club.network.point(DESK, "10.0.0.254")
     shows(f"{DESK} leads to 10.0.0.254")
     assert not list(machine.files.glob("var/lib/quorate*"))

@@ -71,6 +71,21 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
         shutil.copy(self.network.desk.files / roots, machine.files / roots)
         return machine
 
+    def rent_member(self, node: str, alias: str) -> None:
+        """Rent one of several servers, with its own name, and the one that the manual calls it."""
+        self.rent(node)
+        for name in (alias, f"{node}.{SITE}"):
+            self.point(name, node)
+
+    def with_recovery(self, command: str, node: str = "") -> str:
+        """Run a command on a server or the laptop, and type the words. An agent has the SSH key."""
+        place = self[node] if node else self.network.desk
+        (place.files / RECOVERY).write_bytes(self.recovery)
+        agent = """{ eval $(ssh-agent); trap 'kill $SSH_AGENT_PID' EXIT; ssh-add - <<<"$KEY"; }"""
+        begin = f"{agent} >/dev/null 2>&1" if node else "PATH=/root/quorate/.venv/bin:$PATH"
+        key = (self.network.desk.files / "root/.ssh/id_ed25519").read_text()
+        return self.console(f"{begin}\n{command.strip()} <<<'{self.words}'", place, KEY=key)
+
     def clone(self, place: Place) -> None:
         """Put a checkout and its wheel into root's home."""
         shutil.copytree(ROOT, place.files / "root/quorate", ignore=not_copied, symlinks=True)
@@ -135,7 +150,7 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
             self.network.desk.run("".join(f"{curl} https://{name}/ready\n" for name in NAMES))
 
     def nodes(self, at: str = "n1") -> dict[str, dict]:
-        found = json.loads(self[at].output("quorate status --wait --json 2>/dev/null"))
+        found = json.loads(self[at].output("quorate status --json 2>/dev/null || true"))
         return {node["name"]: node for node in found["nodes"]}
 
     def version(self, node: str = "n1") -> str:

@@ -440,7 +440,7 @@ def recover(  # noqa: PLR0913  one argument per option
     found = survey(directory, even_in_doubt=force is not None)
     names = [disk.name for disk in found.initial_members]
     receipt_keys = receipt_keys_for(directory, names, backups, key)
-    console.print_note(*_survey_lines(found))
+    console.print_note(*survey_lines(found), *_membership_lines(found))
     if not yes:
         if as_json or not in_terminal():
             raise typer.BadParameter("this cannot be undone; confirm it with --yes")
@@ -485,7 +485,8 @@ def _for_officers(done: Recovered) -> list[str]:
     ]
 
 
-def _survey_lines(found: Survey) -> list[str]:
+def survey_lines(found: Survey) -> list[str]:
+    """Say which disks remain, and what may be lost."""
     rows = [(disk.name, *_row(disk)) for disk in found.disks]
     absent = sorted(set(found.lost) - {disk.name for disk in found.disks})
     rows += [(name, "-", "-", "-", "lost: no folder here") for name in absent]
@@ -504,7 +505,7 @@ def _survey_lines(found: Survey) -> list[str]:
             f"unless the members have changed since they were {', '.join(found.members)}",
         ]
     lines.append("never start a node on a lost disk that turns up: it belongs to the old cluster")
-    return [*lines, *_membership_lines(found)]
+    return lines
 
 
 def _membership_lines(found: Survey) -> list[str]:

@@ -11,9 +11,9 @@ from typing import Annotated, Any
 
 import typer
 
-from quorate_cli.commands.backup import created_at, restored_lines, sealed_lines
+from quorate_cli.commands.backup import created_at, restored_lines, sealed_lines, survey_lines
 from quorate_cli.options.backups import MoreTimeOption, parse_more_time
-from quorate_cli.options.common import JsonOption, as_usage_error, non_empty
+from quorate_cli.options.common import JsonOption, as_usage_error, file_argument, non_empty
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.options.server import (
     AcmeDirectoryOption,
@@ -34,9 +34,11 @@ from quorate_operations.backups.target import Target
 from quorate_operations.cluster_folder import RECOVERY_FILE
 from quorate_operations.deploy import bootstrap
 from quorate_operations.deploy.ssh import Login
+from quorate_operations.recovery.inspect import Survey
 from quorate_operations.recovery.recover import Restored
 from quorate_operations.server import install as installing
-from quorate_operations.server import keys
+from quorate_operations.server import keys, lost_majority, members
+from quorate_operations.server.adopt import adopt as adopt_servers
 from quorate_operations.server.gathering import HOME
 from quorate_operations.server.install import Installed
 from quorate_operations.server.installation import Installation, Operator
@@ -204,6 +206,8 @@ def configure(
     changes = _changes(settings, off_site)
     with _Session(server, recovery_file, as_json=as_json) as servers:
         servers.open()
+        if recovery_file:  # a desk may need its files back
+            servers.unlock()
         servers.conclude_with_links(installing.configure(servers, changes))
 
 
@@ -293,6 +297,169 @@ def _losses(restored: Restored) -> Iterator[str]:
     yield from sealed_lines(restored)
     for name in restored.cut_short:
         yield f"{name} has ended since. To let members cast lost ballots again, add --more-time 2d"
+
+
+@app.command()
+def add(
+    new: Annotated[
+        list[str],
+        typer.Argument(metavar="USER@HOST...", help="Your SSH logins on two bare servers."),
+    ],
+    *,
+    recovery_file: RecoveryOption = None,
+    server: ServerOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Make one server into three, with a second desk, while members vote.
+
+    Run it on your server, or on any Linux machine. All three need the ports 80, 443, 7401, 7501 and
+    7601. Afterwards, only your recovery file has the CA's key and the backups' key.
+
+    Example: quorate server add you@b you@c --recovery-file quorate-recovery.txt
+    """
+    logins = _logins(new)
+    with _Session(server, recovery_file, as_json=as_json) as servers:
+        _conclude_change(servers, members.add(servers, logins))
+
+
+@app.command()
+def replace(
+    node: Annotated[
+        str, typer.Argument(metavar="NODE", help="The dead server's node, such as n1.")
+    ],
+    new: Annotated[
+        str, typer.Argument(metavar="USER@HOST", help="Your SSH login on a bare server.")
+    ],
+    *,
+    recovery_file: RecoveryOption = None,
+    server: ServerOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Put a new server in the place of a dead one, with its receipt key and its desk.
+
+    Run it on a surviving server, or on any Linux machine. No ballot is lost.
+
+    Example: quorate server replace n1 you@d --recovery-file quorate-recovery.txt
+    """
+    [login] = _logins([new])
+    with _Session(server, recovery_file, as_json=as_json) as servers:
+        notes = members.replace(servers, node, login)
+        lines = [
+            "Keys of secret votes that its desk held are lost. Officers restore theirs at the desk."
+        ] * (node in servers.desks)
+        _conclude_change(
+            servers,
+            notes,
+            *lines,
+            "Keep the old server off. If it was stolen, run `quorate server new-ca`.",
+        )
+
+
+def _conclude_change(servers: _Session, warnings: Sequence[str], *lines: str) -> None:
+    first = f"{servers.settings[DOMAIN]} runs on {', '.join(servers.hosts)}."
+    if records := members.missing_records(servers):
+        lines += ("", "Now complete these DNS records, so that browsers find every server:")
+    servers.conclude(
+        first, *lines, *records, warnings=warnings, nodes=list(servers.hosts), records=records
+    )
+
+
+@app.command()
+def recover(
+    *, recovery_file: RecoveryOption = None, yes: YesOption = False, as_json: JsonOption = False
+) -> None:
+    """Go on with this server alone, after the others are lost for good.
+
+    Run it as root. It says what may be lost, and asks first. Then add two servers again.
+
+    Example: quorate server recover --recovery-file quorate-recovery.txt
+    """
+
+    def ask(found: Survey) -> None:
+        console.print_note(*survey_lines(found))
+        confirm("Are the other servers off for good, and shall this one go on alone?", yes=yes)
+
+    with _Session(None, recovery_file, as_json=as_json) as servers:
+        done = lost_majority.recover(servers, ask)
+        servers.conclude_with_links(done, "Recovered. The desk's first page says what to do now.")
+
+
+@app.command()
+def adopt(
+    path: Annotated[
+        Path, file_argument("PATH", "The playbooks' hosts.yml, or the folder that moved.")
+    ],
+    *,
+    as_json: JsonOption = False,
+) -> None:
+    """Take over servers that `quorate move` or the playbooks have installed.
+
+    Run it on your workstation. It upgrades the servers to this version, and issues their recovery
+    file. A single server gets the CA's key and the backups' key. Then you need no workstation.
+
+    Example: quorate server adopt ~/quorate-elections
+    """
+    with _Session(as_json=as_json) as servers:
+        done = adopt_servers(servers, path)
+        lines = ["Once the recovery file is saved, delete the keys on this computer."]
+        servers.conclude_with_links(done, *lines * (servers.cluster / RECOVERY_FILE).exists())
+
+
+@app.command("new-ca")
+def new_ca(
+    *,
+    without: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--without",
+            metavar="NODE",
+            help="A stolen or dead server to shut out. Replace it afterwards.",
+        ),
+    ] = None,
+    server: ServerOption = None,
+    yes: YesOption = False,
+    as_json: JsonOption = False,
+) -> None:
+    """Replace the cluster's keys, after a server or the recovery file was stolen or lost.
+
+    This makes a new CA, certificates, cluster secret, backups' key and recovery file, and needs no
+    former one. Links and passkeys go on working. No secret ballot may be unfinished.
+
+    Example: quorate server new-ca --without n3
+    """
+    confirm(
+        "Your recovery file will open no new backup, and programs on other computers will need new"
+        " files. Go on?",
+        yes=yes,
+    )
+    with _Session(server, as_json=as_json) as servers:
+        keys.replace_ca(servers, without or ())
+        servers.conclude(
+            "The former CA is no longer trusted. Earlier backups need the former file."
+        )
+
+
+@app.command()
+def shell(
+    *,
+    command: Annotated[
+        str | None, typer.Option("--command", "-c", metavar="TEXT", help="Run only this.")
+    ] = None,
+    server: ServerOption = None,
+    recovery_file: RecoveryOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Open a shell with the cluster's folder, for `quorate certificate`, `secret` and `member`.
+
+    The folder is in memory. When the shell ends, the servers get its changes, and it is deleted.
+
+    Example: quorate server shell -c 'quorate certificate revoke cluster "Ada Lovelace"'
+    """
+    with _Session(server, recovery_file, as_json=as_json) as servers:
+        servers.open()
+        status = keys.run_shell(servers, command)
+        servers.conclude("The servers are up to date.")
+    raise typer.Exit(status)
 
 
 @app.command("recovery-file")

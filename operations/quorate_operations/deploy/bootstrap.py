@@ -54,7 +54,9 @@ def tool(name: str, *, debian: str = "", pypi: str = "") -> str:
     """Return a program's path. If it is missing, install it from Debian, or else from PyPI."""
     own = cache() / "tools-{}.{}".format(*sys.version_info)
     path = f"{os.environ.get('PATH', os.defpath)}:{sys.prefix}/bin:{own}/bin"
-    if not shutil.which(name, path=path) and not (debian and _from_debian(debian)) and pypi:
+    if debian and (os.geteuid() == 0 or not pypi) and not shutil.which(name, path=path):
+        _from_debian(debian)
+    if pypi and not shutil.which(name, path=path):
         if not find_spec("ensurepip"):
             _from_debian("python3-venv")
         _run(f"installing {name}", sys.executable, "-m", "venv", own)
@@ -64,10 +66,10 @@ def tool(name: str, *, debian: str = "", pypi: str = "") -> str:
     raise BootstrapError(f"this computer lacks {name}; install the package {debian}")
 
 
-def _from_debian(package: str) -> bool:
-    if is_possible := os.geteuid() == 0 and shutil.which("apt-get") is not None:
-        _run(f"installing {package}", "sh", "-c", _APT, "sh", package)
-    return is_possible
+def _from_debian(package: str) -> None:
+    if shutil.which("apt-get"):
+        sudo = ["sudo", "-p", f"Password for sudo, to install {package}: "] if os.geteuid() else []
+        _run(f"installing {package}", *sudo, "sh", "-c", _APT, "sh", package)
 
 
 def wheel_of(source: str | None, scratch: Path) -> Path:

@@ -77,6 +77,29 @@ def rotate_ca(
         return RotationStep(2, _switch_to_next(store, ca_keys, now))
 
 
+def begin_forced_rotation(directory: Path, now: dt.datetime) -> bytes:
+    """Let a new CA sign, without the old one's key, and trust both. Return its fingerprint.
+
+    There is no cross-certificate, so every machine needs these files before any is renewed.
+    """
+    store = CertificateStore.of(directory)
+    new, old = (
+        CertificateAuthority(store.profile.cluster_id, now),
+        read_certificates(directory / CA_CERTIFICATE),
+    )
+    past = dict.fromkeys((*load_authorities(store.profile.former_cas), *old))
+    files = [NewContent(directory / FORMER_CAS, to_pem(past))]
+    files.append(NewContent(directory / CA_KEY, new.identity.key, secret=True))
+    replace_files([*files, *_trust_files(store, [*old, new.certificate])])
+    return ca_fingerprint(new.certificate)
+
+
+def end_forced_rotation(directory: Path, now: dt.datetime) -> None:
+    """Trust only the CA that signs."""
+    store = CertificateStore.of(directory)
+    _retire_former(store, load_ca_keys(store, now))
+
+
 def _distribute_next(store: CertificateStore, ca_keys: CaKeys, now: dt.datetime) -> FileChanges:
     """Step 1: trust both CAs."""
     files: list[NewContent] = []

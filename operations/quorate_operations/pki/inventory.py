@@ -14,7 +14,7 @@ import datetime as dt
 import os
 import ssl
 import time
-from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Generator, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
@@ -111,18 +111,23 @@ POLL_INTERVAL_S = 0.5
 
 
 def wait_for_nodes(
-    store: CertificateStore, ready: Callable[[NodeCertificates], bool], what: str, *, stopped: bool
+    store: CertificateStore,
+    ready: Callable[[NodeCertificates], bool],
+    what: str,
+    *,
+    stopped: bool,
+    without: Collection[str] = (),
 ) -> None:
     """Wait until every node is `ready`, a condition that `what` describes. Raises NotDone.
 
-    With `stopped`, check instead that no node answers.
+    With `stopped`, check instead that no node answers. The nodes `without` do not count.
     """
     if stopped:
         if running := [name for name, node in _node_statuses(store).items() if node.reachable]:
             raise _not_done(running, "answers: leave out --stopped", "answer: leave out --stopped")
         return
     deadline = time.monotonic() + RELOAD_TIMEOUT_S
-    while behind := _find_blocker(store, ready, what):
+    while behind := _find_blocker(store, ready, what, without):
         if time.monotonic() >= deadline:
             raise behind
         time.sleep(POLL_INTERVAL_S)
@@ -158,10 +163,13 @@ def unfinished_sealed_elections(client: Client) -> list[Definition]:
 
 
 def _find_blocker(
-    store: CertificateStore, ready: Callable[[NodeCertificates], bool], what: str
+    store: CertificateStore,
+    ready: Callable[[NodeCertificates], bool],
+    what: str,
+    without: Collection[str],
 ) -> NotDone | None:
     """Return the reason why the rotation cannot continue, or None."""
-    status = _node_statuses(store)
+    status = {name: it for name, it in _node_statuses(store).items() if name not in without}
     if unreachable := [name for name, node in status.items() if not node.reachable]:
         hint = "start it, or remove it from the cluster; if no node runs at all, add --stopped"
         return _not_done(unreachable, f"does not answer: {hint}", f"do not answer: {hint}")

@@ -17,10 +17,14 @@ Records = Mapping[str, Sequence[Host]]
 def describe(records: Records) -> Iterator[str]:
     """Yield the records as a table."""
     width = max(map(len, records))
-    rows = [(name, _address(host)) for name, hosts in records.items() for host in hosts]
-    for name, address in rows:
-        yield f"  {name:<{width}}  {'A' if isinstance(address, IPv4Address) else 'AAAA'}  {address}"
-    if not all(address.is_global for _, address in rows):
+    for name, hosts in records.items():
+        if records.get(parent := name.partition(".")[2]) == hosts:  # so later changes need one name
+            yield f"  {name:<{width}}  CNAME  {parent}."
+            continue
+        for address in map(_address, hosts):
+            kind = "A" if isinstance(address, IPv4Address) else "AAAA"
+            yield f"  {name:<{width}}  {kind:<5}  {address}"
+    if not all(_address(host).is_global for hosts in records.values() for host in hosts):
         yield "If your provider shows another, public address for a server, take that one."
 
 

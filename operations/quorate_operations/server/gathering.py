@@ -47,6 +47,7 @@ from quorate_operations.server.settings import FILES, OFF_SITE, VALUES
 
 HOME = packaged.path(packaged.SERVER).as_posix()
 """Root's folder on each server."""
+RECORD = "server.json"
 ISSUED = "issued.pem"
 """Every certificate so far, so that one can be revoked when its machine is gone."""
 KEYS = (CA_KEY, BACKUP_KEY)
@@ -93,17 +94,22 @@ class Host:
     def record(self) -> dict[str, Any]:
         """What the playbook has noted: its `node`, all `logins` and the `settings`."""
         try:
-            return dict(json.loads(self.own_file("server.json") or b"{}"))
+            return dict(json.loads(self.own_file(RECORD) or b"{}"))
         except ValueError:
-            raise LocalError(f"{HOME}/server.json on {self.server.login.host} is damaged") from None
+            raise LocalError(f"{HOME}/{RECORD} on {self.server.login.host} is damaged") from None
 
     def has_node(self, name: str) -> bool:
         """Return whether it has that node's folder."""
         return f"var/lib/quorate/{name}/{SETTINGS}" in self.files
 
-    def settings(self, folder: Path) -> dict[str, Any]:
+    @property
+    def has_registrar(self) -> bool:
+        """Whether a desk is in service there."""
+        return f"{_DESK}/{PROFILE}" in self.files
+
+    def settings(self, folder: Path, default: Mapping[str, Any] | None = None) -> dict[str, Any]:
         """Return its settings. The files that they name are copied to `folder`."""
-        stored = self.record["settings"]
+        stored = self.record.get("settings") or default or {}
         found = {name: stored[name] for name in VALUES if name in stored}
         for name, place in FILES.items():
             path = place.format(suffix=Path(stored.get(name, "")).suffix.lower())

@@ -39,6 +39,7 @@ from quorate_operations.server.settings import (
     DESK,
     DOMAIN,
     OFF_SITE,
+    OWN_NAMES,
     PORTAL,
     merged,
     public_names,
@@ -58,7 +59,7 @@ class Installed:
 
 def install(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     """Make this machine a single server, or bring the installation that it has up to date."""
-    host = _this_server(servers)
+    host = this_server(servers)
     if host.machine.cluster_ids:
         servers.include(host)
         servers.complete()
@@ -78,7 +79,7 @@ def restore(
     confirm: Callable[[recover.Restored], None],
 ) -> Installed:
     """Bring back a lost installation on this machine. Nothing changes before `confirm` returns."""
-    host = _this_server(servers)
+    host = this_server(servers)
     if host.machine.cluster_ids:
         if not _RESTORED_DESK.exists():
             raise LocalError(
@@ -107,6 +108,7 @@ def restore(
 
 def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     """Apply changed settings, and start whatever is down."""
+    servers.check_version()
     before, after = servers.settings, merged(servers.settings, changes)
     for name in (DOMAIN, DESK):
         if before[name] not in {"", after[name]}:
@@ -119,13 +121,16 @@ def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
         servers.unlock()
     if new := [name for name in public_names(after) if name not in public_names(before)]:
         dns.wait_for(dict.fromkeys(new, tuple(servers.hosts.values())), servers.report)
+    if after[OWN_NAMES] and not before[OWN_NAMES]:
+        dns.wait_for(servers.own_records(), servers.report)
     servers.settings = after
     return finish(servers)
 
 
-def _this_server(servers: Installation) -> Host:
+def this_server(servers: Installation) -> Host:
+    """Return this machine, on which the command must be root."""
     if os.geteuid() != 0:
-        raise LocalError("this makes the machine a public server, which needs root: use sudo")
+        raise LocalError("this needs root: run it with sudo, in the server's console")
     return servers.log_in(None)
 
 

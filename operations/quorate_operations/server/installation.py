@@ -14,6 +14,7 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from importlib.metadata import version
 from pathlib import Path
 from shlex import join
 from typing import Any
@@ -21,6 +22,8 @@ from typing import Any
 from quorate_client import Client, LocalError, NotDone, Profile
 from quorate_client.files.io import read_file, write_file
 from quorate_common.address import parse_address
+from quorate_operations import packaged
+from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.cluster_folder import BACKUP_KEY, RECOVERY_FILE
 from quorate_operations.deploy import bundle
 from quorate_operations.deploy.ansible import Tools
@@ -48,6 +51,7 @@ ADOPT = (
 )
 _MEMORY = "/dev/shm"  # noqa: S108 - only for a private folder with a random name
 _WATCHDOG = 'trap "" HUP INT TERM; cat; rm -rf "$0"'
+_IDENTIFY = "cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net"
 _LOCK = "exec flock --wait 10 /run/quorate-server.lock sh -c 'echo locked; exec cat'"
 _STORE = f"""
 set -e; umask 077; mkdir -p {HOME}; cd {HOME}
@@ -93,6 +97,7 @@ class Installation(ExitStack):
         self.hosts: dict[str, Host] = {}
         self.logins: dict[str, Login] = {}
         self.settings: dict[str, Any] = {}
+        self._known: dict[Login | str, Host] = {}
         memory = _MEMORY if os.access(_MEMORY, os.W_OK) else None
         self.folder = Path(tempfile.mkdtemp(prefix="quorate-", dir=memory))
         self.cluster = self.folder / "cluster"
@@ -103,31 +108,53 @@ class Installation(ExitStack):
 
     def log_in(self, login: Login | None) -> Host:
         """Connect to a server, or for None to this machine, and lock it."""
+        if login and login in self._known:
+            return self._known[login]
         if login:
             tool("ssh", debian="openssh-client")
         server = self.enter_context(connect(login, self.operator.ask_secret))
-        lock = self.enter_context(server.start(_LOCK))
-        if lock.stdout is None or "locked\n" not in lock.stdout:
-            raise NotDone(
-                f"{server.login.host} is named twice, or another `quorate server` is working on it"
-            )
-        if not (host := Host.read(server)).machine.python:
-            install_python(server)
-            return Host.read(server)
-        return host
+        if (identity := server.run(_IDENTIFY)) not in self._known:
+            lock = self.enter_context(server.start(_LOCK))
+            if lock.stdout is None or "locked\n" not in lock.stdout:
+                raise NotDone(f"another `quorate server` is working on {server.login.host}")
+            if not (host := Host.read(server)).machine.python:
+                install_python(server)
+                host = Host.read(server)
+            self._known[identity] = host
+        return self._known.setdefault(server.login, self._known[identity])
 
-    def open(self, *, without: Collection[str] = ()) -> None:
-        """Begin with this machine and the operator's logins, and go on to the other servers."""
-        here = [None] if Path(HOME).exists() else []
-        if not (entries := [*here, *self.operator.logins]):
-            raise LocalError(
-                f"this server cannot be managed here yet, as {ADOPT}"
-                if Path("/etc/default/quorate-backup").exists()
-                else "run this on your server, or name one with --server you@n1.vote.example.org"
-            )
-        for login in entries:
+    def _log_in_any(self, logins: Sequence[Login], advice: str) -> Host:
+        errors: list[NotDone | LocalError] = []
+        for login in dict.fromkeys(logins):
+            try:
+                return self.log_in(login)
+            except (NotDone, LocalError) as error:
+                errors.append(error)
+        raise type(errors[0])(f"{errors[0]}. {advice}")
+
+    def open(self, like: Login | None = None) -> None:
+        """Log in to all servers. Where no login is known to work, one `like` this is tried."""
+        self.enter(like=like)
+        self.complete(like=like)
+
+    def enter(self, without: Collection[str] = (), like: Login | None = None) -> None:
+        """Log in to this machine and the named servers, or else to one that DNS suggests."""
+        if packaged.is_server():
+            here = self.log_in(None)
+            if here.machine.cluster_ids and here.record.get("node") not in without:
+                self.include(here)
+        elif Path("/etc/default/quorate-backup").exists():
+            raise LocalError(f"this server cannot be managed here yet, as {ADOPT}")
+        for login in self.operator.logins:
             self.include(self.log_in(login))
-        self.complete(without)
+        advice = "Name a working server's login with --server USER@HOST"
+        if not self.hosts and like:
+            domain = self.operator.recovery().settings[DOMAIN]
+            names = [f"{node}.{domain}" for node in ("n1", "n2", "n3") if node not in without]
+            names = names if without else [names[0], domain]
+            self.include(self._log_in_any([replace(like, host=it) for it in names], advice))
+        if not self.hosts:
+            raise LocalError(f"Quorate is not installed on this machine. {advice}")
 
     def include(self, host: Host) -> None:
         """Add an installed server. The first one gives the settings and the other logins."""
@@ -142,19 +169,19 @@ class Installation(ExitStack):
         if host.server.options:
             self.logins[node] = login
 
-    def complete(self, without: Collection[str] = ()) -> None:
+    def complete(self, without: Collection[str] = (), like: Login | None = None) -> None:
         """Log in to the remaining servers, and gather the cluster's folder."""
+        similar = [like] if like else self.operator.logins[:1]
         for name, login in self.logins.items():
             if name not in {*self.hosts, *without}:
-                try:
-                    self.hosts[name] = self.log_in(login)
-                except (NotDone, LocalError) as error:
-                    raise type(error)(
-                        f"{name}: {error}. Name another login with --server. If that server is"
-                        f" lost: quorate server replace {name} you@NEW-SERVER"
-                    ) from error
+                cure = "recover" if without else f"replace {name} you@NEW-SERVER"
+                self.hosts[name] = self._log_in_any(
+                    [login, *(replace(it, host=self.own_name(name)) for it in similar)],
+                    f"Name another login for {name} with --server. If it is lost:"
+                    f" quorate server {cure}",
+                )
         self.hosts = {name: self.hosts[name] for name in self.logins if name in self.hosts}
-        gather(self.hosts, self.cluster)
+        gather(dict(sorted(self.hosts.items(), key=lambda it: it[0] in without)), self.cluster)
         own = Profile.load(self.cluster).cluster_id
         for host in self.hosts.values():
             if host.machine.cluster_ids and own not in host.machine.cluster_ids:
@@ -168,6 +195,10 @@ class Installation(ExitStack):
     def own_name(self, node: str) -> str:
         """Return the DNS name that leads to one server alone."""
         return f"{node.lower()}.{self.settings[DOMAIN]}"
+
+    def own_records(self) -> dict[str, list[Host]]:
+        """Return the DNS records of the servers' own names."""
+        return {self.own_name(node): [host] for node, host in self.hosts.items()}
 
     def client(self) -> Client:
         """Return a client with the servers' own certificates."""
@@ -184,15 +215,31 @@ class Installation(ExitStack):
         if can_sign(self.cluster) and not from_file:
             return
         recovery = self.operator.recovery()
-        write_file(self.cluster / CA_KEY, recovery.ca_key.encode())
-        write_file(self.cluster / BACKUP_KEY, recovery.backup_key.encode())
-        try:
-            load_ca_keys(CertificateStore.of(self.cluster), datetime.now(UTC))
-        except LocalError:
+        if not self.take_keys(recovery.ca_key.encode(), recovery.backup_key.encode()):
             raise LocalError(
                 f"this recovery file is not the current one of {self.settings[DOMAIN]}: a restore"
                 " or a new CA replaces it. Save the new one at the desk; nothing was changed"
-            ) from None
+            )
+
+    def take_keys(self, ca_key: bytes, backup_key: bytes) -> bool:
+        """Put two keys into the cluster's folder, and return whether they are this cluster's."""
+        write_file(self.cluster / CA_KEY, ca_key)
+        write_file(self.cluster / BACKUP_KEY, backup_key)
+        try:
+            load_ca_keys(CertificateStore.of(self.cluster), datetime.now(UTC))
+            ensure_backup_key(self.cluster)
+        except LocalError:
+            return False
+        return True
+
+    def check_version(self) -> None:
+        """Raise LocalError unless a server has this version, whose settings it would get."""
+        found = {host.machine.version.partition("-")[0] for host in self.hosts.values()} - {""}
+        if found and (own := version("quorate")) not in found:
+            raise LocalError(
+                f"this is Quorate {own}, and the servers have {max(found)}: run this with their own"
+                " `quorate`, or first run `quorate server upgrade`"
+            )
 
     def play(self, playbook: str, *, moved: str = "", **overrides: str) -> None:
         """Run a playbook on all hosts. The node `moved` is at its own name from now on."""
@@ -265,9 +312,9 @@ class Installation(ExitStack):
         self.hosts = {name: Host.read(host.server) for name, host in self.hosts.items()}
         self.settings = next(iter(self.hosts.values())).settings(self.folder)
 
-    def services(self, node: str, action: str) -> None:
+    def services(self, node: str, action: str) -> str:
         """Run an action of the playbooks' `services.sh` on a node's server."""
-        self.hosts[node].server.run(role_script("services"), action, node)
+        return self.hosts[node].server.run(role_script("services"), action, node)
 
     def back_up(self, node: str) -> None:
         """Have a node's server make a backup now."""

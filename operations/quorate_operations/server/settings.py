@@ -14,6 +14,7 @@ from quorate_client import UsageError
 DOMAIN, DESK, PORTAL = "quorate_domain", "quorate_desk_domain", "quorate_portal_domain"
 DESK_NODES, DAYS = "quorate_desk_nodes", "quorate_certificate_days"
 OFF_SITE, WEB = "quorate_backup_off_site", "quorate_web"
+OWN_NAMES = "quorate_server_names"
 PORTABLE = {
     DOMAIN: str,
     DESK: str,
@@ -27,7 +28,7 @@ PORTABLE = {
     "quorate_wait_seconds": int,
 }
 """The types of those that also fit a restored server."""
-VALUES = PORTABLE | {DESK_NODES: list, DAYS: int}
+VALUES = PORTABLE | {DESK_NODES: list, DAYS: int, OWN_NAMES: bool}
 FILES = {
     "quorate_acme_root": "etc/caddy/quorate-acme-root.pem",
     "quorate_site_root": "etc/caddy/quorate-site-root.pem",

@@ -3,6 +3,7 @@
 # quorate_domain has no default.
 quorate_address: "{{ ansible_host | default(inventory_hostname) }}"
 quorate_peer_address: ""
+quorate_server_names: false
 
 quorate_web: {}
 quorate_logo: ""
