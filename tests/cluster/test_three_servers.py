@@ -138,7 +138,7 @@ def test_a_survivor_replaces_the_first_server_with_its_receipt_key(club, officer
         f"""cd /var/lib/quorate-desk/files; install -d -o quorate-office -m 700 keys
 systemctl stop quorate-desk
 install -o quorate-office -m 600 <(printf %s "$KEY") keys/{file.name}
-for step in close open confirm; do {AT_DESK} election $step secret --yes; done
+for step in close 'open --never-opened' confirm; do {AT_DESK} election $step secret --yes; done
 systemctl start quorate-desk""",
         KEY=saved.decode(),
     )

@@ -158,4 +158,5 @@ def _lines(done: Arrival) -> Iterator[str]:
         yield from ("", "Backups stay on the server, and would be lost with it. To change that:")
         words = ("quorate", "move", done.moved.server, "--folder", str(done.folder.parent))
         yield f"  {console.command_line(*words, '--off-site', 'ask')}"
-    yield from ("", "Upgrades, certificates and a lost server: docs/operations/move.md")
+    yield from ("", "To manage the server without this computer:")
+    yield f"  {console.command_line('quorate', 'server', 'adopt', str(done.folder.parent))}"

@@ -31,7 +31,9 @@ def load_server() -> Target:
             raise LocalError(f"{nodes} can't be read; run the doctor with sudo") from None
         except OSError:
             continue
-        return replace(load_target(nodes / node.name), profile=profile)
+        return replace(
+            load_target(nodes / node.name), profile=profile, distributed=len(profile.nodes) > 1
+        )
     raise LocalError(f"{nodes} has no node of this cluster; `sudo quorate status` lists them")
 
 
