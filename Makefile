@@ -11,7 +11,10 @@ start: .venv/ready  ## run Quorate on this machine, and open your desk in the br
 
 PASSED = QUORATE_ACME_DIRECTORY,QUORATE_ACME_ROOT
 SUDO = $(if $(filter 0,$(shell id -u)),,sudo --preserve-env=$(PASSED))
-server: .venv/ready  ## make this rented server your voting site: DOMAIN=vote.example.org
+/usr/bin/python3:
+	$(SUDO) sh -c 'apt-get -qq update && apt-get -qq -o DPkg::Lock::Timeout=300 install python3-venv'
+
+server: /usr/bin/python3 .venv/ready  ## make this rented server your voting site: DOMAIN=vote.example.org
 	@$(SUDO) .venv/bin/quorate server install $(if $(DOMAIN),--domain "$(DOMAIN)") $(OPTIONS)
 
 demo: .venv/ready  ## an election on three nodes that loses its leader, in under a minute

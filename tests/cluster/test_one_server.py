@@ -118,6 +118,7 @@ def test_the_target_is_set_and_nothing_else_changes(club):
     command, words = commands("Copy the backups elsewhere"), club.words
     wrong = TARGET.replace("hunter2", "hunter3")
     assert "hunter" not in club.console(f"! {command}", QUORATE_BACKUP_OFF_SITE=wrong)
+    assert "contcat" in club.console("! quorate server configure --set web.contcat=Ada")
     runs = f"systemctl show -P InvocationID {' '.join(UNITS[:3])}"
     before = club["n1"].output(runs)
     assert "warning" not in club.console(command, QUORATE_BACKUP_OFF_SITE=TARGET)
@@ -179,7 +180,8 @@ def test_a_version_that_fails_its_trial_stops_nothing(club):
 
 
 def test_a_version_that_fails_later_is_rolled_back(club):
-    club.console("quorate server configure --set wait_seconds=30")
+    club.console("quorate server configure --set wait_seconds=30 --set web.contact=Ada")
+    assert "Ada" in club["n1"].output("cat /var/lib/quorate-web/web.toml")
     before = club.version()
     told = upgrade_with(club, "if 'INVOCATION_ID' in os.environ: sys.exit(6)")
     assert "n1 has its former programs again" in told

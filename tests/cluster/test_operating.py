@@ -496,6 +496,18 @@ rm -rf /var/lib/quorate{{,-web,-desk,-backup}}/* /etc/default/quorate-*
         assert '"restored"' in servers[node].output(f"{AT_DESK} desk status --folder files --json")
 
 
+def test_the_servers_are_taken_over_even_without_the_workstations_keys(
+    servers: Servers, officer: HostedOfficer
+) -> None:
+    told = servers.type("rm -r cluster; UV_OFFLINE=1 quorate server adopt hosts.yml")
+    assert "quorate server new-ca" in told
+    assert "the meeting 'AGM'" in servers.type(
+        f"! quorate server new-ca --yes --server root@{servers.hosts['n1']}"
+    )
+    assert "Rowing Club" in servers["n3"].output("cat /var/lib/quorate-web/web.toml")
+    officer.sign_in()
+
+
 def test_systemd_starts_a_node_again_but_not_one_that_needs_an_operator(servers: Servers) -> None:
     machine, unit = servers["n3"], "quorate-node@n3"
 

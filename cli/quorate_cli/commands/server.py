@@ -282,7 +282,11 @@ def restore(
     source = chosen if is_here else OffSiteFolder(Target.parse(changes[OFF_SITE]), chosen.name)
 
     def ask(restored: Restored) -> None:
-        console.print_note("", *_losses(restored), "")
+        keep = f"backup_keep={servers.settings['quorate_backup_keep']}"
+        note = (
+            f"Settings are as when the recovery file was made, such as {keep}. --set changes them."
+        )
+        console.print_note("", *_losses(restored), note, "")
         confirm("Is the old server off for good, and shall this backup be restored?", yes=yes)
 
     with _Session(None, recovery_file, as_json=as_json) as servers:
@@ -428,14 +432,16 @@ def new_ca(
     Example: quorate server new-ca --without n3
     """
     confirm(
-        "Your recovery file will open no new backup, and programs on other computers will need new"
-        " files. Go on?",
+        "Earlier backups will open only with your present recovery file. If a single server's is"
+        " lost, first run `quorate server recovery-file`. Programs on other computers will need"
+        " new files. Go on?",
         yes=yes,
     )
     with _Session(server, as_json=as_json) as servers:
-        keys.replace_ca(servers, without or ())
+        notes = keys.replace_ca(servers, without or ())
         servers.conclude(
-            "The former CA is no longer trusted. Earlier backups need the former file."
+            "The former CA is no longer trusted. Earlier backups need the former file.",
+            warnings=notes,
         )
 
 

@@ -38,7 +38,7 @@ def commands_for(installation: str, program: str = "quorate", cluster: Path = Pa
             (_BACKUPS + _OFF_SITE, _FIND, "sudo journalctl -n 50 -u quorate-backup"),
             (_DISKS, _FIND, "sudo du -xh -t 200M /"),
             (_STOPPED, _START, "sudo quorate server configure"),
-            ([Kind.NODE_DOWN], _LOST, f"sudo quorate server replace {NODE} you@NEW-SERVER"),
+            ([Kind.NODE_DOWN], _LOST, f"quorate server replace {NODE} you@NEW-SERVER"),
             (_OFF_SITE, _("Change the storage:"), "sudo quorate server configure --off-site ask"),
             (_CERTIFICATES, _RENEW, "sudo quorate server renew"),
         ],

@@ -8,6 +8,7 @@ resumes there. The desks' machines go last. Otherwise the leader does, so leader
 import time
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
+from datetime import datetime
 from pathlib import Path
 
 from quorate_client import Client, NotDone, Profile
@@ -39,14 +40,14 @@ def restart_order(directory: Path, timeout_s: float, last: Collection[str] = ())
     return [node.name for node in nodes]
 
 
-def wait_for_copy(directory: Path) -> list[str]:
-    """Wait for an off-site copy, and return a warning if there is none."""
+def wait_for_copy(directory: Path, since: datetime | None = None) -> list[str]:
+    """Wait for an off-site copy, made `since` then, and return a warning if there is none."""
     deadline, problem = time.monotonic() + OFF_SITE_TIMEOUT_S, ""
     with Client(Profile.load(directory)) as client:
         while not problem and time.monotonic() < deadline:
             with suppress(NotDone):
                 if status := BackupStatus.of(client.cluster_status().nodes).off_site:
-                    if status.is_current:
+                    if status.is_current and not (since and status.last and status.last < since):
                         return []
                     problem = status.problem
             time.sleep(1)

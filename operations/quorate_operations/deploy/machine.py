@@ -28,6 +28,7 @@ hostname -I
 # Answers with the token $1 on the ports $2..., until its input ends.
 _ANSWER = r"""
 token=$1; shift
+trap '[ -z "$pids" ] || { kill $pids; wait; }' EXIT; trap exit HUP INT TERM
 for port in "$@"; do
     timeout 120 systemd-socket-activate -l $port -a --inetd echo $token >/dev/null 2>&1 &
     pids="$pids $!"
@@ -35,7 +36,6 @@ for port in "$@"; do
 done
 echo listening
 cat >/dev/null
-[ -z "$pids" ] || { kill $pids; wait; }
 """
 _REACH = """
 host=$1; shift

@@ -154,6 +154,10 @@ def login_error(login: Login, errors: str) -> LocalError | NotDone:
             f" and try again: {forget}"
         )
     if "Permission denied" in errors:
+        if "SUDO_USER" in os.environ and "SSH_AUTH_SOCK" not in os.environ:
+            return LocalError(
+                f"{login} refuses your login; sudo hides your SSH key, so leave it out"
+            )
         return LocalError(f"{login} refuses your login; check the user's name, and your SSH key")
     return NotDone(f"cannot reach {login} over SSH: {_last_line(errors)}")
 

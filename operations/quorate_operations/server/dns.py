@@ -57,9 +57,18 @@ def _problems(records: Records) -> Iterator[str]:
         own = {address for host in hosts for address in host.machine.addresses}
         for address in found[name]:
             if address not in own and not any(_leads_to(address, host) for host in hosts):
-                yield f"{name} leads to {address}: remove that record if wrong, or open port 80"
+                yield (
+                    f"{name} leads to {address}: remove that record. If it is right, open port 80,"
+                    f" or add `127.0.0.1 {name}` to /etc/hosts behind a router"
+                )
 
 
 def _leads_to(address: str, host: Host) -> bool:
+    """Return whether an address that the host does not know is its own, as with NAT."""
+    given, own = ip_address(address), map(ip_address, host.machine.addresses)
+    is_public = any(each.is_global and each.version == given.version for each in own)
+    is_unprovable = is_public and _PORT in host.machine.busy_ports  # any web server would pass
+    if not given.is_loopback and (isinstance(given, IPv6Address) or is_unprovable):
+        return False
     with answering(host.server, host.machine, [_PORT]) as leads_there:
         return leads_there(address, _PORT)

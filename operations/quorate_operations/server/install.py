@@ -8,8 +8,10 @@ Rule 3: the recovery file comes last, and marks an installation as finished.
 
 import os
 import shutil
+import subprocess
+import sys
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
@@ -19,7 +21,13 @@ from quorate_client.files.io import write_file
 from quorate_operations.backups.off_site import check_target
 from quorate_operations.backups.source import Source
 from quorate_operations.backups.target import Target
-from quorate_operations.cluster_folder import BACKUP_KEY, RECOVERY_FILE
+from quorate_operations.cluster_folder import (
+    BACKUP_KEY,
+    PROFILE,
+    RECOVERY_FILE,
+    WEB_SETTINGS,
+    to_toml,
+)
 from quorate_operations.deploy.bootstrap import tool
 from quorate_operations.deploy.health import wait_for_copy
 from quorate_operations.deploy.inventory import check_domains
@@ -40,13 +48,15 @@ from quorate_operations.server.settings import (
     DOMAIN,
     OFF_SITE,
     OWN_NAMES,
+    PORTABLE,
     PORTAL,
+    WEB,
     merged,
     public_names,
 )
 
 _PLAN = plan_machines([f"{NODE}={LOOPBACK}"], Ports())
-_RESTORED_DESK = Path(HOME, "restored-desk")
+_RESTORED_DESK, _RESTORE_CHOICE = Path(HOME, "restored-desk"), Path(HOME, "restored-from")
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,12 +89,17 @@ def restore(
     confirm: Callable[[recover.Restored], None],
 ) -> Installed:
     """Bring back a lost installation on this machine. Nothing changes before `confirm` returns."""
-    host = this_server(servers)
+    host, choice = this_server(servers), f"{source}, with more time: {more_time}"
     if host.machine.cluster_ids:
         if not _RESTORED_DESK.exists():
             raise LocalError(
                 "this server has an installation, and a restore needs a bare one: rent another, or"
                 " reinstall its system; nothing was changed"
+            )
+        if (begun := _RESTORE_CHOICE.read_text()) != choice:
+            raise LocalError(
+                f"this server has begun to restore {begun}. Repeat that command. For other options,"
+                " reinstall the server's system first"
             )
         servers.report("Finishing the restore that was interrupted")
         servers.include(host)
@@ -103,7 +118,7 @@ def restore(
     except LocalError as error:
         raise LocalError(f"{error}. To choose a backup, add --backup FILE") from error
     confirm(restored)
-    return _set_up(servers, desk)
+    return _set_up(servers, desk, choice)
 
 
 def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
@@ -124,7 +139,13 @@ def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     if after[OWN_NAMES] and not before[OWN_NAMES]:
         dns.wait_for(servers.own_records(), servers.report)
     servers.settings = after
-    return finish(servers)
+    if WEB in changes:
+        _check_web_settings(servers)
+    has_file, done = (servers.cluster / RECOVERY_FILE).exists(), finish(servers)
+    if has_file and any(before[name] != after[name] for name in PORTABLE):
+        note = "for a restore to keep this setting, make a new file: quorate server recovery-file"
+        return replace(done, warnings=(*done.warnings, note))
+    return done
 
 
 def this_server(servers: Installation) -> Host:
@@ -153,13 +174,39 @@ def _check(servers: Installation, settings: Mapping[str, Any], target: str | Non
             servers.report(f"warning: {caveat}")
 
 
-def _set_up(servers: Installation, desk: Path | None = None) -> Installed:
+def _check_web_settings(servers: Installation) -> None:
+    """The playbook would notice a mistake only after the servers have remembered it."""
+    if web := servers.settings.get(WEB):
+        file = servers.cluster / WEB_SETTINGS
+        write_file(
+            file,
+            to_toml(
+                {
+                    "cluster": PROFILE,
+                    "behind_proxy": True,
+                    "trusted_proxies": [LOOPBACK],
+                    "site_urls": [f"https://{servers.settings[DOMAIN]}"],
+                    **web,
+                }
+            ),
+        )
+        command = [sys.executable, "-Pm", "quorate_web", "--config", file.name, "--check"]
+        ended = subprocess.run(  # noqa: S603 - no shell
+            command, cwd=file.parent, capture_output=True, text=True, check=False
+        )
+        if ended.returncode:
+            raise LocalError(ended.stderr.removeprefix("error: "))
+
+
+def _set_up(servers: Installation, desk: Path | None = None, choice: str = "") -> Installed:
+    _check_web_settings(servers)
     names = public_names(servers.settings)
     dns.wait_for(dict.fromkeys(names, (servers.hosts[NODE],)), servers.report)
     shutil.rmtree(HOME, ignore_errors=True)
     servers.store_keys()
     if desk:
         shutil.copytree(desk, _RESTORED_DESK)
+        _RESTORE_CHOICE.write_text(choice)
         os.sync()
     return finish(servers)
 

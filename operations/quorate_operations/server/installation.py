@@ -174,11 +174,15 @@ class Installation(ExitStack):
         similar = [like] if like else self.operator.logins[:1]
         for name, login in self.logins.items():
             if name not in {*self.hosts, *without}:
-                cure = "recover" if without else f"replace {name} you@NEW-SERVER"
+                cure = (
+                    f"If {name} is the dead one, replace that"
+                    if without
+                    else f"If it is lost: quorate server replace {name} you@NEW-SERVER"
+                )
+                cure += ". If only one server is left: quorate server recover" * bool(without)
                 self.hosts[name] = self._log_in_any(
                     [login, *(replace(it, host=self.own_name(name)) for it in similar)],
-                    f"Name another login for {name} with --server. If it is lost:"
-                    f" quorate server {cure}",
+                    f"Name another login for {name} with --server. {cure}",
                 )
         self.hosts = {name: self.hosts[name] for name in self.logins if name in self.hosts}
         gather(dict(sorted(self.hosts.items(), key=lambda it: it[0] in without)), self.cluster)
@@ -214,6 +218,8 @@ class Installation(ExitStack):
         """Put the recovery file's keys into the cluster's folder, unless the server had them."""
         if can_sign(self.cluster) and not from_file:
             return
+        if not can_sign(self.cluster) and not (self.cluster / RECOVERY_FILE).exists():
+            raise LocalError(f"this installation has no recovery file yet, as {ADOPT}")
         recovery = self.operator.recovery()
         if not self.take_keys(recovery.ca_key.encode(), recovery.backup_key.encode()):
             raise LocalError(
@@ -232,10 +238,14 @@ class Installation(ExitStack):
             return False
         return True
 
+    @property
+    def versions(self) -> set[str]:
+        """The versions of Quorate on the hosts."""
+        return {host.machine.version.partition("-")[0] for host in self.hosts.values()} - {""}
+
     def check_version(self) -> None:
         """Raise LocalError unless a server has this version, whose settings it would get."""
-        found = {host.machine.version.partition("-")[0] for host in self.hosts.values()} - {""}
-        if found and (own := version("quorate")) not in found:
+        if (found := self.versions) and (own := version("quorate")) not in found:
             raise LocalError(
                 f"this is Quorate {own}, and the servers have {max(found)}: run this with their own"
                 " `quorate`, or first run `quorate server upgrade`"

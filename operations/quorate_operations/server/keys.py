@@ -10,6 +10,7 @@ from quorate_client import LocalError, NotDone, Profile, UsageError
 from quorate_client.files.io import read_file, write_file
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.cluster_folder import BACKUP_KEY, BACKUP_RECIPIENT, RECOVERY_FILE
+from quorate_operations.deploy.health import wait_for_copy
 from quorate_operations.pki import issue
 from quorate_operations.pki.ca_rotation import begin_forced_rotation, end_forced_rotation
 from quorate_operations.pki.due import renew_due
@@ -19,7 +20,7 @@ from quorate_operations.secret_rotation import rotate_secret
 from quorate_operations.server.gathering import KEYS
 from quorate_operations.server.installation import Installation
 from quorate_operations.server.recovery_file import Recovery
-from quorate_operations.server.settings import DESK_NODES, PORTABLE
+from quorate_operations.server.settings import DESK_NODES, OFF_SITE, PORTABLE
 from quorate_operations.server.signers import unfinished_signers
 
 _TO_DELIVER = timedelta(minutes=1)
@@ -46,8 +47,8 @@ def renew(servers: Installation) -> list[str]:
     return [name for name, _ in renewal.renewed] if renewal else []
 
 
-def replace_ca(servers: Installation, without: Collection[str]) -> None:
-    """Replace the CA, all certificates, the cluster's secret and the backups' key.
+def replace_ca(servers: Installation, without: Collection[str]) -> list[str]:
+    """Replace the CA, all certificates, the cluster's secret and the backups' key. Return warnings.
 
     It needs no former key, so a repeated run simply begins again. The nodes `without` get nothing.
     """
@@ -85,6 +86,11 @@ def replace_ca(servers: Installation, without: Collection[str]) -> None:
     issue_recovery_file(servers)
     servers.store_keys()
     wait(lambda node: list(node.authorities) == [new], "drop the old CA")
+    servers.report("Making a backup under the new key")
+    since = datetime.now(UTC).replace(microsecond=0)
+    for host in servers.hosts.values():
+        host.server.run("systemctl restart quorate-backup")
+    return wait_for_copy(cluster, since) if servers.settings[OFF_SITE] else []
 
 
 def run_shell(servers: Installation, command: str | None) -> int:

@@ -3,8 +3,11 @@
 import shutil
 from collections.abc import Callable
 
+from quorate_client import NotDone, Profile
+from quorate_common.address import parse_address
 from quorate_operations import packaged
 from quorate_operations.cluster_folder import DATA, NODES
+from quorate_operations.deploy.machine import closed_ports
 from quorate_operations.members.change import update_profile
 from quorate_operations.recovery.inspect import Survey, survey
 from quorate_operations.recovery.recover import recover_cluster
@@ -29,6 +32,13 @@ def recover(servers: Installation, confirm: Callable[[Survey], None]) -> Install
     [node] = servers.hosts
     own, gathered = packaged.path(packaged.NODES) / node, servers.cluster / NODES / node
     if not servers.is_single:  # else an interrupted run has done this
+        others = (it for it in Profile.load(servers.cluster).nodes if it.name != node)
+        for each in others:  # `survey` checks that too, but only once this node has stopped
+            address, port = parse_address(each.client)
+            if not closed_ports(host.server, address, [port]):
+                raise NotDone(
+                    f"{each.name} answers, so a majority is left: use `quorate server replace`"
+                )
         update_profile(servers.cluster, [Member(name=node)])
         try:
             host.server.run('systemctl stop "quorate-node@$1"', node)

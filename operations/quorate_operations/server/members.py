@@ -28,7 +28,7 @@ from quorate_operations.hostnames import is_loopback
 from quorate_operations.members.change import Membership, update_moved_node, update_profile
 from quorate_operations.pki.ca import LEAF_LIFETIME
 from quorate_operations.pki.revoke import revoke
-from quorate_operations.provision.plan import MAX_NODES, Ports, plan_machine
+from quorate_operations.provision.plan import Ports, plan_machine
 from quorate_operations.server import dns
 from quorate_operations.server.gathering import HOME, KEYS
 from quorate_operations.server.installation import Installation
@@ -36,6 +36,7 @@ from quorate_operations.server.settings import DAYS, DESK_NODES, OWN_NAMES, publ
 from quorate_operations.server.signers import unfinished_signers
 from quorate_proto.v1.members_pb2 import Member
 
+_SERVERS = 3
 _PORTS = (*WEB_PORTS, *NODE_PORTS, 7601)
 _SET_NODE = """
 set -e; cd /var/lib/quorate/$1
@@ -61,8 +62,10 @@ def add(servers: Installation, logins: Sequence[Login]) -> list[str]:
     old = [name for name in servers.hosts if name not in new]
     if len(new) < len(logins) or not old:
         raise UsageError("name each new server once, and not the one that you have")
-    if len(servers.hosts) not in range(3, MAX_NODES + 1, 2):
-        raise UsageError(f"that would make {len(servers.hosts)} servers; choose 3, 5, 7 or 9")
+    if len(servers.hosts) != _SERVERS:
+        raise UsageError(
+            f"that would make {len(servers.hosts)} servers; this command makes {_SERVERS}"
+        )
     dns.wait_for(servers.own_records(), servers.report)
     servers.report("Checking the ports")
     for name in new:
@@ -113,8 +116,15 @@ def replace(servers: Installation, node: str, login: Login) -> list[str]:
     dns.wait_for({servers.own_name(node): [host]} | records, servers.report)
     servers.report("Checking the ports")
     _check_ports(servers, node)
+    has_key = any(_backed_up_keys(servers, it, [node]) for it in servers.hosts if it != node)
+    with servers.client() as client:
+        for what, keys in unfinished_signers(client).items():
+            if list(keys) == [node] and not has_key:
+                raise NotDone(
+                    f"{what} needs the receipt key of {node}, which no backup has. Bring that"
+                    " server back, or have an officer annul or end it first"
+                )
     servers.report(f"Setting up {node}")
-    has_key = _backed_up_keys(servers, next(it for it in servers.hosts if it != node), [node])
     servers.play(
         "replace", moved=node, node=node, **({} if has_key else {"key_source": "/dev/null"})
     )

@@ -47,7 +47,9 @@ def parse_changes(given: Iterable[str]) -> dict[str, Any]:
         short, equals, text = each.removeprefix("quorate_").partition("=")
         name, kind = f"quorate_{short}", VALUES.get(f"quorate_{short}")
         if equals and short.startswith("web."):
-            changes.setdefault(WEB, {})[short.removeprefix("web.")] = _typed(text)
+            table, _, key = short.removeprefix("web.").rpartition(".")
+            web = changes.setdefault(WEB, {})
+            (web.setdefault(table, {}) if table else web)[key] = _typed(text)
         elif equals and name in FILES:
             changes[name] = text and str(Path(text).absolute())
         elif not equals or kind is None:
@@ -73,8 +75,14 @@ def _typed(text: str) -> object:
 
 def merged(settings: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
     """Apply changes. An empty setting of the web server returns to its default."""
-    web = {**settings.get(WEB, {}), **changes.get(WEB, {})}
-    return {**settings, **changes, WEB: {name: it for name, it in web.items() if it != ""}}
+    return {**settings, **changes, WEB: _merged_tables(settings.get(WEB, {}), changes.get(WEB, {}))}
+
+
+def _merged_tables(old: Mapping[str, Any], new: Mapping[str, Any]) -> dict[str, Any]:
+    inner = {
+        key: _merged_tables(old.get(key, {}), it) for key, it in new.items() if isinstance(it, dict)
+    }
+    return {key: it for key, it in {**old, **new, **inner}.items() if it != ""}
 
 
 def public_names(settings: Mapping[str, Any]) -> list[str]:

@@ -1,6 +1,8 @@
 """Bringing servers to this program's version. `upgrade.yml` has the trial and the rollback."""
 
-from quorate_client import NotDone, SealedStage
+from importlib.metadata import version
+
+from quorate_client import LocalError, NotDone, SealedStage
 from quorate_operations.server.installation import Installation
 
 _BEING_COUNTED = {SealedStage.CLOSED, SealedStage.OPENING, SealedStage.COUNTED}
@@ -9,6 +11,9 @@ _BEFORE_THE_END = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 
 def upgrade(servers: Installation) -> list[str]:
     """Upgrade or repair the programs, and return what the operator should know."""
+    own, oldest = version("quorate"), min(servers.versions, key=_minor, default="0")
+    if _minor(own) < _minor(oldest):
+        raise LocalError(f"this source has version {own}, older than your {oldest}; run `git pull`")
     for host in servers.hosts.values():  # first, since a ballot may end meanwhile
         servers.tools.build_package(host.machine)
     try:
@@ -34,6 +39,11 @@ def upgrade(servers: Installation) -> list[str]:
         for name, stage in stages.items()
         if stage in _BEFORE_THE_END
     ]
+
+
+def _minor(text: str) -> list[int]:
+    """Patch releases may be rolled back at any time."""
+    return list(map(int, text.split(".")[:2]))
 
 
 def _secret_ballots(servers: Installation) -> dict[str, SealedStage]:

@@ -176,7 +176,7 @@ def test_each_trouble_but_mail_has_a_command_on_a_server(installation):
 @pytest.mark.parametrize(
     ("installation", "key", "command"),
     [
-        ("server", DOWN, "sudo quorate server replace n3 you@NEW-SERVER"),
+        ("server", DOWN, "quorate server replace n3 you@NEW-SERVER"),
         ("server", Key(Kind.CA_CERTIFICATE), "sudo quorate server renew"),
         ("compose", Key(Kind.BACKUPS), "docker compose logs backups"),
         ("start", Key(Kind.OFF_SITE), "quorate start 'my club' --off-site ask"),

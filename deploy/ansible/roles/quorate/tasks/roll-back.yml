@@ -27,4 +27,5 @@
     msg: >-
       {{ cause }}. {{ inventory_hostname }}
       {{ 'has its former programs again' if rollback.rc == 0
-         else 'keeps the new programs, since it has no former ones that open its data. Upgrade to a corrected version' }}
+         else 'keeps the new programs, since it has no former ones that open its data. Upgrade to a corrected version'
+      }}{{ '. Another desk may still be stopped: `quorate server configure` or install.yml starts it' if several_desks else '' }}
