@@ -97,7 +97,8 @@ def open_recovery(file: Path | None) -> Recovery:
     question = "The recovery file's words (they are not shown): "
     for _ in range(_ATTEMPTS - 1 if in_terminal() else 0):
         try:
-            return Recovery.unlock(body, ask_secret(question))
+            # The Enter after a paste may be one too many.
+            return Recovery.unlock(body, ask_secret(question) or ask_secret(question))
         except WrongWordsError as error:
             console.print_note(f"Try again: {error}.")
     return Recovery.unlock(body, ask_or_read(question))

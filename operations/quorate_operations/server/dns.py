@@ -46,7 +46,7 @@ def wait_for(records: Records, report: Callable[[str], None]) -> None:
         if problem != reported:
             report(f"Waiting: {(reported := problem)}")
         time.sleep(POLL_S)
-    report("The records are there.")
+    report("DNS is ready.")
 
 
 def _problems(records: Records) -> Iterator[str]:

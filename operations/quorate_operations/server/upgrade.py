@@ -29,6 +29,8 @@ def upgrade(servers: Installation) -> list[str]:
                 f"the secret ballot {', '.join(ended)} has ended, and has no outcome yet. Upgrade"
                 " once an officer has published its result or annulled it; nothing was changed"
             )
+        if not able:
+            servers.report("warning: the programs are broken, so the last hourly backup must do")
         for name in sorted(able, key=lambda name: name not in servers.desks)[:1]:
             servers.report("Making a backup")
             servers.back_up(name)
