@@ -31,6 +31,8 @@ def test_a_server_queues_ballots_and_serves_no_other_servers_name(nodes, has_nam
         settings = tomllib.loads((tmp_path / name / "web.toml").read_text())
         assert settings["site_urls"] == [f"https://{each}" for each in ("vote.test", *own)]
         assert "cookie_domain" not in settings  # the desk would get the voters' cookies
+        desk = (tmp_path / name / "quorate-desk").read_text()
+        assert (f'\nQUORATE_SERVER_NAMES="{" ".join(own)}"\n' in desk) == has_names
         adapted = subprocess.check_output(["caddy", "adapt"], cwd=tmp_path / name, text=True)
         assert set(re.findall(r"\w\d\.vote\.test", adapted)) == set(own[at : at + 1])
         assert '"max_conns_per_host":128' in adapted

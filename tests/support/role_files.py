@@ -1,4 +1,4 @@
-"""The files that the Ansible role writes for Caddy and the web server, without a machine."""
+"""The files that the Ansible role writes for Caddy, the web server and the desk."""
 
 import json
 import shutil
@@ -9,6 +9,7 @@ from pathlib import Path
 DEPLOY = Path(__file__).parents[2] / "deploy"
 ROLE = DEPLOY / "ansible/roles/quorate"
 FILES = {"Caddyfile": "Caddyfile", "sites.caddy": "quorate-sites.caddy", "web.toml": "web.toml"}
+FILES["quorate-desk"] = "quorate-desk"
 
 
 def render(folder: Path, addresses: Mapping[str, str], **variables: object) -> None:

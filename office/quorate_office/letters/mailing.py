@@ -1,5 +1,6 @@
 """A mailing: its sender, election, voting sites and recipients."""
 
+import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -194,6 +195,13 @@ class Mailing:
             return moment.astimezone(self.zone)
         except OverflowError:
             return moment
+
+
+def with_servers(mailing: Mailing) -> Mailing:
+    """Add the host names in QUORATE_SERVER_NAMES that are below the site's: its servers' own."""
+    site, names = mailing.sites[0], os.environ.get("QUORATE_SERVER_NAMES", "").split()
+    own = [f"https://{name}/" for name in names if site == f"https://{name.partition('.')[2]}/"]
+    return replace(mailing, sites=(*mailing.sites, *own))
 
 
 def parse_site_url(typed: str, *, allow_lan: bool = False) -> str:

@@ -198,6 +198,7 @@ TEXTS: Mapping[str, str] = {
     "mail.results.open": "See the full result",
     "mail.vote": "Open your ballot",
     "mail.typed": "If the link does not work, open {page} and enter your code.",
+    "mail.servers": "If the site does not respond, enter your code at one of these:",
     "mail.keep": "The link and the code are yours alone. Please do not forward this e-mail.",
     "mail.sample_name": "Sample Member",
     "mail.test.subject": "[Test] {subject}",

@@ -120,6 +120,8 @@ class Composer:
         reference = (
             self._wording.reference(self._ballot, letter) if self._kind.has_code else self._foot
         )
+        if self._kind.has_code and letter.code and (others := mailing.pages[1:]):
+            reference = [*reference, say("mail.servers"), *others]
         organisation = one_line(mailing.organisation)
         blocks = (
             greeting,

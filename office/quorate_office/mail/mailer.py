@@ -17,7 +17,12 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
 from quorate_common.sample_members import is_practice
 from quorate_office import sharing
-from quorate_office.letters.mailing import LetterElection, election_or_meeting, is_set_up_in
+from quorate_office.letters.mailing import (
+    LetterElection,
+    election_or_meeting,
+    is_set_up_in,
+    with_servers,
+)
 from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import (
@@ -264,7 +269,8 @@ class Mailer:
 
     def composer(self, subject: Audience, kind: Kind, words: Words) -> Composer:
         """Return what writes one kind of mail about an election."""
-        language, mailing = self.organisation.language, self.organisation.mailing(subject.election)
+        language = self.organisation.language
+        mailing = with_servers(self.organisation.mailing(subject.election))
         logo = self.organisation.logo and logo_part(self._folder / self.organisation.logo)
         return Composer(mailing, kind, words, language, subject.publication, logo=logo)
 

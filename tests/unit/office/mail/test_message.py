@@ -3,6 +3,7 @@
 from dataclasses import replace
 from datetime import UTC
 from email import message_from_bytes, policy
+from types import SimpleNamespace
 
 import pytest
 from hypothesis import example, given
@@ -10,7 +11,7 @@ from hypothesis import strategies as st
 
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import LetterElection, Mailing
-from quorate_office.mail import Kind, Words
+from quorate_office.mail import Kind, Mailer, Words
 from quorate_office.mail.compose import Composer
 from quorate_office.mail.message import MAX_LOGO_BYTES, Sender, encode, logo_part
 from quorate_office.organisation.settings import Organisation
@@ -56,6 +57,26 @@ def test_a_sealed_invitation_has_what_the_voter_must_compare():
     single = compose(replace(MAILING, ballot=sealed), ADA._replace(weight=1, salt="00ff" * 8))
     assert "weight" not in single.text
     assert "00ff" not in single.text + single.html
+
+
+@pytest.mark.parametrize(("language", "words"), [("en", "not respond"), ("de", "Antwortet")])
+def test_an_invitation_ends_with_the_names_of_its_sites_servers(
+    language, words, tmp_path, monkeypatch
+):
+    def mail(site, kind=Kind.INVITATION):
+        mailer = Mailer(tmp_path, Organisation(site=site, language=language))
+        subject = SimpleNamespace(election=BOARD, publication=None)
+        return mailer.composer(subject, kind, Words()).compose(ADA, "ada@example.org")
+
+    assert words not in mail("https://vote.test").text
+    monkeypatch.setenv("QUORATE_SERVER_NAMES", "n1.vote.test n2.vote.test")
+    invitation = mail("https://vote.test")
+    assert invitation.link.startswith("https://vote.test/")
+    assert invitation.text.endswith(":\nhttps://n1.vote.test/\nhttps://n2.vote.test/\n")
+    assert words in invitation.html
+    assert "https://n2.vote.test/" in invitation.html
+    assert words not in mail("https://other.test").text
+    assert words not in mail("https://vote.test", Kind.RESULTS).text
 
 
 def test_a_voter_with_own_keys_gets_no_code():
