@@ -32,6 +32,10 @@ class Firefox:
         """Load a page."""
         self._ask("browsingContext.navigate", context=self._tab, url=address, wait="complete")
 
+    def reload(self) -> None:
+        """Load the page again."""
+        self._ask("browsingContext.reload", context=self._tab, wait="complete")
+
     def evaluate(self, function: str, given: object) -> Any:
         """Return what an asynchronous function in the page returns."""
         in_json = f"(given) => ({function})(JSON.parse(given)).then(JSON.stringify)"

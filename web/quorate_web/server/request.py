@@ -39,6 +39,7 @@ from quorate_web.server.session import (
     Session,
     decode_others,
     decode_session,
+    encode_value,
     owner_tag,
     parse_storage_key,
     written,
@@ -70,6 +71,7 @@ log = logging.getLogger(__name__)
 
 _SECRET_FIELDS = {"challenge", "code", "link", "lookup", "session", "signature"}
 _PAGES_WITH_STYLES = {"login.html", "ballot.html", "review.html", "receipt.html"}
+_PAGES_WITH_LOGIN = {"ballot.html", "review.html"}
 _client_network = lru_cache(4096)(client_network)
 _URLENCODED = "application/x-www-form-urlencoded"
 _YEAR_S = 31_536_000
@@ -200,6 +202,8 @@ class RequestContext:
             "session": voter,
             "shown": self.handover.now_ms,
         }
+        if voter and template in _PAGES_WITH_LOGIN and self.site.settings.moves_logins:
+            common["movable_login"] = encode_value(written(voter))
         renderer, has_styles = self.site.renderer, template in _PAGES_WITH_STYLES
         if has_styles:
             common["inline_styles"] = renderer.inline_styles

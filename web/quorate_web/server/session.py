@@ -19,6 +19,9 @@ Rule 6. A browser keeps up to MAX_LOGINS logins that way, for people who share a
         in the cookie `quorate` acts. The rest wait in the cookie `others`, and a switch to one of
         them is a change of voter like any other. Logging out ends them all. A script sends the
         field `joined` for a voter who has joined in the booth, whose logins no server sees.
+Rule 7. Where servers have names below the site's, a ballot's pages give the login to their script,
+        which posts it to `/resume` at the server that it moves to. A cookie for the whole domain
+        would reach the desk. The login is in no form, so the history cannot send it again.
 
 Forms without these fields are accepted: programs and older web servers send them.
 """

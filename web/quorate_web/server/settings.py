@@ -247,6 +247,13 @@ class Settings(BaseModel):
         return self.site_urls or self.entrances
 
     @property
+    def moves_logins(self) -> bool:
+        """Whether the other addresses are names below the first, with cookies of their own."""
+        hosts = [str(urlsplit(each).hostname) for each in self.urls]
+        is_below = len(hosts) > 1 and all(each.endswith(f".{hosts[0]}") for each in hosts[1:])
+        return is_below and not self.cookie_domain
+
+    @property
     def address(self) -> tuple[str, int]:
         """The host and port to listen on."""
         return parse_address(self.listen)

@@ -34,6 +34,7 @@ _ROUTES = [
     Route("/", login.login_form),
     Route("/challenge", login.challenge, methods=["POST"]),
     Route("/login", login.log_in, methods=["POST"]),
+    Route("/resume", login.resume, methods=["POST"]),
     Route("/welcome", login.welcome),
     Route("/read", login.read_link, methods=["POST"]),
     Route("/switch", login.switch, methods=["POST"]),

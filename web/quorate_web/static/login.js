@@ -1,6 +1,7 @@
 // Logging in without the code leaving the browser: it is turned into a key, which signs a challenge.
 // Errors are shown here, so that nobody types a code twice. A browser that lacks anything needed for
 // this sends the plain form.
+import { inTurn } from "/booth/api/server_order.js";
 import { CodedError } from "/booth/errors.js";
 import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
 import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "/booth/voter/codes.js";
@@ -57,7 +58,7 @@ async function endLogins(server) {
 async function firstChallenge(name, code) {
   if (servers.length === 1) return [location.origin, null];
   const body = new URLSearchParams(await lookupFields(name, code));
-  for (const server of servers) {
+  for await (const { server } of inTurn(servers)) {
     const answer = await request(server, "/challenge", { method: "POST", body }, PROMPT_MS);
     const given = answer?.ok && (await answer.clone().json().catch(() => null));
     if (answer && answer.status < 500 && given?.ready !== false) return [server, answer];

@@ -1,7 +1,8 @@
 // The ballot form of a meeting's secret vote. Its words come from the signed definition, and the
 // answers leave this browser only sealed. meeting.js loads this where a meeting has such votes.
 import { fetchAttachments } from "/booth/api/attachments.js";
-import { postForm, preferServer, Unavailable, withFailover } from "/booth/api/http.js";
+import { HALL_MS } from "/booth/api/back_off.js";
+import { postForm, preferServer, setHedgeDelay, Unavailable, withFailover } from "/booth/api/http.js";
 import { checkBrowser } from "/booth/crypto/onion.js";
 import { readVote } from "/booth/form/answers.js";
 import { ordersOf } from "/booth/form/offer.js";
@@ -19,6 +20,7 @@ import { deriveLookup, readCode } from "/booth/voter/codes.js";
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
 export async function secretVotes({ member, fingerprint, servers, liveServer, texts }) {
   checkBrowser().catch(() => document.body.classList.add("cannot-seal")); // before any vote opens
+  setHedgeDelay(HALL_MS);
   await loadCatalogues();
   setLanguage(document.documentElement.lang);
   const votes = new Map();

@@ -37,7 +37,7 @@ export async function follow(request, on) {
       // The server is dead, or the network has changed.
     }
     controller.abort();
-    on.lost(status);
+    await on.lost(status);
     await backOff(failures++);
   }
 }

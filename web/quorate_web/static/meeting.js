@@ -1,6 +1,7 @@
 // A member's page of a meeting: it follows the event stream, and sends its forms without leaving.
 // Once the stream has handed over the login, any web server will do: see views/meeting.py.
-import { backOff, pause, SLOW_MS } from "/booth/api/back_off.js";
+import { backOff, HALL_MS, pause, SLOW_MS } from "/booth/api/back_off.js";
+import { quickest } from "/booth/api/server_order.js";
 import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
 import { recallCode } from "/booth/voter/remembered_code.js";
@@ -8,7 +9,6 @@ import { follow } from "/looks/meeting-stream.js";
 import { canFetch, hasChangedHands, request, servers, Tries } from "/looks/servers.js";
 
 const GRACE_MS = 1500; // a failover that is quicker goes unnoticed
-const TIMEOUT_MS = 8000;
 const RECONNECT_MS = 1000;
 const AT_ONCE = 4; // browsers open six connections to a server, and the stream has one
 const root = document.getElementById("meeting");
@@ -21,6 +21,7 @@ const sources = new WeakMap(); // the markup that each child of `root` came with
 const member = { session: "", name: "", number: 0, code: "", readToken: "" };
 const fingerprint = keptFingerprint();
 let [server, shownStep, offlineTimer, secrets, imports] = [location.origin, null, 0, null, 0];
+let nextStream = rotation();
 let greet;
 const greeted = new Promise((resolve) => (greet = resolve));
 
@@ -30,7 +31,7 @@ if (canFetch) {
   root.addEventListener("submit", submit);
   root.addEventListener("change", keepBlankApart);
   for (const type of ["change", "click"]) root.addEventListener(type, noteAnswer);
-  follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, item, agenda, status: quorum, lost });
+  follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, item, agenda, status: quorum, beat, lost });
 }
 
 /** Return the fingerprint of the member's link. It is kept, since other links to this page lack it. */
@@ -51,9 +52,17 @@ function options(fields) {
   return { method: "POST", body, cache: "no-store", headers: { Accept: "application/json" } };
 }
 
-/** Return the server to try next. Until the login is handed over, only this one knows the member. */
-function after(current) {
-  return member.session ? servers[(servers.indexOf(current) + 1) % servers.length] : current;
+/**
+ * Return a function that gives the server to try after one has failed. Each gets its turn. Until the
+ * login is handed over, only this one knows the member.
+ */
+function rotation() {
+  let rest = servers;
+  return async (failed) => {
+    if (!member.session || servers.length === 1) return failed;
+    rest = (rest.length > 1 ? rest : servers).filter((other) => other !== failed);
+    return quickest(rest);
+  };
 }
 
 /** Empty the page, and ask for a login. */
@@ -71,11 +80,15 @@ async function hello({ session, voter, number, read_token = "", storage_key }) {
   greet();
 }
 
-function lost(httpStatus) {
+function beat() {
+  nextStream = rotation();
+}
+
+async function lost(httpStatus) {
   if (hasChangedHands() || [403, 409].includes(httpStatus)) return leave();
   if (httpStatus === 404) return location.assign(`${server}/meeting?${query}`);
   offlineTimer ||= setTimeout(showOffline, GRACE_MS);
-  server = after(server);
+  server = await nextStream(server);
 }
 
 function showOffline() {
@@ -141,7 +154,7 @@ function view(now) {
 async function reconnect() {
   await pause(Math.random() * RECONNECT_MS);
   if (!root.querySelector(".ballot form") || root.querySelector("[data-sending]")) return;
-  await request(server, "/ready", {}, TIMEOUT_MS);
+  await request(server, "/ready", {}, HALL_MS);
 }
 
 function isSending(element) {
@@ -302,11 +315,11 @@ async function untilAnswered(form, attempt) {
 
 /** Return a function that posts a form, to another server each time. It returns null if the login has ended. */
 function sender(form, fields) {
-  const tries = new Tries();
+  const [tries, after] = [new Tries(), rotation()];
   let target = null;
   return async () => {
-    target = target ? after(target) : server;
-    const found = await tries.send(target, `${form.getAttribute("action")}?${query}`, options(fields), TIMEOUT_MS);
+    target = target ? await after(target) : server;
+    const found = await tries.send(target, `${form.getAttribute("action")}?${query}`, options(fields), HALL_MS);
     if (!found) throw new Error("no answer");
     const { answer } = found;
     if ([403, 409].includes(answer.status)) return null;

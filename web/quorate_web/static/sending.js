@@ -2,9 +2,10 @@
 // gets the same form with the same id, so a ballot counts once. Without this script, or in a browser
 // that lacks what it needs, forms and links work as usual and the voter opens another address by hand.
 import { SLOW_MS } from "/booth/api/back_off.js";
+import { inTurn } from "/booth/api/server_order.js";
 import { forgetLogins, otherTabs } from "/booth/voter/remembered_code.js";
 import { isReceipt, showReceipt, WITH_RECEIPT } from "/looks/receipt.js";
-import { canFetch, findServer, moveTo, servers, Tries, voidLogin } from "/looks/servers.js";
+import { canFetch, findServer, moveLoginTo, moveTo, servers, timeoutFor, Tries, voidLogin } from "/looks/servers.js";
 
 // Without `submitter` (Safari before 15.4) "Change it" could not be told from "Cast my ballot".
 const knowsButton = typeof SubmitEvent === "function" && "submitter" in SubmitEvent.prototype;
@@ -43,7 +44,7 @@ function takeOver(form) {
 
 async function send(form, path) {
   const found = await findServer();
-  if (found?.isReady) submit(form, found.server, path);
+  if (found?.isReady) await submit(form, found.server, path);
   else say(form, texts.silent);
 }
 
@@ -67,9 +68,9 @@ async function cast(form) {
 /** Offer a ballot to each server in turn, and then wait for one that is only slow. */
 async function firstAnswer(body) {
   const tries = new Tries();
-  for (const server of servers) {
+  for await (const { server, isLast } of inTurn(servers)) {
     const headers = server === location.origin ? WITH_RECEIPT : {};
-    const found = await tries.send(server, "/cast", { method: "POST", body, headers, credentials: "include" });
+    const found = await tries.send(server, "/cast", { method: "POST", body, headers, credentials: "include" }, timeoutFor(isLast));
     if (found) return found;
   }
   return tries.kept;
@@ -84,8 +85,8 @@ async function logOut(form) {
   document.querySelector("main").textContent = texts.loggedOut;
 }
 
-function submit(form, server, path) {
-  moveTo(server);
+async function submit(form, server, path) {
+  await (path === "/logout" ? moveTo : moveLoginTo)(server);
   form.action = server + path;
   form.submit();
 }
@@ -98,7 +99,7 @@ async function follow(event) {
   event.preventDefault();
   const found = await findServer();
   if (!found) return say(link.parentElement, texts.silent);
-  moveTo(found.server);
+  await moveLoginTo(found.server);
   location.assign(found.server + link.pathname + link.search);
 }
 

@@ -1,5 +1,6 @@
 // The web servers of this site: finding one that answers, and leaving this one.
 import { pause } from "/booth/api/back_off.js";
+import { inTurn } from "/booth/api/server_order.js";
 
 const [SHORT_MS, LONG_MS] = [4000, 25000]; // while there are others to try; for the last one
 const LEFT_S = 7 * 86400; // longer than any login
@@ -12,7 +13,7 @@ export const servers = [...new Set([location.origin, ...site.entrances.split(" "
 export const canFetch = typeof fetch === "function" && typeof AbortController === "function";
 
 /** Return a server's answer, or null if it is dead or too slow. A failure shows the other addresses. */
-export async function request(server, path, options = {}, timeoutMs = timeoutFor(server)) {
+export async function request(server, path, options, timeoutMs) {
   const controller = new AbortController(); // Safari 15 has no AbortSignal.timeout
   setTimeout(() => controller.abort(), timeoutMs);
   const usual = { cache: "no-store", redirect: "manual", signal: controller.signal };
@@ -21,9 +22,8 @@ export async function request(server, path, options = {}, timeoutMs = timeoutFor
   return answer;
 }
 
-function timeoutFor(server) {
-  return server === servers[servers.length - 1] ? LONG_MS : SHORT_MS;
-}
+/** Return how long to wait for a server. */
+export const timeoutFor = (isLast) => (isLast ? LONG_MS : SHORT_MS);
 
 /**
  * The tries of one form. A server that is only slow keeps its try while the next ones go out, so
@@ -34,7 +34,7 @@ export class Tries {
   kept = null;
 
   /** Return the first `{ server, answer }` of this try or the kept one, or null if this one fails or is slow. */
-  async send(server, path, options, timeoutMs = timeoutFor(server)) {
+  async send(server, path, options, timeoutMs) {
     const earlier = this.kept;
     const own = request(server, path, options, earlier ? timeoutMs : LONG_MS).then((answer) =>
       answer && answer.status < 502 ? { server, answer } : null,
@@ -58,8 +58,8 @@ export function post(server, path, fields) {
 /** Return the first server that reaches the cluster, or else the first that answers, or null. */
 export async function findServer() {
   let alive = null;
-  for (const server of servers) {
-    const answer = await request(server, "/ready", {}, alive ? SHORT_MS : timeoutFor(server));
+  for await (const { server, isLast } of inTurn(servers)) {
+    const answer = await request(server, "/ready", {}, timeoutFor(isLast && !alive));
     if (answer?.ok) return { server, isReady: true };
     if (answer && !alive) alive = { server, isReady: false };
   }
@@ -70,6 +70,15 @@ export async function findServer() {
 export function moveTo(server) {
   if (site.cookieDomain || new URL(server).hostname === location.hostname) return;
   addEventListener("pagehide", voidLogin, { once: true });
+}
+
+/** Move to a server with this page's login, if it has one to hand over: see session.py. */
+export async function moveLoginTo(server) {
+  moveTo(server);
+  const { session, owner, shown } = site;
+  if (!session || server === location.origin || hasChangedHands()) return;
+  const body = new URLSearchParams({ session, owner, shown });
+  await request(server, "/resume", { method: "POST", body, credentials: "include" }, LONG_MS);
 }
 
 /** Return whether somebody has logged out, or another voter has logged in, since this page was shown. */

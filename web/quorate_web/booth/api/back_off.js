@@ -4,6 +4,9 @@
 /** After this long without an answer, a page says that it is still sending. */
 export const SLOW_MS = 4000;
 
+/** A meeting's page waits this long before it tries another server: a hall's ballots queue. */
+export const HALL_MS = 8000;
+
 /** @param {number} ms @returns {Promise<void>} */
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 

@@ -8,7 +8,7 @@
 import { toBase64 } from "../formats/bytes.js";
 import { readTokenOf } from "../voter/read_token.js";
 import { backOff } from "./back_off.js";
-import { postForm, serverOrigins } from "./http.js";
+import { postForm, Unavailable, withFailover } from "./http.js";
 
 /** @typedef {import("../voter/quorum.js").Quorum} Quorum */
 
@@ -20,18 +20,16 @@ const ROUNDS = 3;
  * @param {Quorum} quorum
  */
 export async function sendBallot(quorum) {
+  /** @type {unknown} */
   let failure = null;
+  const send = async (/** @type {string} */ server) => {
+    await relay(quorum, server).catch((error) => (failure = error));
+    // A web server may lie about all nodes, so after a refusal the next one is asked.
+    if (!quorum.result?.isCast) throw new Unavailable(0);
+  };
   for (let round = 0; round < ROUNDS && !quorum.isOver; round++) {
     if (round) await backOff(round);
-    // A web server may lie about all nodes, so after a refusal the next one is asked.
-    for (const server of serverOrigins()) {
-      try {
-        await relay(quorum, server);
-      } catch (error) {
-        failure = error;
-      }
-      if (quorum.result?.isCast) break;
-    }
+    await withFailover(send).catch(() => {}); // the quorum has the outcome
   }
   return failure;
 }

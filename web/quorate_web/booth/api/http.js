@@ -9,6 +9,8 @@
  */
 
 import { readTokenOf } from "../voter/read_token.js";
+import { pause, SLOW_MS } from "./back_off.js";
+import { inTurn } from "./server_order.js";
 
 const TIMEOUT_MS = 30_000; // a web server gives up on the nodes after 20 seconds
 const DOWNLOAD_TIMEOUT_MS = 600_000;
@@ -45,26 +47,41 @@ let onFailure = () => {};
 /** Call `report` whenever a web server is dead or cannot reach the nodes. @param {() => void} report */
 export const watchFailures = (report) => void (onFailure = report);
 
-/** Return all web servers, in the order in which to try them. */
-export const serverOrigins = () => servers;
+let usualHedgeMs = SLOW_MS;
+
+/** Set how long a server may be silent before the next one is asked too. @param {number} ms */
+export const setHedgeDelay = (ms) => void (usualHedgeMs = ms);
 
 /**
  * Return the result of the first web server at which a task succeeds. Throws Unavailable.
+ * A silent server keeps its try while the next ones go out, in case it is only slow.
  *
  * @template T
  * @param {(server: string) => Promise<T>} task throws Unavailable to move on to the next server
+ * @returns {Promise<T>}
  */
-export async function withFailover(task) {
+export async function withFailover(task, hedgeMs = usualHedgeMs) {
   let failure = new Unavailable(0);
-  for (const server of servers) {
-    try {
-      return await task(server);
-    } catch (error) {
-      if (!(error instanceof Unavailable)) throw error;
-      if (error.status) failure = error; // "too many tries" tells more than a dead server does
-    }
+  /** The first try that has succeeded, or has failed for good. @type {Promise<T> | undefined} */
+  let decided;
+  let wake = () => {};
+  const decision = new Promise((resolve) => (wake = () => resolve(null)));
+  const attempt = async (/** @type {string} */ server) => {
+    const own = task(server);
+    const error = await own.then(() => null, (thrown) => thrown);
+    if (!(error instanceof Unavailable)) {
+      decided ??= own;
+      wake();
+    } else if (error.status) failure = error; // "too many tries" tells more than a dead server does
+  };
+  const tries = [];
+  for await (const { server } of inTurn(servers)) {
+    if (!decided) tries.unshift(attempt(server));
+    await Promise.race([decision, tries[0], pause(hedgeMs)]);
+    if (decided) return decided;
   }
-  throw failure;
+  await Promise.race([decision, Promise.all(tries)]);
+  return decided ?? Promise.reject(failure);
 }
 
 /**
@@ -95,7 +112,7 @@ export const download = (path, query, isRight = async () => true) =>
     const bytes = await request(server, address, anonymous(readTokenOf(query.e)), readBytes, DOWNLOAD_TIMEOUT_MS);
     if (await isRight(bytes)) return bytes;
     throw new Unavailable(0);
-  });
+  }, DOWNLOAD_TIMEOUT_MS); // a second copy would only slow the first
 
 /**
  * Post a form to one web server, and return the JSON of its answer. Throws Unavailable, also for a refusal.

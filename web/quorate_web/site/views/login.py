@@ -37,6 +37,8 @@ from quorate_web.server.session import (
     OTHERS_COOKIE,
     STORAGE_COOKIE,
     Session,
+    decode_session,
+    decode_value,
     parse_storage_key,
 )
 from quorate_web.site.views.ballot import review
@@ -114,6 +116,18 @@ async def log_in(ctx: RequestContext) -> Response:
         return await review(ctx, session)
     response = redirect("/welcome", **_targets(filled))
     ctx.store_session(response, session, parse_storage_key(form_value(filled, "storage_key")))
+    return response
+
+
+@cross_origin
+@page
+async def resume(ctx: RequestContext) -> Response:
+    """Take over a login from a page of another web server. The nodes check it at each use."""
+    session = decode_session(decode_value(form_value(ctx.filled, "session")))
+    if session is None or not ctx.site.settings.moves_logins:
+        return Response(status_code=403)
+    response = Response(status_code=204)
+    ctx.store_session(response, session)
     return response
 
 
