@@ -13,7 +13,7 @@ export const servers = [...new Set([location.origin, ...site.entrances.split(" "
 export const canFetch = typeof fetch === "function" && typeof AbortController === "function";
 
 /** Return a server's answer, or null if it is dead or too slow. A failure shows the other addresses. */
-export async function request(server, path, options, timeoutMs) {
+export async function request(server, path, options = {}, timeoutMs = timeoutFor(server === servers[servers.length - 1])) {
   const controller = new AbortController(); // Safari 15 has no AbortSignal.timeout
   setTimeout(() => controller.abort(), timeoutMs);
   const usual = { cache: "no-store", redirect: "manual", signal: controller.signal };
