@@ -12,11 +12,11 @@ from quorate_cli.main import main
 from quorate_client import LocalError
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation, load_password, save_password
-from quorate_operations.move import lost_backups, new_desk
 from quorate_operations.deploy.ansible import cause_of
 from quorate_operations.deploy.host_list import literal, text_of, write_host_list
 from quorate_operations.deploy.machine import Machine
 from quorate_operations.deploy.ssh import Login, login_error
+from quorate_operations.move import lost_backups, new_desk
 from quorate_operations.moved import LOCK, MARK, Moved, check_not_moved
 from quorate_operations.supervisor.preflight import file_lock
 from quorate_operations.workspace import Workspace

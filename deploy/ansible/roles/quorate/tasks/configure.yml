@@ -108,7 +108,7 @@
   ansible.builtin.script:
     cmd: >-
       services.sh publish {{ quorate_wait_seconds | int }} {{ quorate_domain }}
-      {{ inventory_hostname | lower ~ '.' ~ quorate_domain if quorate_server_names | default(false) | bool else '' }}
+      {{ inventory_hostname | lower ~ '.' ~ quorate_domain if quorate_server_names | bool else '' }}
       {{ quorate_desk_domain ~ ' ' ~ quorate_portal_domain if serves_desk else '' }}
     executable: /bin/sh
   register: published
