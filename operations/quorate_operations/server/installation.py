@@ -58,6 +58,10 @@ set -e; umask 077; mkdir -p {HOME}; cd {HOME}
 base64 -d >.new; [ "$(wc -c <.new)" = "$2" ]; sync .new; mv .new "$1"; sync .
 """
 _UNPACK = "base64 -d | quorate deploy unpack /dev/stdin"
+_RESTART = """
+set -e; systemctl restart "quorate-node@$1"; cd "/var/lib/quorate/$1"
+timeout 120 sh -c 'until quorate-node health --config node.toml; do sleep 1; done'
+"""
 _BACK_UP = """
 cd /var/lib/quorate-backup
 runuser -u quorate-office -- quorate --cluster cluster backups run backups --once \
@@ -325,6 +329,10 @@ class Installation(ExitStack):
     def services(self, node: str, action: str) -> str:
         """Run an action of the playbooks' `services.sh` on a node's server."""
         return self.hosts[node].server.run(role_script("services"), action, node)
+
+    def restart(self, node: str) -> None:
+        """Restart a node, and wait until it is ready."""
+        self.hosts[node].server.run(_RESTART, node)
 
     def back_up(self, node: str) -> None:
         """Have a node's server make a backup now."""

@@ -86,6 +86,9 @@ def replace_ca(servers: Installation, without: Collection[str]) -> list[str]:
     issue_recovery_file(servers)
     servers.store_keys()
     wait(lambda node: list(node.authorities) == [new], "drop the old CA")
+    for node in servers.hosts:  # a certificate's CA is checked only when a connection begins
+        servers.report(f"Restarting {node}, to end connections under the former CA")
+        servers.restart(node)
     servers.report("Making a backup under the new key")
     since = datetime.now(UTC).replace(microsecond=0)
     for host in servers.hosts.values():

@@ -43,10 +43,6 @@ set -e; cd /var/lib/quorate/$1
 runuser -u quorate -- sh -ec 'cat >.new; cmp -s .new node.toml && exec rm .new
     quorate-node --config .new --check; sync .new; mv .new node.toml'
 """
-_AWAIT_NODE = """
-cd /var/lib/quorate/$1
-timeout 120 sh -c 'until quorate-node health --config node.toml; do sleep 1; done'
-"""
 _DELETE_KEYS = (
     f'cd {HOME}; for key; do [ ! -e "$key" ] || {{ mv "$key" .new; shred -u .new; }}; done'
 )
@@ -191,8 +187,7 @@ def _move_to_own_name(servers: Installation, node: str) -> None:
     server.run(_SET_NODE, node, given=(folder / SETTINGS).read_text())
     if servers.services(node, "outdated"):
         servers.report(f"Restarting {node} at {plan.host}")
-        server.run('systemctl restart "quorate-node@$1"', node)
-    server.run(_AWAIT_NODE, node)
+        servers.restart(node)
     _check_ports(servers, node)
     update_profile(servers.cluster, [member], moved=node)
     with servers.client() as client:
