@@ -21,8 +21,10 @@ pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0, reason="needs root"),
 ]
 OWNER, DESK = 12345, "https://desk.example.org"
+# Any user can read the package's libraries. These may lie below a private folder, such as tox's.
 PROGRAM = """
 import os, pathlib, sys
+sys.path = [f"/proc/self/fd/{os.open(it, os.O_RDONLY)}" for it in sys.path if os.path.isdir(it)]
 from quorate_cli.main import main
 from quorate_operations import packaged
 packaged.ROOT = pathlib.Path(sys.argv[1])
