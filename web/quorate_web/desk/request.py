@@ -58,6 +58,9 @@ RESPONSE_PATH = "/answer"
 LOGIN_PATH = "/open"
 """Responses here are never stored, since the client is not authenticated."""
 
+_OPTIONS = "options"
+"""The query parameter of the switch "Show all options", and the cookie that remembers it."""
+_OPTIONS_KEPT_S = 400 * 86400  # the most that browsers allow; each visit renews it
 _MEMBER_LIST = "/roll"
 _SECTIONS = {
     "door": "meetings",
@@ -128,6 +131,11 @@ class DeskContext(RequestContext):
         """Whether a page asks in the background, and so needs only its parts that refresh."""
         return self.request.headers.get("sec-fetch-mode", "navigate") != "navigate"
 
+    @property
+    def shows_all(self) -> bool:
+        """Whether the officer also wants the options that the organisation does not use."""
+        return (self.query(_OPTIONS) or self.request.cookies.get(_OPTIONS)) == "all"
+
     def gettext(self, text: str) -> str:
         """Translate a text into the officer's language."""
         return self.site.renderer.localizers[self.language].catalogue.gettext(text)
@@ -155,6 +163,7 @@ class DeskContext(RequestContext):
             "may": self.may,
             "officer": self.officer,
             "sharing": sharing.status(self.desk.folder),
+            "shows_all": self.shows_all,
             "sign_in_with": self.desk.sign_in_with,
             "served_site": served,
             "lan_url": lan,
@@ -238,7 +247,7 @@ def offline_page(function: DeskPage) -> Endpoint:
             state.forget_people()
         try:
             with acting_for(ctx.officer):
-                return await function(ctx)
+                return _remember_options(ctx, await function(ctx))
         except NotFound:
             return ctx.show_message(lazy("This no longer exists"), status=404)
         except (LocalError, InvalidRequest, Untrusted) as error:
@@ -256,6 +265,13 @@ def offline_page(function: DeskPage) -> Endpoint:
             return service_unavailable(ctx)
 
     return endpoint
+
+
+def _remember_options(ctx: DeskContext, response: Response) -> Response:
+    if (ctx.shows_all or ctx.query(_OPTIONS)) and not ctx.is_refresh:
+        kept_s = _OPTIONS_KEPT_S * ctx.shows_all
+        response.set_cookie(_OPTIONS, "all", max_age=kept_s, samesite="strict", httponly=True)
+    return response
 
 
 def _refusal(ctx: DeskContext, error: QuorateError) -> Response:

@@ -64,7 +64,6 @@ from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
 HASH_BYTES = 32
-MAX_COPIES = 50
 _OTHER = lazy(
     "There is a draft of that name already: you have saved it before, or somebody has changed it."
     " Look at it first. If you save now, yours takes its place."
@@ -74,8 +73,13 @@ _OTHER = lazy(
 @desk_page
 async def templates(ctx: DeskContext) -> Response:
     """Offer the templates, and earlier elections to copy."""
-    earlier = await list_elections(ctx)
-    return ctx.render_desk("elections/templates.html", earlier=earlier[:MAX_COPIES])
+    return ctx.render_desk("elections/templates.html", earlier=await list_elections(ctx))
+
+
+@desk_page
+async def caveats(ctx: DeskContext) -> Response:
+    """Show what holds for every election, so that no other page has to."""
+    return ctx.render_desk("elections/caveats.html")
 
 
 @desk_page

@@ -29,6 +29,7 @@ ROUTES = [
     Route("/turnout", turnout.turnout),
     Route("/turnout/now", turnout.turnout_now),
     Route("/roll/unfreeze", freezes.unfreeze, methods=_POST),
+    Route("/caveats", drafts.caveats),
     Route("/draft/templates", drafts.templates),
     Route("/draft/preview", drafts.preview, methods=_POST),
     Route("/draft/new", drafts.new),
