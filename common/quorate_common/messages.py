@@ -1,8 +1,8 @@
 """Error and warning messages that carry a stable code and parameters.
 
-The text is English and written for a terminal. A front end with its own wording, or in another
-language, looks up the code and fills in the parameters. So the text may be reworded freely, but a
-code and the names of its parameters must stay.
+The terminal prints the English text. The desk looks up its translation by the code, and fills in
+the parameters. A code and the names of its parameters must stay. After rewording a text, run
+`python -m quorate_web.i18n.update`.
 
 Invalid settings get plain messages in place of pydantic's.
 """

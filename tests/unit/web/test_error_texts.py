@@ -1,11 +1,9 @@
 """Errors of the lower layers carry a code, and the pages have a text for every code."""
 
-import ast
 import copy
+import json
 import re
-from collections.abc import Iterator
 from datetime import UTC
-from functools import cache
 from pathlib import Path
 
 import pytest
@@ -22,38 +20,66 @@ from quorate_office.roll.csv_table import parse_rows
 from quorate_office.roll.plan import compare
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_proto.v1.roll_pb2 import Voter
+from quorate_web.i18n.messages import find_messages, source_messages
 from quorate_web.server.i18n import Text
-from quorate_web.server.i18n.errors import ERROR_TEXTS, error_text, warning_texts
+from quorate_web.server.i18n.errors import (
+    DESK_TEXTS,
+    ERROR_TEXTS,
+    EXTRACTED_FILE,
+    error_text,
+    warning_texts,
+)
 from quorate_web.server.i18n.locales import Localizer
 
-ROOT = Path(__file__).parents[3]
-CODED = {"Message", "local_error", "DefinitionError", "QuestionError", "Pitfall"}
 PLACEHOLDER = re.compile(r"%\((\w+)\)s")
 GERMAN = Localizer("de", UTC)
 
 
-@cache
-def raised() -> list[tuple[str, set[str]]]:
-    """Return the code and the parameter names of every coded message in the source."""
-    return [found for file in ROOT.glob("*/quorate_*/**/*.py") for found in _codes_in(file)]
-
-
-def _codes_in(file: Path) -> Iterator[tuple[str, set[str]]]:
-    source = file.read_text()
-    for call in ast.walk(ast.parse(source)) if 'code="' in source else ():
-        if isinstance(call, ast.Call) and ast.unparse(call.func) in CODED:
-            keywords = {keyword.arg: keyword.value for keyword in call.keywords}
-            if isinstance(code := keywords.pop("code", None), ast.Constant):
-                yield code.value, set(keywords)
-
-
 @pytest.mark.long
 def test_every_code_has_a_text_and_every_text_a_code() -> None:
-    assert {code for code, _ in raised()} == ERROR_TEXTS.keys()
+    assert {each.code for each in source_messages()} == ERROR_TEXTS.keys()
+
+
+def test_a_code_without_a_desk_text_has_one_text_wherever_it_is_raised() -> None:
+    raised = {(each.code, each.text) for each in source_messages() if each.code not in DESK_TEXTS}
+    extracted = json.loads(EXTRACTED_FILE.read_bytes())
+    assert raised == set(extracted.items()), "run: python -m quorate_web.i18n.update"
+    assert [text for text in extracted.values() if re.search(r"`|--[a-z]| = ", text)] == []
+
+
+def test_no_desk_text_repeats_the_text_of_its_message() -> None:
+    differing = {it.code for it in source_messages() if it.text != ERROR_TEXTS[it.code].text}
+    assert DESK_TEXTS.keys() - differing == set()
+
+
+@pytest.mark.parametrize(
+    ("written", "shown"),
+    [
+        ('f"at most {value:,} fit; remove one"', "At most %(it)s fit. Remove one."),
+        ('f"{quoted(value)} has 5 % of {{all}}"', "%(it)s has 5 %% of {all}."),
+        ('f"did you mean {value!r}?"', "Did you mean “%(it)s”?"),
+        ('f"{path}: the reply is: {value}"', "The reply is: %(it)s"),
+        ('f"{value}: is damaged; run `quorate doctor {path}`"', "%(it)s is damaged."),
+        ('"seats: appears twice; see --map; remove one"', "This appears twice. Remove one."),
+        ('f"{earlier}; try https://example.org"', "It failed. Try https://example.org"),
+        ('f"it has {other} lines"', None),
+        ("changed", None),
+        ("str(error)", None),
+    ],
+)
+def test_a_message_becomes_sentences(written: str, shown: str | None) -> None:
+    before = 'earlier = "it failed"\nchanged = "it"\nchanged += more\n'
+    [found] = find_messages(f'{before}Message({written}, code="c", it=value)')
+    assert found == ("c", {"it"}, shown)
+
+
+def test_a_value_that_looks_like_a_placeholder_stays_text() -> None:
+    name = "100% {name} %(name)s; a"
+    assert name in GERMAN.render(error_text(Message("", code="guest-gives", name=name)))
 
 
 def test_every_code_has_a_german_text_with_the_same_parameters() -> None:
-    for code, params in raised():
+    for code, params, _ in source_messages():
         english = ERROR_TEXTS[code].text
         german = GERMAN.catalogue.gettext(english)
         assert german != english, code

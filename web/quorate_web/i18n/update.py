@@ -22,6 +22,8 @@ from jinja2.ext import babel_extract
 
 from quorate_office.i18n import CATALOGUE_FOLDER, LANGUAGES, SOURCE_LANGUAGE, read_catalogue
 from quorate_office.letters.wording import TEXTS as LETTER_TEXTS
+from quorate_web.i18n.messages import source_messages
+from quorate_web.server.i18n.errors import DESK_TEXTS, EXTRACTED_FILE
 from quorate_web.server.i18n.locales import language_name
 
 WEB = Path(__file__).parents[1]
@@ -61,13 +63,18 @@ def source_texts() -> Catalog:
     for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *WEB.glob("**/templates/**/*.html")):
         for forms in _extract(file):
             found.add(forms[0] if len(forms) == 1 else (forms[0], forms[1]))
-    for text in shared_booth_texts():
+    for text in (*shared_booth_texts(), *message_texts().values()):
         found.add(text)
     keyed = {"letter": LETTER_TEXTS, "booth": booth_texts(), "trustee": trustee_texts()}
     for part, texts in keyed.items():
         for key, text in texts.items():
             found.add(text, context=f"{part}:{key}")
     return found
+
+
+def message_texts() -> dict[str, str]:
+    """Return the text of each coded message that the desk does not word itself."""
+    return {it.code: it.text for it in source_messages() if it.text and it.code not in DESK_TEXTS}
 
 
 def booth_texts() -> dict[str, str]:
@@ -179,6 +186,8 @@ def main() -> None:
         print(f"{language}.po: {missing} of {len(catalogue)} texts are untranslated")  # noqa: T201
     for path, content in (booth_files(catalogues) | trustee_files(catalogues)).items():
         path.write_text(content, "utf-8")
+    extracted = json.dumps(message_texts(), ensure_ascii=False, indent=1, sort_keys=True)
+    EXTRACTED_FILE.write_text(f"{extracted}\n", "utf-8")
 
 
 if __name__ == "__main__":

@@ -1,10 +1,12 @@
 """The pages' wording of errors and warnings from the lower layers, by their stable code.
 
-Those messages are written for a terminal and name flags and commands. Each one that an officer can
-meet at the desk is a `Message` with a code, and has a text here.
+A message has one text, where it is raised. `quorate_web.i18n.update` extracts it to EXTRACTED_FILE.
+The modules here word only those whose text suits no page, as when it explains a flag or a file.
 """
 
+import json
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 
 from quorate_common.messages import Message
 from quorate_proto.v1.election_pb2 import Election
@@ -28,7 +30,8 @@ from quorate_web.server.i18n.errors import (
     store,
 )
 
-ERROR_TEXTS: Mapping[str, Text] = {
+EXTRACTED_FILE = Path(__file__).with_name("extracted.json")
+DESK_TEXTS: Mapping[str, Text] = {
     **door.TEXTS,
     **chairing.TEXTS,
     **elections.TEXTS,
@@ -44,6 +47,10 @@ ERROR_TEXTS: Mapping[str, Text] = {
     **settings.TEXTS,
     **shares.TEXTS,
     **store.TEXTS,
+}
+ERROR_TEXTS: Mapping[str, Text] = {
+    **{code: Text(text) for code, text in json.loads(EXTRACTED_FILE.read_bytes()).items()},
+    **DESK_TEXTS,
 }
 
 

@@ -17,7 +17,6 @@ TEXTS = {
     "not-finished": lazy("Voting has not ended yet."),
     "not-a-candidate": lazy("No candidate on the ballot has this name."),
     "question-unknown": lazy("The election has no such question."),
-    "no-casting-vote": lazy("The rules do not give the chair a casting vote here."),
     "tie-undecided": lazy("Withheld ballots could break the tie. Repeat the vote."),
     "tie-uncounted": lazy("Uncounted paper ballots could break the tie. Repeat the vote."),
     "runoff-file-taken": lazy("This name is taken by the file %(file)s. Choose another one."),
@@ -25,13 +24,10 @@ TEXTS = {
     "text-missing": lazy("Fill in this field."),
     "too-long": lazy("This is too long: it has %(size)s bytes, and %(most)s are allowed."),
     "name-length": lazy("A name may have at most %(most)s bytes."),
-    "only-spaces": lazy("This contains only spaces."),
-    "outer-space": lazy("This begins or ends with a space."),
     "invisible-character": lazy(
         "This contains an invisible character (%(character)s). Type it again."
     ),
     "duplicate": lazy("This appears twice."),
-    "confusable": lazy("This looks the same as %(other)s."),
     "list-empty": lazy("Enter at least one."),
     "list-too-long": lazy("There are %(count)s, and at most %(most)s are allowed."),
     "groups-missing": lazy("Enter who may vote."),
@@ -98,32 +94,11 @@ TEXTS = {
     "group-empty": lazy("No member is in the group %(group)s."),
     "group-misspelled": lazy("No member is in the group %(group)s. Did you mean %(near)s?"),
     "one-choice": lazy("Question %(number)s has only one choice. Put each choice on its own line."),
-    "choices-similar": lazy("The choices %(one)s and %(other)s are nearly the same."),
     "weight-identifies": lazy(
         "Fewer than %(least)s voters share a weight (%(weights)s). The result may reveal how they"
         " voted."
     ),
-    "paper-few-online": lazy(
-        "Only %(online)s voted online. The tellers know the papers, so the result may show them "
-        "how these members voted."
-    ),
-    "paper-few-online-of": lazy(
-        "Only %(online)s voted online with the weight %(weights)s. The tellers know the papers, "
-        "so the result may show them how these members voted."
-    ),
-    "proxies-few-people": lazy(
-        "Fewer than %(least)s people cast the ballots. A holder of proxies knows their own, so "
-        "the result can reveal the other votes."
-    ),
-    "proxies-few-people-of": lazy(
-        "Fewer than %(least)s people cast the ballots with the weight %(weights)s. A holder of "
-        "proxies knows their own, so the result can reveal the other votes."
-    ),
     "with-weights": lazy(" with the weight %(weights)s"),
-    "paper-few-papers": lazy(
-        "Fewer than %(least)s people vote on paper%(of)s so far. Unless more do, the tellers can "
-        "tell how they voted."
-    ),
     "paper-spoilt-identifies": lazy(
         "Fewer than %(least)s people voted on paper%(of)s, and a spoilt answer marks a paper in "
         "the published ballots. Anybody who checks the count can read its other answers, and tell"
@@ -145,14 +120,6 @@ TEXTS = {
     "secrecy-rare-weights": lazy(
         "Fewer than %(least)s voters have the weight %(weights)s, so anybody who checks the count"
         " can work out their votes. To keep them secret, vote by heads (“One vote each”)."
-    ),
-    "would-withhold": lazy(
-        "Fewer than %(least)s ballots have the weight %(weights)s. If voting ends now, these "
-        "ballots (%(count)s) are withheld and not counted, and there may be no decision."
-    ),
-    "would-withhold-all": lazy(
-        "Fewer than %(least)s ballots are cast. If voting ends now, they are withheld and not "
-        "counted."
     ),
     # Warnings about a draft's rules
     "yes-no-by-lot": lazy(

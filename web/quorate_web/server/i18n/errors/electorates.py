@@ -22,24 +22,13 @@ TEXTS = {
         "%(name)s has no list of voters of its own. The member list says who may vote, so change "
         "that instead."
     ),
-    "too-many-latecomers": lazy(
-        "This election allows no more members to be added. If they must vote, annul it and "
-        "announce it again."
-    ),
     "admit-other-group": lazy(
         "%(name)s is in the group %(group)s, and this vote is for %(groups)s. Change their group "
         "first."
     ),
-    "admit-unsigned": lazy(
-        "%(name)s was registered with a key, and has no code for this ballot. Remove them, and "
-        "add them to the member list."
-    ),
     "admit-rare-weight": lazy(
         "%(name)s has the weight %(weight)s, which nobody else in this secret ballot has. The "
         "result would show their vote, so they cannot be added with it."
-    ),
-    "admit-returning": lazy(
-        "A member cannot return to a meeting during a secret vote. Try again after it."
     ),
     "admit-group-missing": lazy("Choose their group: %(groups)s."),
     "notice-invalid": lazy(

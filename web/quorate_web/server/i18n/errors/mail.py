@@ -30,9 +30,6 @@ TEXTS = {
         "%(server)s cannot be reached (%(reason)s). Check its address and port."
     ),
     "mail-no-tls": lazy("%(server)s offers no encryption, so nothing was sent. Try port 465."),
-    "mail-untrusted": lazy(
-        "The certificate of %(server)s is not trusted, so nothing was sent: %(reason)s"
-    ),
     "mail-login-refused": lazy(
         "The mail server refused the login. Check the user name and password: %(reply)s"
     ),
@@ -40,10 +37,6 @@ TEXTS = {
         "The mail server refused the sign-in. Ask your administrator whether the account has a "
         "mailbox, and may send by SMTP: %(reply)s"
     ),
-    "mail-no-smtputf8": lazy(
-        "The mail server takes no address with special characters before the @."
-    ),
-    "mail-not-taken": lazy("The mail server did not take the mail: %(reply)s"),
     "mail-busy": lazy("Other mail is being sent. Try again when that has ended."),
     "mail-not-open": lazy("Voting in %(name)s has not begun, so there is nobody to remind."),
     "mail-not-extended": lazy("The end of %(name)s has not moved. Give more time first."),
@@ -134,9 +127,6 @@ TEXTS = {
     ),
     "election-over": lazy("%(name)s is over, so no letters are needed."),
     "address-invalid": lazy("%(address)s is not a web address such as https://vote.example.org/"),
-    "address-not-https": lazy(
-        "%(address)s must begin with https://, or the connection is not encrypted."
-    ),
     "address-has-path": lazy(
         "%(address)s has a path. Give the voting site a host name of its own, such as "
         "https://vote.example.org."

@@ -17,24 +17,14 @@ TEXTS = {
         "name."
     ),
     "arrived-late": lazy("A vote is open already. They can vote from the next one on."),
-    "proxy-ended": lazy("Their proxy for %(name)s has ended."),
-    "proxy-counts": lazy("%(name)s votes for them from the next vote on."),
     "proxies-count": lazy("They also vote for: %(names)s."),
     "proxies-rest": lazy("Until they return, nobody represents: %(names)s."),
-    "proxy-to-self": lazy("Choose two different members."),
     "proxy-not-secret": lazy(
         "This desk lacks the holder's code, so this proxy cannot vote in secret."
     ),
-    "meeting-member-waits": lazy(
-        "%(name)s cannot join the meeting during a secret vote. Try again when it is counted."
-    ),
-    "meeting-own-keys": lazy("%(name)s has keys of their own, and no code."),
     "meeting-code-used": lazy(
         "The code of %(name)s has voted in the open vote, and that ballot stays. Replace the code "
         "after the vote. If they did not cast the ballot, note a dispute below."
-    ),
-    "meeting-code-unused": lazy(
-        "The code of %(name)s cast no ballot in this vote. If somebody else has it, replace it."
     ),
     "vote-unknown": lazy("This vote has been deleted."),
     "vote-not-opened": lazy("This vote has not been opened."),
@@ -54,7 +44,6 @@ TEXTS = {
     "meeting-key-missing": lazy(
         "The meeting's key is not at this desk. Restore it from its backup, under Secret votes."
     ),
-    "tellers-not-ready": lazy("These tellers have not made their keys yet: %(names)s"),
     "tellers-fixed": lazy("The tellers cannot change any more, because members' links name them."),
     "tellers-invalid": lazy("Enter up to %(most)s different names, one on each line."),
     "secret-vote-too-large": lazy(
@@ -63,10 +52,6 @@ TEXTS = {
     "secret-vote-unsigned": lazy(
         "Most servers have not signed this vote yet. It opens when they do. If they were replaced "
         "since you set up secret votes, annul it and vote openly."
-    ),
-    "secret-vote-too-few": lazy(
-        "A secret vote needs at least %(least)s members who vote in person. Proxies do not count "
-        "towards that."
     ),
     "secret-vote-rare-weights": lazy(
         "Fewer than %(least)s of those who may vote have the weight %(weights)s, so the result "

@@ -46,7 +46,6 @@ TEXTS = {
         "contain a comma in quotation marks."
     ),
     # One voter of a list
-    "name-missing": lazy("The name is missing."),
     "name-invalid": lazy("The name %(name)s: %(problem)s"),
     "group-invalid": lazy("The group %(group)s: %(problem)s"),
     "group-missing": lazy(
@@ -55,36 +54,27 @@ TEXTS = {
     ),
     "weight-invalid": lazy("The weight %(weight)s is not a whole number from 1 to %(most)s."),
     "spreadsheet-error": lazy("This is an error or a formula from your spreadsheet."),
-    "keys-malformed": lazy("A login key and a ballot key are 64 hexadecimal digits each."),
     "key-file-outdated": lazy("%(file)s has no ballot key, because an earlier version made it."),
     "key-file-refused": lazy(
         "%(file)s names a key file, which this desk cannot read. Delete the column “key”."
     ),
     "key-file-invalid": lazy("%(file)s is not a usable key file."),
-    "key-duplicate": lazy("A key of %(name)s is already on line %(line)s."),
     "name-unlikely": lazy("%(name)s will be imported as a voter, but does not look like a name."),
     "names-are-numbers": lazy(
         "The names in %(column)s are numbers. If another column has the names, go back and choose "
         "it."
     ),
-    "member-number-repeated": lazy(
-        "The member number %(number)s is also on line %(line)s. If that is one person, they get "
-        "two ballots."
-    ),
     "account-repeated": lazy(
         "%(other)s has the account %(account)s too. Neither can sign in with it."
     ),
-    "account-invalid": lazy("%(account)s is not an account, and is not kept."),
     "member-account-invalid": lazy(
         "Enter a user name, an address or an id, of at most %(most)s characters."
     ),
-    "member-account-taken": lazy("%(other)s has this account already."),
     "member-lapsed": lazy(
         "%(name)s will be imported, but %(column)s is “%(value)s”. To leave such members out, go "
         "back to the columns and untick that value."
     ),
     "member-expired": lazy("%(name)s will be imported, but %(column)s is in the past."),
-    "email-invalid": lazy("%(address)s is not one e-mail address, and is not kept."),
     "email-on-roll": lazy(
         "%(name)s has an e-mail address. Names and groups are stored on the servers, so put the "
         "address in a column called email."
@@ -93,31 +83,9 @@ TEXTS = {
         "%(column)s and %(both)s have different names. Choose the one that you mean."
     ),
     "filter-value-unknown": lazy("Nobody has “%(value)s” in %(column)s, only %(values)s."),
-    "email-repeated": lazy(
-        "The e-mail address of %(name)s is also on line %(line)s. Its owner would get both codes."
-    ),
     "group-default": lazy("Your list has no groups, so new voters join the group %(group)s."),
-    "name-differs-in-case": lazy(
-        "%(name)s differs from line %(line)s only in upper and lower case."
-    ),
     "name-mixed-alphabets": lazy("%(name)s mixes letters of two alphabets, which may look alike."),
-    "groups-similar": lazy(
-        "The groups %(one)s and %(other)s are nearly the same. An election for one does not "
-        "include the other."
-    ),
     # A voter list compared with the roll
-    "name-shared": lazy(
-        "%(name)s is also on line %(line)s, with another member number or address. They are taken"
-        " for two people, and each gets a ballot."
-    ),
-    "name-shared-account": lazy(
-        "%(name)s is also on line %(line)s, with another account. They are taken for two people, "
-        "and each gets a ballot."
-    ),
-    "name-duplicate": lazy(
-        "%(name)s is already on line %(line)s. If that is one person, delete one line. Two people"
-        " need different member numbers or e-mail addresses."
-    ),
     "maybe-renamed": lazy(
         "%(name)s is new, and the member %(other)s is not in your list. If they are one "
         "person, first correct the name on that member's page, or that person gets two ballots."
@@ -137,7 +105,6 @@ TEXTS = {
         "%(name)s seems to have another membership on line %(line)s, and would get two ballots. "
         "Keep one line, with the right group and votes. For two people, make the names differ."
     ),
-    "cell-empty": lazy("%(name)s has nothing under %(column)s, so %(value)s applies."),
     "email-guessed": lazy(
         "The codes go to the addresses under %(column)s. If they are not the members' own, go "
         "back and choose another column."
@@ -191,7 +158,6 @@ TEXTS = {
         "%(name)s was registered from the command line, with another key. If this is the same "
         "person, your operator must unregister that voter first."
     ),
-    "keeps-own-keys": lazy("%(name)s has replaced these keys and keeps the new ones."),
     "import-unconfirmed": lazy(
         "An election has been announced since your list was checked. Nothing was done."
     ),

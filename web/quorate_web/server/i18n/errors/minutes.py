@@ -6,7 +6,4 @@ TEXTS = {
     "note-too-long": lazy("This text has %(size)s characters. Shorten it to %(most)s."),
     "note-hidden": lazy("This text has an invisible character. Type it again instead of pasting."),
     "notes-deleted": lazy("The names and notes were deleted with the meeting's votes."),
-    "lost-notes": lazy(
-        "The officers' names or the chair's notes in some minutes may be missing. Enter them again."
-    ),
 }

@@ -3,12 +3,7 @@
 from quorate_web.server.i18n import lazy
 
 TEXTS = {
-    "paper-not-allowed": lazy(
-        "%(name)s takes no paper ballots. They must be allowed before voting opens."
-    ),
     "paper-awaited": lazy("The count waits for the paper ballots. Enter them first."),
-    "paper-not-open": lazy("Voting has not opened yet."),
-    "paper-still-open": lazy("Papers are counted after online voting, which is still open."),
     "paper-annulled": lazy("The election is annulled."),
     "paper-over": lazy("Voting is over, and no more paper ballots are taken."),
     "paper-refused": lazy("The servers have refused that (%(reason)s)."),
@@ -21,16 +16,11 @@ TEXTS = {
         "A member was marked at a desk that does not share its data with this one. Count the "
         "papers there."
     ),
-    "paper-too-few": lazy(
-        "With fewer than %(least)s ballots, online and on paper together, none is counted, to "
-        "keep them secret."
-    ),
     "paper-no-answer": lazy("Type the answer, or - for blank, or / for spoilt."),
     "paper-boxes": lazy(
         "Type %(count)s entries, one for each row from top to bottom, with - for an empty one."
     ),
     "paper-rank-gap": lazy("The ranking skips a number. Correct it, or type / for spoilt."),
-    "paper-not-blank": lazy("This question cannot be left blank. Enter it as spoilt."),
     "paper-equal-ranks": lazy(
         "Two choices have the same number. Correct it, or type / for spoilt."
     ),
@@ -44,10 +34,6 @@ TEXTS = {
         "Type the weight or share on the paper. Those of the marked members are %(weights)s."
     ),
     "paper-no-totals": lazy("Totals are not enough for this ballot. Enter the papers one by one."),
-    "paper-totals": lazy(
-        "%(valid)s valid papers with %(least)s to %(most)s votes each cannot have these totals. "
-        "Count again, and check the number of valid papers."
-    ),
     "paper-all-zero": lazy("All totals are 0, so there is nothing to add."),
     "paper-member": lazy("This member is not marked, or has a paper already."),
     "paper-too-many": lazy(

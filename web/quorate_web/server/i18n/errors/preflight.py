@@ -63,7 +63,6 @@ TEXTS = {
     "check-expired": lazy("The certificate of %(host)s has expired."),
     "check-other-name": lazy("The certificate of %(host)s is for another name."),
     "check-untrusted": lazy("The certificate of %(host)s is not from a trusted issuer."),
-    "check-deadline": lazy("The test timed out."),
     "check-no-cluster": lazy("Your own servers did not answer, so this could not be tested."),
     "check-skipped": lazy("Your operator has switched off the test of %(host)s."),
 }

@@ -4,15 +4,9 @@ from quorate_web.server.i18n import lazy
 
 TEXTS = {
     # Its answers
-    "sign-in-down": lazy(
-        "%(host)s does not answer (%(reason)s). Check the address, or try again later."
-    ),
     "sign-in-tls": lazy(
         "The certificate of %(host)s is not trusted (%(reason)s). If it is from a private CA, "
         "enter that CA's certificate."
-    ),
-    "sign-in-issuer": lazy(
-        "There is no usable OpenID Connect configuration at %(address)s. Check the issuer."
     ),
     "sign-in-issuer-differs": lazy(
         "The provider calls itself %(issuer)s. Enter that as the issuer. If that fails, enter the "
@@ -28,19 +22,8 @@ TEXTS = {
     "sign-in-issuer-github": lazy(
         "%(address)s does not answer as GitHub does. Check the address and the client ID."
     ),
-    "sign-in-secret": lazy(
-        "The provider refuses the client ID or the client secret. Copy both again, and check that "
-        "the secret has not expired."
-    ),
     "sign-in-redirect": lazy(
         "The provider refuses the redirect address. Register exactly %(address)s there."
-    ),
-    "sign-in-clock": lazy(
-        "The token has expired or is not valid yet, by %(seconds)s seconds. Set the clock of this "
-        "server and of the provider."
-    ),
-    "sign-in-clock-differs": lazy(
-        "The clocks of this server and of the provider differ by %(seconds)s seconds. Set both."
     ),
     "sign-in-claim": lazy(
         "The provider sends no claim “%(claim)s”, but only these: %(claims)s. Have it release that "
@@ -56,16 +39,6 @@ TEXTS = {
         "list can sign in. Register an OAuth app, or let your GitHub App read the account "
         "permission “Email addresses”."
     ),
-    "sign-in-token": lazy(
-        "The provider's token is not valid (%(reason)s). Check the client's settings there."
-    ),
-    "sign-in-code": lazy(
-        "The provider refuses its own authorization code (%(reason)s). Try again."
-    ),
-    "sign-in-denied": lazy(
-        "The provider has ended the sign-in (%(reason)s). Check that this account may use the "
-        "application."
-    ),
     "sign-in-stale-login": lazy(
         "The provider has not asked for the password again. Let it honour prompt=login, or "
         "choose not to ask again under “More settings”."
@@ -75,14 +48,7 @@ TEXTS = {
     "sign-in-address-invalid": lazy(
         "Enter an address that begins with https://, such as https://login.example.org."
     ),
-    "sign-in-entra-email": lazy(
-        "Microsoft Entra does not verify this claim. Use preferred_username or oid."
-    ),
     "sign-in-ca-invalid": lazy("Paste a certificate that begins with -----BEGIN CERTIFICATE-----."),
-    "sign-in-damaged": lazy("The settings for signing in are damaged. Enter them again."),
     "sign-in-off": lazy("Signing in with an account is not set up."),
     "sign-in-no-site": lazy("The voting site's address is unknown. Enter it in the settings."),
-    "sign-in-pin-changed": lazy(
-        "Somebody has just signed in as this member. Look again, and repeat this."
-    ),
 }

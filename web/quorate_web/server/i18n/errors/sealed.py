@@ -25,7 +25,6 @@ TEXTS = {
         "Your passkeys were replaced after this key was made, so you cannot save it here. Use "
         "the backup that you have, or ask the server's operator."
     ),
-    "key-busy": lazy("The key is in use. Try again in a moment."),
     "key-log-unusable": lazy("The file %(file)s cannot be used. Move it away, and try again."),
     "key-refused": lazy("The key may not be used for this: %(reason)s"),
     "key-opened-other": lazy(
@@ -33,7 +32,6 @@ TEXTS = {
         "the right ones, annul the vote and hold it again."
     ),
     "key-is-copy": lazy("Confirm that no other copy of this key has counted other ballots."),
-    "passphrase-short": lazy("A passphrase needs at least %(least)s letters from a to z."),
     "passphrase-wrong": lazy("That is not the passphrase of this key. Check all six words."),
     "backup-invalid": lazy(
         "This is not the backup of a key. Choose the file whose name ends in .secret, or type the "
@@ -95,9 +93,6 @@ TEXTS = {
         "It was restored without the old servers' keys. Ask your operator to restore a scheduled "
         "backup, or annul it and hold it again."
     ),
-    "restored-record-invalid": lazy(
-        "%(file)s is not a record that passes the audit. Use another copy."
-    ),
     "restored-record-other": lazy(
         "%(file)s is a record of %(name)s. Choose only one for each election that is on hold."
     ),
@@ -107,7 +102,6 @@ TEXTS = {
     ),
     "repeat-file-taken": lazy("The file %(file)s is in the way. Discard that draft first."),
     "repeat-refused": lazy("The servers have refused the draft: %(reason)s"),
-    "restored-record-refused": lazy("%(name)s stays on hold: %(reason)s"),
     "ca-changed": lazy(
         "The servers have new certificates, which this election does not know. Discard the draft,"
         " and start with a new one."
@@ -146,8 +140,6 @@ TEXTS = {
         "%(nodes)s"
     ),
     "setup-unknown": lazy("There is no file %(file)s."),
-    "trustee-file-differs": lazy("%(file)s already exists, with different content."),
-    "trustee-file-invalid": lazy("This is not a file that a trustee makes before an election."),
     "no-runoff": lazy("No question of %(name)s needs a run-off."),
     "no-outcome": lazy("Nothing is counted yet."),
     "opening-invalid": lazy("This file does not hold one trustee's opened ballots."),

@@ -12,18 +12,9 @@ TEXTS = {
     "officer-name-taken": lazy(
         "There is an officer named “%(name)s” already. Add something that tells the two apart."
     ),
-    "officer-unknown": lazy("This officer has been removed."),
-    "officer-locked-out": lazy(
-        "That would lock you out. Add another passkey or another officer first."
-    ),
-    "officers-full": lazy(
-        "A desk has at most %(most)s officers and invitations. Remove one first."
-    ),
     "passkeys-full": lazy("You can have at most %(most)s passkeys. Remove one first."),
-    "passkey-known": lazy("This passkey is registered already."),
     # Alerts
     "alerts-too-many": lazy("Enter at most %(most)s addresses."),
-    "alerts-damaged": lazy("The settings for alerts are damaged. Enter them again."),
     "heartbeat-invalid": lazy(
         "Enter the whole address that the service gave you. It begins with https:// and has no "
         "user name or password."

@@ -18,12 +18,8 @@ TEXTS = {
         "The share %(share)s is above the limit of %(most)s. Correct it, or give all shares fewer "
         "digits."
     ),
-    "share-form-differs": lazy(
-        "The share %(share)s is not written like the others. Write it like %(example)s."
-    ),
     "share-missing": lazy("%(name)s has no share. Every member of this list needs one."),
     "share-empty": lazy("Enter the member's share."),
-    "weights-summed": lazy("The lines %(text)s of %(name)s are added up to %(value)s."),
     "weights-unsummable": lazy(
         "%(name)s is also on line %(line)s. To add them up, give both lines a share and the same "
         "group."
@@ -33,7 +29,6 @@ TEXTS = {
         "These hands cannot add up to %(total)s, since those entitled have from %(least)s to "
         "%(most)s each. Enter the sum of what they hold, or tick the members."
     ),
-    "hands-not-entitled": lazy("%(name)s was not entitled to vote. Check the attendance."),
     "hands-twice": lazy("%(name)s is ticked for two choices. Keep one."),
     # The list's unit
     "weight-unit-changing": lazy(

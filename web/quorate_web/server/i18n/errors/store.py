@@ -102,40 +102,18 @@ TEXTS = {
         "Some or all codes could not be read, and are taken from the file with the codes. That "
         "may lack the last changes. Check the members whom you changed last."
     ),
-    "lost-meetings": lazy(
-        "Some or all names of those who attended past meetings could not be read. The minutes may"
-        " show today's names, or numbers."
-    ),
-    "lost-words": lazy(
-        "Your own texts for e-mails or scheduled reminders may be missing. Enter them again."
-    ),
     "lost-imports": lazy(
         "What earlier imports noted may be missing. Check the next import's preview. Make new "
         "codes where an unfinished import has changed an address."
-    ),
-    "lost-password": lazy(
-        "The mail password or Microsoft sign-in, and the settings for alerts, may be missing. "
-        "Enter them again."
     ),
     "lost-accounts": lazy(
         "The officers' accounts could not be read. If this desk runs on a server, it must be "
         "restarted, and its officers must be invited again."
     ),
-    "lost-attachments": lazy("Candidates' photos or statements may be missing. Check your drafts."),
-    "lost-links": lazy(
-        "The links of trustees may be missing. Make new ones where a secret ballot is under way."
-    ),
-    "lost-tellers": lazy(
-        "The tellers of a meeting may be missing. Check each meeting that has not ended."
-    ),
-    "lost-turnout": lazy("The charts of the turnout may have gaps. No ballot is affected."),
-    "lost-practice": lazy("A practice election that is under way may no longer be marked as one."),
-    "lost-report": lazy("The report of an earlier repair may be missing."),
     "lost-other": lazy("Some or all of the saved data “%(name)s” could not be read."),
     # Files in the officer's folder
     "file-missing": lazy("There is no file %(file)s."),
     "file-exists": lazy("%(file)s already exists. Move or delete it."),
     "file-unreadable": lazy("%(file)s cannot be read: %(reason)s"),
-    "file-unwritable": lazy("%(file)s cannot be written: %(reason)s"),
     "file-too-large": lazy("%(file)s is too large. Is it the right file?"),
 }
