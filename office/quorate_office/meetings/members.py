@@ -11,6 +11,7 @@ from quorate_client import Unauthenticated
 from quorate_client.errors import local_error
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import quoted
+from quorate_office.roll.csv_import import NUMBER_SEPARATOR
 from quorate_office.roll.directory import Directory, Found, Member, split_words
 from quorate_office.roll.electorates.announced import guests_of
 from quorate_office.roll.similarity import spell_out
@@ -158,15 +159,21 @@ class MeetingMembers:
             or [each for each in near if key == name_key(each.display_name)]
             or [each for each in near if fold(text) == fold(each.display_name)]
             or [each for each in near if key in self._identifiers(each)]
+            or [each for each in self._owners_of_several(text) if key in self._identifiers(each)]
             or self.search(text, limit=MAX_SUGGESTIONS).members
         )
+
+    def _owners_of_several(self, text: str) -> list[Member]:
+        """Return those who match and have several member numbers. The index has only the first."""
+        return self._belonging(self._directory.search(text + NUMBER_SEPARATOR).members)
 
     def _found_guests(self) -> dict[int, Member]:
         return self.guests if self._finds_guests else {}
 
     def _identifiers(self, member: Member) -> set[str]:
         login = member.login_id if self._directory.shows_addresses else ""  # it may be one
-        return set(map(name_key, (login, member.member_number, member.email)))
+        numbers = member.member_number, *member.member_number.split(NUMBER_SEPARATOR)
+        return set(map(name_key, (login, *numbers, member.email)))
 
     def _belonging(self, members: Iterable[Member | None]) -> list[Member]:
         return [each for each in members if each and each.number and each.group in self._groups]

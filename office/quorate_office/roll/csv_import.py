@@ -62,6 +62,8 @@ MAX_MISTAKES = 10_000  # reading stops after so many
 MAX_EMAIL_CHARS = 254
 SUMMABLE = frozenset({"name-duplicate", "membership-repeated"})
 """The errors that `sums_weights` may cure, in a list with weights."""
+NUMBER_SEPARATOR = " + "
+"""Joins the member numbers of an owner's lines. Only the first one identifies the owner."""
 _MAX_DIGITS = 15  # of any number here
 _EMAIL = re.compile(r"""(?![=+-])[^\s@<>(),;:"\\]+@[\w-]+(?:\.[\w-]+)+""")
 _NO_NAME = re.compile(r".*(?::|[0-9][-./][0-9]+[-./][0-9]).*|[\W\d_]+|(?i:n/a)")
@@ -265,6 +267,8 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
     findings += find_lapsed(
         header, members, [*others, *columns.get("group", ())], columns["name"], today
     )
+    if further and not counts_rows:
+        voters = [_with_all_numbers(each, further.get(each.line, ()), columns) for each in voters]
     if "weight" in columns and not options.sums_weights:
         findings = list(map(_offering_sum, findings))
     entries = Entries(voters, findings, titles, header.filled, left_out, guessed)
@@ -338,6 +342,17 @@ def _with_all_lines(
     empty = tuple(each for each in entry.empty if each != "email" or not email)
     weight = weights.sum_of(entry.name, rows, findings)
     return entry._replace(weight=weight, email=email, empty=empty)
+
+
+def _with_all_numbers(entry: Entry, rows: Sequence[Row], columns: Columns) -> Entry:
+    """Return an entry with the member numbers of its owner's rows, as many as fit."""
+    numbers = [entry.member_number] if entry.member_number else []
+    for row in rows[1:]:
+        number = tidy(row.text(columns.get("member number", ())))
+        is_new = number and member_number_key(number) not in map(member_number_key, numbers)
+        if is_new and not text_problem(NUMBER_SEPARATOR.join([*numbers, number])):
+            numbers.append(number)
+    return entry._replace(member_number=NUMBER_SEPARATOR.join(numbers))
 
 
 def _offering_sum(finding: Finding) -> Finding:
@@ -510,7 +525,7 @@ def is_email(text: str) -> bool:
 
 def member_number_key(number: str) -> str:
     """Return the form in which member numbers are compared. Spreadsheets drop leading zeros."""
-    return number.lstrip("0").casefold()
+    return number.partition(NUMBER_SEPARATOR)[0].lstrip("0").casefold()
 
 
 def _parse_email(text: str, line: int, findings: list[Finding]) -> str:

@@ -150,6 +150,7 @@ def test_an_owners_lines_are_added_up_on_request_and_a_couple_stays_two():
         ("Cyn Cole", 500, "other@example.org"),
     ]
     assert [each.line for each in entries.findings if each.code == "weights-summed"] == [2, 4]
+    assert [each.member_number for each in entries.voters] == ["1 + 4", "2", "3", "9"]
 
 
 @pytest.mark.parametrize(
