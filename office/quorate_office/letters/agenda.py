@@ -9,6 +9,7 @@ from quorate_counting.display import visible
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.sentences import Translate
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.publishing import read_publication
 from quorate_record.meetings import VoteDraft
 
@@ -18,6 +19,7 @@ class AgendaItem(NamedTuple):
 
     draft: VoteDraft
     publication: Publication | None = None
+    number: str = ""
 
     def wording(self, *, is_whole: bool) -> str:
         """Return its title on one line. `is_whole`: with its questions' whole text."""
@@ -42,7 +44,8 @@ def _line(text: str) -> str:
 def read_agenda(client: Client, meeting: Meeting) -> Sequence[AgendaItem]:
     """Return the votes that are not annulled, in their order."""
     standing = (each for each in meeting.votes if each.state != VoteState.ANNULLED)
-    return tuple(AgendaItem(each.draft, _publication(client, each)) for each in standing)
+    numbers = vote_numbers(meeting)
+    return [AgendaItem(it.draft, _publication(client, it), numbers[it.name]) for it in standing]
 
 
 def _publication(client: Client, vote: MeetingVote) -> Publication | None:

@@ -421,7 +421,8 @@ class Wording:
             if item.draft.secret or item.draft.roll_call:
                 key = "meeting.secret" if item.draft.secret else "meeting.roll_call"
                 line = self.plain(key, item=line)
-            yield "\n".join([f"{number}. {line}", *item.outcomes(self._translations.gettext)])
+            line = f"{item.number or number}. {line}"
+            yield "\n".join([line, *item.outcomes(self._translations.gettext)])
 
     def _voting_time(self, mailing: Mailing, ballot: LetterElection) -> str:
         ends = mailing.local(ballot.ends_us)

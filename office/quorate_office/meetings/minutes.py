@@ -23,6 +23,7 @@ from quorate_client.api.meetings import FIRST_CARD
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.answers import Answer
 from quorate_counting.publishing.publication import Publication
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.meetings.attendance import Attendee, attendees, by_name, unnamed_member
 from quorate_office.meetings.exclusions import lost_proxies
@@ -62,6 +63,7 @@ class VoteRecord(NamedTuple):
     `roll_call` has everybody who was entitled, by name. `tellers` counted its paper ballots.
     `lost_proxies` pairs each member who had no vote with the excluded holder of their proxy.
     `earlier` has its former wordings, and `annulled_hands` the totals that were annulled.
+    `label` is its number on the agenda, such as "2a".
     """
 
     number: int
@@ -74,6 +76,7 @@ class VoteRecord(NamedTuple):
     lost_proxies: Sequence[tuple[str, str]] = ()
     earlier: Sequence[str] = ()
     annulled_hands: Hands | None = None
+    label: str = ""
 
 
 class Corrections(NamedTuple):
@@ -160,6 +163,8 @@ def read_minutes(
         _with_names(client, folder, meeting, _record(client, number, vote, names, language), names)
         for number, vote in enumerate(meeting.votes, 1)
     ]
+    labels = vote_numbers(meeting)
+    votes = [each._replace(label=labels[each.vote.name]) for each in votes]
     log = client.read_audit_log()
     officers, corrections = named_officers(client, meeting, log), _corrections(client, meeting, log)
     notes = read_notes(client, folder, meeting)

@@ -27,7 +27,7 @@ def describe_taking(
             yield gettext("The totals were entered afterwards: {}.").format(clock(vote.hands_us))
         is_annulled = before is not None and before.vote.state == VoteState.ANNULLED
         if before and is_annulled and before.vote.draft.questions == vote.draft.questions:
-            yield gettext("It replaces vote {}, which was annulled.").format(before.number)
+            yield gettext("It replaces vote {}, which was annulled.").format(before.label)
         return
     kind = gettext("Roll call") if vote.draft.roll_call else gettext("Vote, not secret")
     kind = gettext("Secret vote") if vote.draft.secret else kind

@@ -15,6 +15,7 @@ from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections.runoff import needs_runoff
 from quorate_office.meetings import guards, votes, weighting
 from quorate_office.publishing import describe_irregularities
@@ -31,7 +32,7 @@ class Item(NamedTuple):
     """A vote as the chair and the hall see it.
 
     Attributes:
-        number: its place in the list, from 1.
+        number: on the agenda, such as "2a".
         label: what its title says beyond the wording, such as "Run-off".
         lacks_quorum: too few attended when it opened, so it cannot decide anything.
         counted_by: by weight or by heads; empty if no member has a weight.
@@ -41,7 +42,7 @@ class Item(NamedTuple):
         has_rare_weights: some were withheld for their weight, so a repeat could count them.
     """
 
-    number: int
+    number: str
     vote: MeetingVote
     label: str
     rules: Sequence[str]
@@ -67,7 +68,7 @@ def describe_vote(
     meeting: Meeting, vote: MeetingVote, counted: CountedVote | None, gettext: Translate
 ) -> Item:
     """Return a vote with its rules, and with what its result leaves to do."""
-    names = [each.name for each in meeting.votes]
+    names = vote_numbers(meeting)
     rules = [
         sentence
         for each in vote.draft.questions
@@ -84,7 +85,7 @@ def describe_vote(
     if len(vote.draft.questions) == 1:
         label = label.removesuffix(votes.title_for(vote.draft.questions[0].text)).rstrip(": ")
     item = Item(
-        names.index(vote.name) + 1,
+        names[vote.name],
         vote,
         label,
         rules,

@@ -20,6 +20,7 @@ from quorate_cli.output.meetings import (
 )
 from quorate_cli.output.results import truncate
 from quorate_client import Meeting, MeetingVote
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file, save_meeting
 from quorate_office.meetings.weighting import describe_weighting
@@ -116,13 +117,14 @@ def _title(meeting: Meeting, vote: MeetingVote) -> str:
 
 
 def _overview(meeting: Meeting) -> list[str]:
+    numbers = vote_numbers(meeting)
     rows = [
         (
             str(place),
             vote.name,
             vote_state(meeting, vote),
             ballots_of(vote),
-            _title(meeting, vote),
+            f"{numbers[vote.name]}. " * (numbers[vote.name] != str(place)) + _title(meeting, vote),
         )
         for place, vote in enumerate(meeting.votes, 1)
     ]

@@ -19,6 +19,7 @@ from quorate_client import (
     VoteState,
 )
 from quorate_counting.decision import awaits_casting_vote
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
 from quorate_office.lan import lan_url
@@ -169,6 +170,7 @@ async def projector_page(ctx: DeskContext, name: str, *, read_only: bool = False
         fingerprint=_fingerprint(meeting),
         lan_picture=url and not meeting.current and qr_svg(url),
         meeting=meeting,
+        numbers=vote_numbers(meeting),
         public_link=public_link(ctx.desk, name, meeting.terms.groups),
         read_only=read_only,
         shown=vote and await _item(ctx, meeting, vote),

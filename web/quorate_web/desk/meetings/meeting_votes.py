@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from functools import partial
 
 from starlette.responses import Response
 
 from quorate_client import (
     ActionOutcome,
-    Client,
     LocalError,
     Meeting,
     MeetingState,
@@ -15,6 +15,7 @@ from quorate_client import (
     VoteResult,
 )
 from quorate_counting.definition import MAX_TITLE_BYTES
+from quorate_office.agenda_numbers import new_vote_name
 from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import find_vote, is_unopened, open_vote, title_for
@@ -29,6 +30,7 @@ from quorate_web.desk.elections.election_form import (
 )
 from quorate_web.desk.elections.question_form import question_fields
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
+from quorate_web.desk.mail.mail_state import mail_state
 from quorate_web.desk.meetings.meeting_request import (
     Notice,
     after_saving,
@@ -131,7 +133,7 @@ async def save(ctx: DeskContext) -> Response:
     old = meeting.vote(form_value(filled, "vote"))
     try:
         draft = _read_weighting(filled, meeting, await _read_draft(ctx, meeting, old))
-        put = await ctx.desk.run(lambda client: _put(ctx, client, meeting, draft, old))
+        put = await _put(ctx, meeting, draft, old)
     except FormError as invalid:
         return _show(ctx, meeting, filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
@@ -163,18 +165,18 @@ async def save(ctx: DeskContext) -> Response:
     return after_saving(ctx, put.warnings)
 
 
-def _put(
-    ctx: DeskContext, client: Client, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
+async def _put(
+    ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
 ) -> VoteResult:
     """Store the vote. A form that is sent twice makes one vote."""
     position = read_number("position", form_value(ctx.filled, "position") or "0")
     if old is None:
-        name, act = f"{meeting.name}-{ctx.action_id.hex()[:6]}", ctx.action_id
-        return agenda.add_vote(client, meeting, draft, name=name, position=position, act_id=act)
-    seen = form_value(ctx.filled, "replaces")
-    return agenda.reword_vote(
-        client, ctx.desk.folder, meeting, old, draft, position=position, seen=seen
-    )
+        is_announced = meeting.began_us or (await mail_state(ctx, meeting.name)).invited
+        name = new_vote_name(meeting, act := ctx.action_id, position if is_announced else 0)
+        add = partial(agenda.add_vote, name=name, position=position, act_id=act)
+        return await ctx.desk.run(lambda client: add(client, meeting, draft))
+    reword = partial(agenda.reword_vote, position=position, seen=form_value(ctx.filled, "replaces"))
+    return await ctx.desk.run(lambda client: reword(client, ctx.desk.folder, meeting, old, draft))
 
 
 async def _read_draft(ctx: DeskContext, meeting: Meeting, old: MeetingVote | None) -> VoteDraft:

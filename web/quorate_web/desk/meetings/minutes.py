@@ -9,6 +9,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from quorate_client import Client, LocalError, Meeting
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings import minutes_notes
 from quorate_office.meetings.minutes import Minutes, named_officers, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
@@ -91,6 +92,7 @@ async def _show_form(
         errors=errors,
         filled=ctx.filled,
         limits=limits,
+        numbers=vote_numbers(meeting),
         officers=officers,
         saved=saved,
         seen={field: form_value(ctx.filled, f"seen-{field}") or it for field, it in seen.items()},

@@ -47,6 +47,7 @@ from quorate_client.files.ballot_file import SavedBallot, encode_ballot
 from quorate_counting.answers import Answer
 from quorate_counting.paper import complete
 from quorate_counting.publishing.sections import sections
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.members import door_code
 from quorate_office.meetings.overview import CountedVote, describe_remarks
 from quorate_office.meetings.votes import title_for
@@ -211,10 +212,11 @@ def _agenda(ctx: RequestContext, snapshot: Snapshot) -> Agenda:
     scene, renderer = snapshot.scene, ctx.site.renderer
     if ctx.language not in scene.agenda:
         gettext = renderer.localizers[ctx.language].catalogue.gettext
-        items = list[str]()
+        items, numbers = list[str](), vote_numbers(snapshot.meeting)
         for vote in snapshot.meeting.votes:
             found = scene.outcomes.get(vote.name)
-            variables = {"vote": vote, "outcomes": sections(found, gettext) if found else ()}
+            outcomes = sections(found, gettext) if found else ()
+            variables = {"vote": vote, "number": numbers[vote.name], "outcomes": outcomes}
             items.append(renderer.render("meeting_item.html", ctx.language, variables))
         news = [_event("item", at=at, html=html) for at, html in enumerate(items)]
         scene.agenda[ctx.language] = Agenda(items, [*news, _event("agenda", items=len(items))])

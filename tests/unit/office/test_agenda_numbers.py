@@ -1,0 +1,47 @@
+"""A vote keeps its number, whatever the meeting adds."""
+
+from dataclasses import replace
+from itertools import count
+
+from quorate_client import Meeting, MeetingState, MeetingVote, VoteState
+from quorate_office.agenda_numbers import new_vote_name, vote_numbers
+
+_clock = count(1)
+
+
+def held(meeting, name, position):
+    votes = list(meeting.votes)
+    votes.insert(position - 1, MeetingVote(name, None, VoteState.OPEN, opened_us=next(_clock)))
+    after = replace(meeting, votes=tuple(votes))
+    assert vote_numbers(meeting).items() <= vote_numbers(after).items()
+    return after
+
+
+def inserted(meeting, position):
+    act = next(_clock).to_bytes(3)
+    after = held(meeting, name := new_vote_name(meeting, act, position), position)
+    assert new_vote_name(after, act, position) == name  # the form is sent twice
+    return after
+
+
+def invited(*names):
+    votes = tuple(MeetingVote(each, None, VoteState.PREPARED) for each in names)
+    return Meeting("agm", None, MeetingState.OPEN, 0, None, votes)
+
+
+def in_order(meeting):
+    numbers = vote_numbers(meeting)
+    return " ".join(numbers[each.name] for each in meeting.votes)
+
+
+def test_amendments_runoffs_and_repeats_get_letters():
+    meeting = held(invited("agm-1", "agm-12345a", "agm-3"), "agm-12345a-runoff", 3)
+    meeting = held(inserted(meeting, 4), "agm-12345a-runoff-repeat", 4)
+    assert in_order(inserted(inserted(meeting, 7), 1)) == "0a 1 2 2a 2c 2b 3 4"
+
+
+def test_letters_do_not_run_out():
+    meeting = invited("agm-1", "show-of-hands")
+    for position in range(2, 29):
+        meeting = inserted(meeting, position)
+    assert in_order(meeting).endswith("1z 1aa 2")
