@@ -135,12 +135,8 @@ def _command(folder: Path) -> Generator[Steps]:
 def _desk(folder: Path) -> Generator[Steps]:
     def run() -> Usage:
         before, _ = _usage(desk.pid)
-        browser.post("/roll/upload", files={"file": (folder / "members.csv").read_bytes()})
-        chosen = {"column-name": "name", "column-email": "email", "column-group": "group"}
-        chosen |= {"column-number": "member number", "chosen": "yes"}
-        [plan] = re.findall(
-            r'name="plan" value="(\w+)"', browser.post("/roll/look", data=chosen).text
-        )
+        page = browser.post("/roll/upload", files={"file": (folder / "members.csv").read_bytes()})
+        [plan] = re.findall(r'name="plan" value="(\w+)"', page.text)
         browser.post("/roll/begin", data={"plan": plan})
         while not browser.get("/roll/progress/now").json()["over"]:
             time.sleep(TICK_S)

@@ -95,6 +95,7 @@ def first_steps(club: Club) -> None:
     club.set_up()
     listed = [(101 + at, name, address_of(name)) for at, name in enumerate(BY_MAIL + BY_POST)]
     _upload(desk, listed)
+    desk.open("/roll/columns")
     page.uncheck("#filters label:has-text('no') input")
     save(page, "desk-import", HEADER, "#columns")
     desk.press("#columns button")
@@ -104,8 +105,7 @@ def first_steps(club: Club) -> None:
 
     moved, joined = (101, "Ada Lang", "ada.lang@example.org"), "Tara Singh"
     _upload(desk, [moved, *listed[1:8], *listed[9:], (119, joined, address_of(joined))])
-    page.check("[name=strike]")
-    desk.press("#columns button")
+    page.check("[name=absent][value=remove]")
     save(page, "desk-list-changes", HEADER, ".card:has(.fold)")
 
     desk.open("/settings/sharing")
@@ -131,7 +131,6 @@ def secret_ballot(club: Club) -> None:
     _confirm(desk, "/secret/announce")
     desk.press("#next-step ~ .buttons a[href^='/mail']")
     save(page, "desk-invitations", HEADER, ".columns")
-    page.check("#sure [name=sure]")
     desk.press("button[value=send]")
 
     club.vote(name, BY_MAIL[:11], "01002010210")

@@ -257,8 +257,9 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
     page = desk.open("/roll/import")
     page.set_input_files("#file", {"name": "list.csv", "mimeType": "text/csv", "buffer": MEMBERS})
     desk.press("form[action='/roll/upload'] button")
+    desk.open("/roll/columns")
     desk.press("#columns button")
-    for question in page.locator("[name=new-people]").all():  # asked while an election is open
+    for question in page.locator("[name=new-people], [name=absent][value=keep]").all():
         question.check()
     desk.press("form[action='/roll/begin'] button")
     page.wait_for_selector("main a[href='/roll']")

@@ -156,6 +156,8 @@ class Entries(NamedTuple):
     headings: Sequence[str] = ()
     left_out: Sequence[Entry] = ()
     guessed: Collection[str] = ()
+    reasons: Mapping[int, tuple[str, str]] = MappingProxyType({})
+    """For each line of `left_out`, the heading and the cell that a filter refuses."""
 
 
 class WholeList(NamedTuple):
@@ -230,7 +232,8 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
     counts_rows = "member number" not in options.named and are_row_numbers(
         header, members, columns.get("member number", ())
     )
-    passed, filter_notes = apply_filters(header, members, options.filters, path)
+    reasons = dict[int, tuple[str, str]]()
+    passed, filter_notes = apply_filters(header, members, options.filters, path, reasons)
     left_out = _left_out(members, passed, columns)
     members, further, repeated = _first_rows(header, passed, columns, options)
     weights = _weights(header, passed, columns, options)
@@ -271,7 +274,7 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
         voters = [_with_all_numbers(each, further.get(each.line, ()), columns) for each in voters]
     if "weight" in columns and not options.sums_weights:
         findings = list(map(_offering_sum, findings))
-    entries = Entries(voters, findings, titles, header.filled, left_out, guessed)
+    entries = Entries(voters, findings, titles, header.filled, left_out, guessed, reasons)
     return WholeList(entries, weights.scale, accounts)
 
 

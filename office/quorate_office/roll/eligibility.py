@@ -1,7 +1,7 @@
 """Which rows of a member list are voters: the officer's filters, and signs of lapsed members.
 
 Only a filter leaves anybody out. Who may vote is for the statutes to say, so a lapsed member is
-flagged and imported.
+flagged and imported. For those who have plainly left or died, a form proposes the filter.
 """
 
 import re
@@ -47,8 +47,43 @@ _END_DATE = re.compile(
     r"(?:membership)?(?:expir(?:es|y|ation)|end|renewaldue|(?:valid|paid)(?:until|through|to))"
     r"(?:date|on)?|austritt(?:sdatum)?|gültigbis"
 )
+_LEFT_HEADING = re.compile(
+    r"(?:is|has|date(?:of)?)?(?:deceased|dead|died|death|resigned|resignation|left|leaving|exit"
+    r"|expelled|lapsed|inactive|former(?:member)?)(?:on|date)?|(?:sterbe|todes)(?:datum|tag)"
+    r"|(?:verstorben|gestorben|ausgetreten|ausgeschieden|ausgeschlossen|austritt|inaktiv|ehemalig)"
+    r"(?:am|zum|seit|sdatum)?"
+)
+_ACTIVE_HEADING = re.compile("(?:is)?(?:active(?:member)?|(?:current)?member)|aktiv|mitglied")
+_STATUS_HEADING = re.compile(
+    r"(?:current|members?(?:hip)?|mitglied(?:s|er|schafts?)?)?(?:status|state|standing|type?|kind"
+    r"|category|kategorie|class|level|art|group|gruppe|notes?|remarks?|comments?|active|aktiv"
+    r"|(?:be|an)merkung(?:en)?|notiz(?:en)?|kommentar|hinweis|info)?"
+)
+_OF_SOMETHING_ELSE = re.compile(
+    "spouse|partner|parent|father|mother|board|committee|office|vorstand|^amt|eltern|vater|mutter"
+)
+_WHEN = (
+    r"(?:[\W\d]|\b(?:on|in|since|as of|am|im|zum|seit|per|member|mitglied"
+    r"|(?:jan|feb|m[aä]r|apr|ma[iy]|ju[nl]|aug|sep|o[ck]t|nov|de[cz])"
+    r"(?:r?uary?|ch|z|il|[eiyt]|ust|t?ember|ober)?)\b)*+"
+)
+_DEAD = "deceased|died|passed away|verstorben|gestorben|†"
+_LEFT = re.compile(
+    rf"{_WHEN}(?:{_DEAD}|resigned|expelled|(?:former|ex|past|no longer a)[- ]member|ausgetreten"
+    rf"|left (?:the )?(?:club|society|association)|ausgeschlossen){_WHEN}(?:(?<=[-,;:(] )\w.*"
+    rf"|(?<=\()\w.*)?|†{_WHEN}"
+)
+"""A cell that says it of the member. "Resigned as treasurer" and "wife died" do not."""
+_LEFT_STATUS = re.compile(
+    r"(?:membership )?(?:left|former|inactive|not active|lapsed|expired|cancell?ed|terminated|ended"
+    r"|removed|withdrawn|archived|quit|dead|rip|inaktiv|ehemalig(?:e[rs]?)?|ausgeschieden|austritt"
+    rf"|beendet|tot){_WHEN}"
+)
+"""Under another heading, these may describe a flat or a newsletter."""
+_DEAD_NAME = re.compile(rf"(?!.*(?:estate|heirs|erben|nachlass)).*(?:†|[-,(] ?(?:{_DEAD})\b).*")
 _ISO_DATE = re.compile(r"([0-9]{4})[-/]([0-9]{2})[-/]([0-9]{2})(?![0-9])")
 _LOCAL_DATE = re.compile(r"([0-9]{1,2})([-./])([0-9]{1,2})\2([0-9]{4})\b")
+_DATED = re.compile(r"\b(?:19(?!00)|20)[0-9]{2}\b|\b0?[1-9][0-9]?[./][0-9]{1,2}[./][0-9]{2}\b")
 _MAX_VALUES_SHOWN = 8
 
 
@@ -78,11 +113,16 @@ class Filter(NamedTuple):
 
 
 def apply_filters(
-    header: Row, rows: list[Row], filters: Sequence[Filter], path: Path
+    header: Row,
+    rows: list[Row],
+    filters: Sequence[Filter],
+    path: Path,
+    reasons: dict[int, tuple[str, str]] | None = None,
 ) -> tuple[list[Row], list[Finding]]:
     """Return the rows that pass, and notes on the others. Raises LocalError.
 
     A row must pass the filters of every column. Of several values for one column, it needs one.
+    `reasons` gets the heading and the cell that leave out each line.
     """
     by_column, findings = dict[int, list[Filter]](), list[Finding]()
     for each in filters:
@@ -122,6 +162,8 @@ def apply_filters(
                 column=title,
             )
             findings.append(note(0, message))
+        if reasons is not None:
+            reasons.update((r.line, (title, r.text([at]))) for r in rows if r.text([at]) in out)
         rows = [row for row in rows if row.text([at]) not in out]
     return rows, findings
 
@@ -147,23 +189,25 @@ def find_lapsed(
         title, key = header.cells[at], heading_key(header.cells[at])
         cells = Counter(row.cells[at] for row in rows if at < len(row.cells))
         is_lapsed = _MENTION.fullmatch if at in name else lapsed_test(title, today)
-        lapsed = {cell for cell in cells if is_lapsed(fold(cell))}
+        has_left = former_test(title, today, is_name=at in name)
+        lapsed = {cell for cell in cells if is_lapsed(text := fold(cell)) or has_left(text)}
+        is_about_leaving = _SHOULD_BE_NO.fullmatch(key) or _LEFT_HEADING.fullmatch(key)
         for row in rows if lapsed else ():
             cell = row.text([at])
             if cell not in lapsed or row.line in flagged:
                 continue
             flagged.add(row.line)
+            is_dated = is_about_leaving and fold(cell) not in _YES and "" in cells
+            option = quote(f"{title}=" if is_dated else f"{title}!={cell}")
             if _END_DATE.fullmatch(key) and not _LAPSED.fullmatch(fold(cell)):
                 message = Message(
                     f"{row.text(name)!r} is imported, but {title!r} is in the past; delete the "
-                    "line if they may not vote",
+                    f"line if they may not vote, or add --where {option}",
                     code="member-expired",
                     name=row.text(name),
                     column=title,
                 )
             else:
-                is_dated = _SHOULD_BE_NO.fullmatch(key) and fold(cell) not in _YES and "" in cells
-                option = quote(f"{title}=" if is_dated else f"{title}!={cell}")
                 message = Message(
                     f"{row.text(name)!r} is imported, but {title!r} is {cell!r}; to leave such "
                     f"members out, add --where {option}",
@@ -176,7 +220,7 @@ def find_lapsed(
 
 
 def lapsed_test(title: str, today: date) -> Callable[[str], object]:
-    """Return a test of whether a folded cell below this heading marks a former member."""
+    """Return a test of whether a folded cell below this heading casts doubt on a membership."""
     heading = heading_key(title)
     if _SHOULD_BE_YES.fullmatch(heading):
         return lambda cell: not cell or cell in _NO or _LAPSED.fullmatch(cell)
@@ -185,6 +229,36 @@ def lapsed_test(title: str, today: date) -> Callable[[str], object]:
     if _END_DATE.fullmatch(heading):
         return lambda cell: max(_readings(cell), default=today) < today or _LAPSED.fullmatch(cell)
     return lambda cell: _LAPSED.fullmatch(cell) or _MENTION.fullmatch(cell)
+
+
+def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[str], object]:
+    """Return a test of whether a folded cell plainly says that its member has left or died.
+
+    Unpaid fees, a suspension and a resignation for a later day do not.
+    """
+    heading = heading_key(title)
+    is_flag, is_active = _LEFT_HEADING.fullmatch(heading), _ACTIVE_HEADING.fullmatch(heading)
+    is_status = is_flag or _STATUS_HEADING.fullmatch(heading)
+    is_own = not _OF_SOMETHING_ELSE.search(heading)
+
+    def has_left(cell: str) -> bool:
+        is_marked = (
+            (is_flag and (cell in _YES or _DATED.search(cell)))
+            or (is_active and cell in _NO)
+            or (is_status and _LEFT_STATUS.fullmatch(cell))
+            or (is_own and _LEFT.fullmatch(cell))
+        )
+        return bool(is_marked) and not _is_ahead(cell, today)
+
+    return _DEAD_NAME.fullmatch if is_name else has_left
+
+
+def _is_ahead(cell: str, today: date) -> bool:
+    """Return whether a cell may name a day that is not over."""
+    cell = re.sub(r"\b([0-9]{1,2}[./][0-9]{1,2}[./])([0-4][0-9])\b", r"\g<1>20\2", cell)
+    days = _readings(re.sub("^[^0-9]+", "", cell))
+    years = map(int, re.findall(r"\b[0-9]{4}\b", cell))
+    return any(day >= today for day in days) or any(year > today.year for year in years)
 
 
 def _readings(text: str) -> Iterator[date]:

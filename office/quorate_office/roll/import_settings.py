@@ -79,6 +79,12 @@ def earlier_settings(letters: CodeList) -> list[ImportSettings]:
     return [ImportSettings(at, named, [Filter(*f) for f in filters]) for at, named, filters in rows]
 
 
+def is_familiar(letters: CodeList, overview: ListOverview) -> bool:
+    """Return whether a list with these very headings was imported before."""
+    titles = {column.title for column in overview.columns}
+    return any(set(each.headings) == titles for each in earlier_settings(letters))
+
+
 def recall(letters: CodeList, overview: ListOverview) -> Remembered:
     """Return what the import with the most similar headings did, as far as it matters to a file."""
     header = Row(0, [column.title for column in overview.columns])

@@ -104,6 +104,7 @@ class Preview:
         former_shares: what the store has.
         total_weight: of the file's members.
         roll_weight: of all members after the import.
+        filtered: each name that a filter leaves out, with the heading and the cell that do so.
     """
 
     choices: ImportChoices
@@ -119,6 +120,7 @@ class Preview:
     former_shares: ShareSettings = field(default_factory=ShareSettings)
     total_weight: int = 0
     roll_weight: int = 0
+    filtered: Sequence[tuple[str, str, str]] = ()
 
     @property
     def changes_unit(self) -> bool:
@@ -159,6 +161,11 @@ class Preview:
     def left_on_roll(self) -> Sequence[Voter]:
         """The members whom a filter leaves out, and who can still vote. Ask about them."""
         return () if self.removed else self.plan.left_out
+
+    def only_adds_removals(self, seen: "Preview") -> bool:
+        """Return whether it differs from an earlier preview only in whom it removes."""
+        is_same = replace(self.plan, exposed=[]) == replace(seen.plan, exposed=[])
+        return is_same and (self.voting, self.shares) == (seen.voting, seen.shares)
 
     def recoded(self, *, replace_missing: bool, replace_exposed: bool) -> list[Voter]:
         """Return the members who get a new code."""
@@ -258,6 +265,7 @@ def preview_import(
         former_shares=former,
         total_weight=sum(entry.weight for entry in entries.voters),
         roll_weight=scale.total,
+        filtered=[(each.name, *entries.reasons[each.line]) for each in entries.left_out],
     )
     return replace(preview, refusal=preview.refusal or _unit_refusal(client, letters, preview))
 

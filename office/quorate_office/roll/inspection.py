@@ -28,10 +28,13 @@ from quorate_office.roll.columns import (
     find_shares,
     guess_header,
     has_header,
+    is_guess,
+    possible_weights,
+    unclear_addresses,
 )
 from quorate_office.roll.csv_import import without_remarks
 from quorate_office.roll.csv_table import parse_rows, parse_tables
-from quorate_office.roll.eligibility import Filter, comparable, lapsed_test
+from quorate_office.roll.eligibility import Filter, comparable, former_test, lapsed_test
 
 SAMPLE_ROWS = 5
 MAX_VALUES = 12
@@ -51,6 +54,7 @@ class Value(NamedTuple):
     spellings: Sequence[str]
     rows: int
     seems_lapsed: bool
+    has_left: bool = False
 
 
 class Column(NamedTuple):
@@ -77,6 +81,7 @@ class ListOverview:
         rows: the number of rows, without titles and totals.
         columns: in the file's order.
         fields: the headings that each field would be read from. It lacks unrecognised names.
+        is_plain: it has no weights or accounts, and neither its sheet nor a column is a guess.
     """
 
     sheet: str
@@ -84,17 +89,22 @@ class ListOverview:
     rows: int
     columns: Sequence[Column]
     fields: Mapping[str, Sequence[str]]
+    is_plain: bool = False
 
     def left_out(self, filters: Iterable[Filter]) -> dict[Filter, tuple[int, int]]:
         """Return the filters that leave out an offered value, with its column and place."""
-        return {
-            each: (at, place)
-            for each in filters
+        places = {
+            (column.title, fold(text)): (at, place)
             for at, column in enumerate(self.columns)
             for place, value in enumerate(column.values)
-            if each.negated and each.column == column.title
-            if fold(each.value) in map(fold, value.spellings)
+            for text in value.spellings
         }
+        keys = {each: (each.column, fold(each.value)) for each in filters if each.negated}
+        return {each: places[key] for each, key in keys.items() if key in places}
+
+    def without_former(self) -> list[Filter]:
+        """Return the filters that leave out those who have plainly left or died."""
+        return [f for it in self.columns for f in it.without(v for v in it.values if v.has_left)]
 
     def column_with(self, groups: Collection[str]) -> str:
         """Return the heading of a column that has several of these groups, or ""."""
@@ -119,19 +129,29 @@ def inspect_member_list(
     if are_row_numbers(header, rows, fields.get("member number", ())):
         del fields["member number"]
     fields |= find_account_column(header, rows, fields, {}, path)
-    personal = {at for f in ("name", "email", "member number", ACCOUNT) for at in fields.get(f, ())}
+    personal = {at for f in ("email", "member number", ACCOUNT) for at in fields.get(f, ())}
+    names = fields.get("name", ())
     columns = [
         Column(
             title,
             [row.text([place]) for row in rows[:SAMPLE_ROWS]],
-            () if place in personal else _values(title, [row.text([place]) for row in rows]),
+            ()
+            if place in personal
+            else _values(title, [row.text([place]) for row in rows], is_name=place in names),
         )
         for place, title in enumerate(header.cells)
         if find_column(header, title) == place
     ]
     titles = {name: [header.cells[at] for at in places] for name, places in fields.items()}
     sheets = [each.sheet for each in tables if each.sheet]
-    return ListOverview(table.sheet, sheets, len(rows), columns, titles)
+    is_unsure = (
+        len(lists) != 1
+        or "weight" in fields
+        or any(is_guess(name, header.text(places)) for name, places in fields.items())
+        or any(possible_weights(header, rows, fields))
+        or unclear_addresses(header, rows, fields)
+    )
+    return ListOverview(table.sheet, sheets, len(rows), columns, titles, not is_unsure)
 
 
 def exceeds_hosted_limits(data: bytes) -> bool:
@@ -173,7 +193,7 @@ def _find_header(table: Table, path: Path) -> tuple[int, Columns]:
     return at, {}
 
 
-def _values(title: str, cells: Sequence[str]) -> list[Value]:
+def _values(title: str, cells: Sequence[str], *, is_name: bool) -> list[Value]:
     """Return a column's values, the commonest first, if they sort the members into a few kinds."""
     counts = Counter(cells)
     are_letters = all(len(cell) <= 1 for cell in counts)
@@ -183,14 +203,19 @@ def _values(title: str, cells: Sequence[str]) -> list[Value]:
         kinds.setdefault(fold(cell) if are_codes else comparable(cell), []).append(cell)
     if len(kinds) <= 1:
         return []
-    is_lapsed = lapsed_test(title, date.today())  # noqa: DTZ011 - the officer's own day
-    values = [
-        Value(texts, sum(counts[text] for text in texts), bool(is_lapsed(fold(texts[0]))))
-        for texts in kinds.values()
-    ]
-    if len(values) > MAX_VALUES:  # such as remarks, of which a few say "deceased"
+    today = date.today()  # noqa: DTZ011 - the officer's own day
+    is_lapsed, has_left = lapsed_test(title, today), former_test(title, today, is_name=is_name)
+    values = list[Value]()
+    for texts in kinds.values():
+        is_former = bool(has_left(cell := fold(texts[0])))
+        seems_lapsed = is_former or (not is_name and bool(is_lapsed(cell)))
+        values.append(Value(texts, sum(counts[text] for text in texts), seems_lapsed, is_former))
+    if is_name or len(values) > MAX_VALUES:  # such as remarks, of which a few say "deceased"
         lapsed = [value for value in values if value.seems_lapsed]
-        return lapsed if len(lapsed) <= MAX_VALUES else []
+        if len(lapsed) <= MAX_VALUES:
+            return lapsed
+        texts = [text for value in lapsed if value.has_left for text in value.spellings]
+        return [Value(texts, sum(counts[text] for text in texts), True, True)] if texts else []
     is_useful = any(
         value.seems_lapsed or (value.rows > 1 and value.spellings[0]) for value in values
     )

@@ -108,6 +108,7 @@ class Desk(CommandLine):
         self._show(
             self._browser.post("/roll/upload", files={"file": (file.name, file.read_bytes())})
         )
+        self._open("/roll/columns")
         self._send("/roll/look", if_asked={"strike": _tick(remove)}, then=_PREVIEW)
         if self._forms("/roll/look", answers="yes"):
             answers = {
@@ -127,7 +128,11 @@ class Desk(CommandLine):
 
             self._send(
                 "/roll/begin",
-                if_asked={"new-people": "yes", "replace-code": _tick(replace_codes)},
+                if_asked={
+                    "absent": "keep",
+                    "new-people": "yes",
+                    "replace-code": _tick(replace_codes),
+                },
                 then={"is_done": is_done, "again": again},
             )
             if not was_killed:

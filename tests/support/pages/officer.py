@@ -148,10 +148,12 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
 
     upload(_MISTAKES)
     yield "list, unclear letters"
-    window.press("form[action='/roll/columns'] button")
+    window.press("form[action='/roll/look'] button")
+    window.open("/roll/columns")
     window.press("#columns button")
     yield "list, with mistakes"
     upload(f"name,group,paid\n{name},staff,yes\nLapsed,staff,no\n")
+    window.press("main a[href='/roll/columns']")
     page.uncheck("#filters label:has-text('no') input")
     yield "list, columns"
     window.press("#columns button")

@@ -72,8 +72,8 @@ def form(response, action):
     return filled
 
 
-def apply(desk, plan):
-    desk.post("/roll/begin", data=form(plan, "/roll/begin"))
+def apply(desk, plan, **answers):
+    desk.post("/roll/begin", data=form(plan, "/roll/begin") | answers)
     eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the import has ended")
 
 
@@ -206,21 +206,46 @@ def test_next_years_import_has_the_same_choices_and_asks_who_drops_out(
     assert "last import" not in columns.text
     chosen = form(columns, "/roll/look") | {"column-name": ["Who"], "keep": ["1.0"]}
     apply(desk, desk.post("/roll/look", data=chosen))
-    columns = upload(desk, "Who,Paid\nAl,yes\nBo,no\nCy,no\n")
-    assert "Your choices of the last import are filled in" in columns.text
-    asked = desk.post("/roll/look", data=form(columns, "/roll/look"))
-    assert re.search("1 member no longer meets your conditions.*<p>Bo</p>", text(asked))
-    plan = desk.post("/roll/look", data=form(asked, "/roll/look") | {"left-out": answer})
-    if answer == "remove":
-        apply(desk, plan)
+    plan = upload(desk, "Who,Paid\nAl,yes\nBo,no\nCy,no\n")
+    assert re.search(r"Bo \(Paid: no\).*not in this list: Bo<", text(plan))
+    assert "absent" not in form(plan, "/roll/begin")
+    apply(desk, plan, absent=answer)
     assert cluster.voters.keys() == logins
     assert "lacks columns that your last import used" in upload(desk, "Who,Fee\nAl,1\n").text
+
+
+def test_former_members_are_named_and_left_out_until_they_are_taken_in(desk):
+    plan = upload(desk, "Name,Status\nAl,Active\nBo,Deceased\nCy,Resigned\n")
+    assert re.search(r"Bo \(Status: Deceased\).*Cy \(Status: Resigned\).*Import 1 m", text(plan))
+    assert form(desk.get("/roll/columns"), "/roll/look")["keep"] == ["1.0"]
+    assert "Import 3 members" in desk.post("/roll/look", data=form(plan, "/roll/look")).text
+
+
+@pytest.mark.parametrize(
+    "listed", ["Name,Votes\nAl,2", "Name,Username\nAl,al", "Name,Boss mail\nAl,b@x.org", "Who\nAl"]
+)
+def test_a_guess_with_consequences_is_asked_about(desk, listed):
+    assert "Which column is which?" in upload(desk, listed).text
+
+
+@pytest.mark.long
+def test_a_chosen_removal_takes_only_those_who_were_shown_and_never_most(desk, cluster):
+    apply(desk, upload(desk, "Name\nAl\nBo\nCy\nDi\n"))
+    apply(desk, upload(desk, "Name\nAl\n"), absent="remove")
+    listed = "Name,Status\nAl,\nBo,\nCy,left\n"
+    plan = upload(desk, listed)
+    desk.post("/voter/save", data={"display_name": "Ed", "group": "members"})
+    apply(desk, plan, absent="left-out")
+    assert cluster.voters.keys() == {"Al", "Bo", "Cy", "Di", "Ed"}
+    apply(desk, upload(desk, listed), absent="left-out")
+    assert cluster.voters.keys() == {"Al", "Bo", "Di", "Ed"}
 
 
 def test_a_typed_condition_is_offered_again_and_can_be_unticked(desk):
     sent = {"file": ("members.csv", "Name,Kind\nAl,full\nBo,junior\n")}
     apply(desk, desk.post("/roll/look", files=sent, data={"where": "Kind=full"}))
-    columns = desk.post("/roll/upload", files=sent)
+    desk.post("/roll/upload", files=sent)
+    columns = desk.get("/roll/columns")
     assert "import only members who have “full” under Kind" in text(columns)
     filled = form(columns, "/roll/look")
     assert "nothing to change" in desk.post("/roll/look", data=filled).text
@@ -333,7 +358,8 @@ def test_accounts_are_imported_corrected_and_exported(desk):
     listed = "Name,Username\nAda Ash,ada\nBob Birch,ADA\n"
 
     def look():
-        columns = desk.post("/roll/upload", files={"file": ("members.csv", listed)})
+        upload(desk, listed)
+        columns = desk.get("/roll/columns")
         return desk.post("/roll/look", data=form(columns, "/roll/look"))
 
     def save(account):

@@ -67,3 +67,36 @@ def test_unknown_headings_are_offered_but_a_member_is_never_taken_for_them() -> 
 def test_a_row_that_is_fuller_than_unknown_headings_does_not_replace_them() -> None:
     overview = inspect_member_list(b"Who,Where,\nAda,here,7\nBob,there,8\n", PATH)
     assert ([each.title for each in overview.columns], overview.rows) == (["Who", "Where"], 2)
+
+
+@pytest.mark.parametrize(
+    ("title", "gone", "staying"),
+    [
+        (
+            "Status",
+            "Deceased|Resigned 2019|left|Former member|INACTIVE",
+            "Active|Unpaid|Suspended|",
+        ),
+        ("Status", "Expelled (fees)|Ex-member|Lapsed|Resigned - moved away", "Former president"),
+        ("Mitgliedsstatus", "verstorben|ausgetreten zum 31.12.2019|inaktiv", "passiv|gekündigt"),
+        ("Notes", "died 3 March 2020|† 2020", "wife died|resigned as chair|resigned 1.1.2999"),
+        ("Deceased", "yes|x|2020-03-01|1.3.20", "no|-||n/a|0000-00-00"),
+        ("Austritt", "|".join(f"{day}.01.2020" for day in range(1, 30)), "|31.12.2999"),
+        ("Status", "Deceased", "|".join(f"Grade {each}" for each in range(20))),
+        ("Active", "no", "yes|"),
+        ("Flat", "", "left|right"),
+        ("Newsletter", "", "cancelled|inactive|active"),
+        ("Spouse", "", "deceased|Jo"),
+        ("Last name", "Ash (deceased)|Oak †", "Left|Diederich|Estate of Elm (deceased)"),
+    ],
+)
+def test_only_those_who_have_plainly_left_are_proposed_to_be_left_out(title, gone, staying):
+    former = gone.split("|") if gone else []
+    cells = enumerate([*former, *staying.split("|")])
+    data = "\n".join([f"Name,{title}", *(f"Ann {at},{cell}" for at, cell in cells)]).encode()
+    filters = inspect_member_list(data, Path()).without_former()
+    found = read_member_list(data, Path(), ListOptions(filters=filters))
+    assert list(found.reasons.values()) == [(title, cell) for cell in former]
+    unfiltered = read_member_list(data, Path(), ListOptions())
+    assert not unfiltered.left_out
+    assert {it.line for it in unfiltered.findings if "--where" in it.text} >= found.reasons.keys()

@@ -49,7 +49,7 @@ async def letters(ctx: DeskContext) -> Response:
     fields = {
         "election": name,
         "only": ctx.query("only"),
-        "who": "everybody" if practice.is_practice(groups) else "not-mailed",
+        "who": "everybody" if practice.is_practice(groups) else ctx.query("who") or "not-mailed",
         "organisation": organisation.name,
         "contact": organisation.contact,
         "entrances": site_for(ctx.desk, organisation, groups),

@@ -79,7 +79,7 @@ async def roll(ctx: DeskContext) -> Response:
         return ctx.render_desk("members/list.html", freezes=[], frozen_until=None, **copied)
     found = await ctx.desk.members(read)
     if not (wanted or group) and found.counts.by_group.keys() <= {practice.GROUP}:
-        return ctx.render_desk("members/upload.html", is_first=True, samples=found.page.rows)
+        return ctx.render_desk("members/upload.html", samples=found.page.rows)
     return ctx.render_desk(
         "members/list.html",
         attempts=await count_attempts(ctx),

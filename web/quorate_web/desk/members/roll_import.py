@@ -1,4 +1,4 @@
-"""Desk views that import a member list: upload it, choose its columns, preview, and apply.
+"""Desk views that import a member list: upload it, choose unclear columns, preview, and apply.
 
 The desk keeps each officer's upload until it is imported, so they can go back and choose otherwise.
 """
@@ -6,7 +6,7 @@ The desk keeps each officer's upload until it is imported, so they can go back a
 import asyncio
 import re
 import secrets
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -26,7 +26,7 @@ from quorate_office.roll.csv_table import EncodingError
 from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import summarize
-from quorate_office.roll.import_settings import Remembered, recall
+from quorate_office.roll.import_settings import Remembered, is_familiar, recall
 from quorate_office.roll.inspection import (
     ListOverview,
     exceeds_hosted_limits,
@@ -35,6 +35,7 @@ from quorate_office.roll.inspection import (
 )
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_office.roll.shares.reading import UNCLEAR
+from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.mail.new_codes import problem_text
@@ -59,10 +60,11 @@ FIELDS = {
 """The form field that names the column of each field."""
 MAX_SHOWN = 200
 """The most lines of one kind that are listed. The rest are counted."""
-_CHOSEN = frozenset({"csv-unused-columns", "sheet-chosen", "filter-value-unknown", "group-default"})
+_CHOSEN = ("csv-unused-columns", "sheet-chosen", "filter-value-unknown", "group-default")
 """Notes that repeat what the officer has just chosen."""
-_ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "filter-leaves-out", "weights-summed"})
+_ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "weights-summed"})
 """Notes that need no checking."""
+_REMOVALS = {"remove": {"strike": ["yes"]}, "left-out": {"left-out": ["remove"]}}
 _ANSWER = re.compile("line-([0-9]{1,9})")
 _TOO_LARGE = lazy(
     "This list is too large for a desk on a server. Copy the rows and columns that you need to a "
@@ -74,6 +76,8 @@ _LOST = FieldError(
     lazy("This desk no longer has your list, and nothing was imported. Choose the file again."),
 )
 _MAX_FAILED = 20
+_CLUB_SIZE = 500
+"""The response waits for so many changes, which then need no progress bar."""
 _AGAIN = lazy(
     "Choose the same file again. The import continues where it stopped, with the same codes."
 )
@@ -99,6 +103,19 @@ class _Upload:
             )
             self._seen = overview, recall(desk.codes(), overview)
         return self._seen
+
+    def proposal(self, desk: DeskSite, groups: Sequence[str]) -> dict[str, list[str]]:
+        """Return its form as the desk fills it in: as last time, and without former members."""
+        overview, last = self.inspect(desk)
+        filled = {"group": [groups[0] if len(groups) == 1 else "" if groups else DEFAULT_GROUP]}
+        filled["column-group"] = [overview.column_with(groups)]
+        for key, titles in {**overview.fields, **last.columns(overview)}.items():
+            if name := FIELDS.get(key):
+                filled |= {name: list(titles[:1]), f"{name}-2": list(titles[1:2]) or [""]}
+        left_out = overview.left_out([*last.filters, *overview.without_former()])
+        keep = _values_except(overview, set(left_out.values()))
+        keep += (f"last.{at}" for at, each in enumerate(last.filters) if each not in left_out)
+        return filled | {"chosen": ["yes"], "keep": keep, "sheet": [overview.sheet]}
 
     def read(self, desk: DeskSite) -> importing.MemberList:
         """Return it with the options of its form. `keep` has "column.value" by position."""
@@ -131,6 +148,11 @@ class _Upload:
         return Path(Path(self.name).name or "list.csv")
 
 
+def _values_except(overview: ListOverview, unticked: Collection[tuple[int, int]]) -> list[str]:
+    places = ((at, n) for at, it in enumerate(overview.columns) for n in range(len(it.values)))
+    return [f"{at}.{n}" for at, n in places if (at, n) not in unticked]
+
+
 @dataclass(slots=True)
 class _Importing:
     """One officer's import. `previews` has at most one, by its form's key; `started` is a key."""
@@ -158,19 +180,30 @@ def _ask_for_file(ctx: DeskContext, *errors: FieldError) -> Response:
 
 @desk_page
 async def upload(ctx: DeskContext) -> Response:
-    """Keep a member list, and go on to its columns."""
+    """Keep a member list, and go on to what it would change."""
     sent = ctx.files.get("file")
     if sent is None or not sent.name:
         return _ask_for_file(ctx, _NO_FILE)
     if ctx.desk.hosted and await asyncio.to_thread(exceeds_hosted_limits, sent.content):
         return _ask_for_file(ctx, FieldError("file", _TOO_LARGE))
     ctx.own.of(_Importing).file = _Upload(sent.name, sent.content)
-    return redirect("/roll/columns", uploaded="yes")
+    return redirect("/roll/look", uploaded="yes")
+
+
+@desk_page
+async def first_look(ctx: DeskContext) -> Response:
+    """Show what the list would change, or first its columns if they need the officer's word."""
+    return await _open(ctx, may_skip=True)
 
 
 @desk_page
 async def columns(ctx: DeskContext) -> Response:
-    """Show the list's columns. The query can choose another sheet or encoding."""
+    """Show the list's columns."""
+    return await _open(ctx, may_skip=False)
+
+
+async def _open(ctx: DeskContext, *, may_skip: bool) -> Response:
+    """Go on with the uploaded list. The query can choose another sheet or encoding."""
     file = ctx.own.of(_Importing).file
     if file is None:
         return _ask_for_file(ctx, _LOST) if ctx.request.url.query else redirect("/roll/import")
@@ -178,10 +211,12 @@ async def columns(ctx: DeskContext) -> Response:
         if ctx.query(name) not in {"", form_value(file.filled, name)}:
             filled = {"encoding": file.filled.get("encoding", []), name: [ctx.query(name)]}
             file = ctx.own.of(_Importing).file = _Upload(file.name, file.content, filled)
-    return await _ask_for_columns(ctx, file)
+    return await _ask_for_columns(ctx, file, may_skip=may_skip)
 
 
-async def _ask_for_columns(ctx: DeskContext, file: _Upload, *errors: FieldError) -> Response:
+async def _ask_for_columns(
+    ctx: DeskContext, file: _Upload, *errors: FieldError, may_skip: bool = False
+) -> Response:
     try:
         overview, last = await asyncio.to_thread(file.inspect, ctx.desk)
     except EncodingError as error:
@@ -193,11 +228,14 @@ async def _ask_for_columns(ctx: DeskContext, file: _Upload, *errors: FieldError)
         return _ask_for_file(ctx, FieldError("file", describe_error(error)))
     counts = await ctx.desk.members(lambda members: members.counts())
     groups = [group for group in counts.by_group if group != practice.GROUP]
-    filled = {"group": [groups[0] if len(groups) == 1 else "" if groups else DEFAULT_GROUP]}
-    filled["column-group"] = [overview.column_with(groups)]
-    for key, titles in {**overview.fields, **last.columns(overview)}.items():
-        if name := FIELDS.get(key):
-            filled |= {name: list(titles[:1]), f"{name}-2": list(titles[1:2]) or [""]}
+    filled = file.proposal(ctx.desk, groups) | ({"keep": []} if "chosen" in file.filled else {})
+    filled |= {name: list(values) for name, values in file.filled.items() if values}
+    has_group = form_value(filled, "group") or form_value(filled, "column-group")
+    if may_skip and has_group and form_value(filled, "column-name") and not last.missing:
+        is_known = await asyncio.to_thread(lambda: is_familiar(ctx.desk.codes(), overview))
+        if overview.is_plain or (is_known and not overview.sheets[1:]):
+            file.filled = filled
+            return await _preview(ctx, file)
     left_out = overview.left_out(last.filters)
     return ctx.render_desk(
         "members/columns.html",
@@ -205,11 +243,11 @@ async def _ask_for_columns(ctx: DeskContext, file: _Upload, *errors: FieldError)
         conditions=[each for each in enumerate(last.filters) if each[1] not in left_out],
         errors=errors,
         file=file.name,
-        filled=filled | {name: values for name, values in file.filled.items() if values},
+        filled=filled,
         groups=groups,
+        has_unticked=not set(filled["keep"]).issuperset(_values_except(overview, ())),
         last=last,
         overview=overview,
-        unticked=set(left_out.values()),
     )
 
 
@@ -219,7 +257,7 @@ async def preview_import(ctx: DeskContext) -> Response:
 
     The form has the columns or answers to a question, or brings a file and typed headings.
     """
-    sent, desk, own = ctx.files.get("file"), ctx.desk, ctx.own.of(_Importing)
+    sent, own = ctx.files.get("file"), ctx.own.of(_Importing)
     if sent is not None and sent.content:
         own.file = _Upload(sent.name, sent.content)
     if (file := own.file) is None:
@@ -227,6 +265,14 @@ async def preview_import(ctx: DeskContext) -> Response:
     filled = file.filled = {**file.filled, **ctx.filled} if "answers" in ctx.filled else ctx.filled
     if "chosen" in filled and not form_value(filled, "column-name"):
         return await _ask_for_columns(ctx, file, _NO_NAMES)
+    if "everybody" in ctx.filled and "chosen" in filled:
+        overview, _ = await asyncio.to_thread(file.inspect, ctx.desk)
+        file.filled = {**filled, "keep": _values_except(overview, ())}
+    return await _preview(ctx, file)
+
+
+async def _compare(desk: DeskSite, file: _Upload) -> importing.Preview:
+    filled = file.filled
     choices = importing.ImportChoices(
         group=form_value(filled, "group").strip(),
         answers=_answers(filled),
@@ -235,31 +281,34 @@ async def preview_import(ctx: DeskContext) -> Response:
         allow_mass_removal=bool(form_value(filled, "most")),
         undo_corrections=bool(form_value(filled, "undo")),
     )
-    own.previews.clear()
     return_freed_memory()
+    return await desk.run(
+        lambda client: importing.preview_import(client, desk.codes(), file.read(desk), choices)
+    )
+
+
+async def _preview(ctx: DeskContext, file: _Upload) -> Response:
+    ctx.own.of(_Importing).previews.clear()
     try:
-        preview = await desk.run(
-            lambda client: importing.preview_import(client, desk.codes(), file.read(desk), choices)
-        )
+        preview = await _compare(ctx.desk, file)
     except LocalError as failure:
         return await _ask_for_columns(ctx, file, _field_error(failure))
     plan, doubtful = preview.plan, {each.entry.line for each in preview.plan.doubts}
     if doubtful and all(each.line in doubtful for each in plan.wrong):
-        is_conflict = not doubtful.isdisjoint(choices.answers)
+        is_conflict = not doubtful.isdisjoint(preview.choices.answers)
         doubts = plan.doubts[:MAX_SHOWN]
         return ctx.render_desk("members/doubts.html", doubts=doubts, is_conflict=is_conflict)
     if preview.refusal and not plan.wrong:
         return await _ask_for_columns(ctx, file, _field_error(preview.refusal))
-    if preview.left_on_roll and not plan.wrong and "left-out" not in filled:
-        return ctx.render_desk("members/left_out.html", most=MAX_SHOWN, voters=preview.left_on_roll)
     return await _show_plan(ctx, file, preview)
 
 
 async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview) -> Response:
-    plan, key = preview.plan, ""
-    if preview.has_work and not _running(ctx):
+    plan, key, frozen = preview.plan, "", await frozen_until(ctx)
+    asks_removal = plan.absent and not (preview.removed or preview.refusal or frozen)
+    if (preview.has_work or asks_removal) and not _running(ctx):
         ctx.own.of(_Importing).previews[key := secrets.token_hex(16)] = preview
-    hidden = _CHOSEN if "chosen" in file.filled else ()
+    hidden = ("filter-leaves-out", *(_CHOSEN if "chosen" in file.filled else ()))
     asked_later = {each.finding for each in plan.doubts}
     found = summarize(f for f in plan.findings if f not in asked_later and f.code not in hidden)
     codes = {each.code: each.text for each in reversed(found)}
@@ -274,7 +323,9 @@ async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview
         file=file.name,
         findings=[(each, error_text(each.text)) for each in found if each.code not in _ROUTINE],
         remarks=[error_text(each.text) for each in found if each.code in _ROUTINE],
-        frozen_until=await frozen_until(ctx),
+        asks_removal=asks_removal,
+        frozen_until=frozen,
+        is_chosen="chosen" in file.filled,
         key=key,
         most=MAX_SHOWN,
         preview=preview,
@@ -313,13 +364,18 @@ def _named(filled: FormFields) -> dict[str, str]:
 async def start_import(ctx: DeskContext) -> Response:
     """Start the import that was previewed. A second click finds it started."""
     own, key = ctx.own.of(_Importing), form_value(ctx.filled, "plan")
+    seen = own.previews.get(key)
+    if seen and seen.risks_second_ballot and not form_value(ctx.filled, "new-people"):
+        return ctx.show_message(
+            lazy("Somebody could get a second ballot"),
+            lazy("Nothing was done. Go back, and confirm that the new members are new people."),
+            status=422,
+        )
+    if (changed := await _add_removals(ctx, key)) is not None:
+        return changed
     if (preview := own.previews.get(key)) and not _running(ctx):
-        if preview.risks_second_ballot and not form_value(ctx.filled, "new-people"):
-            return ctx.show_message(
-                lazy("Somebody could get a second ballot"),
-                lazy("Nothing was done. Go back, and confirm that the new members are new people."),
-                status=422,
-            )
+        if not preview.has_work:
+            return redirect("/roll")
         own.file, own.started, own.job = None, key, _start(ctx.desk, preview, ctx.filled)
         for other in ctx.desk.state.officers.values():  # they no longer show the changes
             other.of(_Importing).previews.clear()
@@ -331,8 +387,22 @@ async def start_import(ctx: DeskContext) -> Response:
             lazy("Nothing was done. Choose your file once more."),
             status=409,
         )
-    await asyncio.to_thread(own.job.ended.wait, 1)  # a club's list needs no progress bar
+    await asyncio.to_thread(own.job.ended.wait, 10 if own.job.total <= _CLUB_SIZE else 1)
     return redirect("/roll/progress", plan=key)
+
+
+async def _add_removals(ctx: DeskContext, key: str) -> Response | None:
+    """Add the chosen removals to a preview. If anything else would differ, show the new one."""
+    own, answer = ctx.own.of(_Importing), _REMOVALS.get(form_value(ctx.filled, "absent"))
+    if not (answer and (seen := own.previews.get(key)) and (file := own.file)):
+        return None
+    file.filled = {**file.filled, **answer}
+    preview = await _compare(ctx.desk, file)
+    if key in own.previews:  # or an earlier click has started it meanwhile
+        if preview.refusal or not preview.only_adds_removals(seen):
+            return await _preview(ctx, file)
+        own.previews[key] = preview
+    return None
 
 
 def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> ImportJob:
@@ -372,14 +442,18 @@ async def progress(ctx: DeskContext) -> Response:
     messages = _messages(job) if job.ended.is_set() else ()
     late = job.outcome.latecomers if job.outcome else ()
     missed = {each.election.name for each in late if len(each.logins) == job.new}
-    elections = await current_elections(ctx) if messages and job.new else []
+    listed = await list_elections(ctx) if messages else []
+    earlier = [each for each in listed if not practice.is_practice(each.groups)]
+    elections = await current_elections(ctx) if messages else []
+    elections = [each for each in elections if not practice.is_practice(each.groups)]
+    drafts = [each async for each in ctx.client.list_drafts()] if messages else []
     return ctx.render_desk(
         "members/progress.html",
-        is_voting=any(
-            e.name not in missed and not practice.is_practice(e.groups) for e in elections
-        ),
+        drafts=drafts,
+        earlier=earlier,
+        is_under_way=bool(elections),
+        is_voting=job.new and any(each.name not in missed for each in elections),
         latecomers=late,
-        letters=ctx.desk.letters,
         messages=messages,
         most=MAX_SHOWN,
         renewed=job.outcome.renewed if job.outcome else (),

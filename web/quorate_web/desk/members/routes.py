@@ -10,6 +10,7 @@ ROUTES = [
     Route("/roll/import", roll_import.upload_form),
     Route("/roll/upload", roll_import.upload, methods=_POST),
     Route("/roll/columns", roll_import.columns),
+    Route("/roll/look", roll_import.first_look),
     Route("/roll/look", roll_import.preview_import, methods=_POST),
     Route("/roll/begin", roll_import.start_import, methods=_POST),
     Route("/roll/progress", roll_import.progress),
