@@ -117,7 +117,7 @@ def check_folder(
 def _replace_store(folder: Path) -> None:
     with sender_lock(folder / QUEUE_FOLDER) as is_free:  # a sender would repeat the lost mails
         if not is_free:
-            problem = "mail is being sent from this folder already; wait until that has ended"
+            problem = "other mail is being sent; try again when that has ended"
             raise local_error(problem, code="mail-busy")
         salvage.salvage(folder)
 
@@ -183,7 +183,7 @@ def _compare_list(found: Checkup, client: Client, letters: CodeList) -> dict[str
     has_copy = store.query("SELECT 1 FROM roll_heads WHERE list = ?", (name,))
     directory = Directory(client, letters)
     if _is_foreign(directory):
-        text = f"{path} has nobody who is on this roll, so it may belong to another cluster"
+        text = f"nobody in {path} is a member here; the file may belong to another organisation"
         found.notes.append(Message(text, code="check-other-list", file=path))
         return None
     if has_copy and _is_stale(directory):
@@ -196,8 +196,8 @@ def _compare_list(found: Checkup, client: Client, letters: CodeList) -> dict[str
         found.repairable.append(Message(text, code="check-unfinished", file=path, count=count))
     if count := intents.count_open(letters) - len(unfinished):
         text = (
-            f"changes of members that the cluster never confirmed: {count}; "
-            "they are dropped with the next change of the roll"
+            f"changes to members that the servers never confirmed: {count}; they are dropped with "
+            "the next change to the member list"
         )
         found.notes.append(Message(text, code="check-in-doubt", count=count))
     lacking = {each.login_id: each for each in directory.search(without_code=True).members}
@@ -212,7 +212,10 @@ def _check_electorates(found: Checkup, client: Client, letters: CodeList) -> Non
     for each in listed:
         if not each.name and stored.get(each.id):
             name = stored[each.id]
-            text = f"the announcement of {name} was interrupted, and has left a list of voters"
+            text = (
+                f"the announcement of {name} was interrupted, and has left a list of voters on "
+                "the servers"
+            )
             found.repairable.append(Message(text, code="check-unannounced", name=name))
         elif not each.name and each.id not in setups:
             text = (
@@ -231,7 +234,7 @@ def _check_electorates(found: Checkup, client: Client, letters: CodeList) -> Non
         message = Message(text, code="check-unfinished", file=letters.path, count=count)
         found.repairable.append(message)
     if stored and stored.keys() & spent_electorates(client):
-        text = "this folder still has the codes of elections whose ballots are deleted"
+        text = "this desk still has the codes of elections whose ballots are deleted"
         found.repairable.append(Message(text, code="check-spent-codes"))
 
 
@@ -268,8 +271,8 @@ def _losses(folder: Path) -> Iterator[str]:
             _describe(each) for each in lost if has_earlier or each.subject != "losses"
         )
         text = (
-            f"{kept} is the damaged store; mail that was being sent is paused; the file has codes "
-            "and names, so delete it once you have dealt with any losses"
+            f"the damaged file is kept as {kept}; any sending of e-mails is paused; the file has "
+            "codes and names, so delete it once you have dealt with any losses"
         )
         yield Message(text, code="check-kept", file=kept)
 
@@ -281,7 +284,7 @@ def _describe(loss: salvage.Loss) -> str:
             f"{loss.mails}; sending again repeats them"
         )
         return Message(text, code="lost-mails", name=loss.election, count=loss.mails)
-    text = f"some or all of the store's {loss.subject!r} could not be read"
+    text = f"some or all of the saved data {loss.subject!r} could not be read"
     return _LOST.get(loss.subject) or Message(text, code="lost-other", name=loss.subject)
 
 
@@ -325,7 +328,7 @@ _LOST = {
     ),
     "electorates": Message(
         "the codes of some elections or meetings could not be read; those that members have still "
-        "work, but sending or replacing one needs a backup of this folder",
+        "work; to send or replace one, restore a backup",
         code="lost-electorates",
     ),
     "mail_password": Message(
@@ -334,7 +337,8 @@ _LOST = {
         code="lost-password",
     ),
     "accounts": Message(
-        "a hosted desk's accounts could not be read; restart it, and invite its officers again",
+        "the officers' accounts could not be read; if this desk runs on a server, it must be "
+        "restarted, and its officers must be invited again",
         code="lost-accounts",
     ),
     "attachments": Message(

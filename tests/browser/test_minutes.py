@@ -344,4 +344,4 @@ def test_erasure_leaves_a_number_and_deletion_leaves_no_note(owners):
     assert "The names were deleted with the ballots." in minutes
     assert "Mr Dunn" not in minutes
     assert not Store(owners.folder).query("SELECT * FROM meeting_notes")
-    assert "keeps no notes" in owners.run("meeting minutes agm --chair Ada", 6)
+    assert "notes were deleted" in owners.run("meeting minutes agm --chair Ada", 6)

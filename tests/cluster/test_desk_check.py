@@ -34,7 +34,7 @@ def test_the_desk_repairs_an_empty_store_and_makes_missing_codes(tmp_path):
                 assert page.url.path == "/settings/check"
                 assert "is damaged" in page.text
                 repaired = desk.post("/settings/check").text
-                assert "members may get it twice" in repaired
+                assert "may reach members twice" in repaired
                 assert "no valid code for 1 member" in repaired
                 form = {"members": re.findall(r'name="members" value="(\w+)"', repaired)[0]}
                 assert "no valid code" in desk.post("/settings/check", data=form).text

@@ -273,7 +273,7 @@ def test_no_mail_is_written_while_a_misdirected_code_works(client, letters, monk
     invitation, name = LetterElection.of_meeting("astray", terms), "John Doe"
     [old] = address_book(client, letters, invitation).letters([name])
     letters.store.query(NOTE_MISDIRECTED, (terms.meeting_id, name, 1))  # as a killed correction
-    with lock_code_list(letters.path), pytest.raises(LocalError, match="another command"):
+    with lock_code_list(letters.path), pytest.raises(LocalError, match="somebody else"):
         address_book(client, letters, invitation)
     assert address_book(client, letters, invitation).letters([name])[0].code != old.code
 

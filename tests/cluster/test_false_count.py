@@ -80,9 +80,11 @@ def test_the_officer_does_not_publish_a_false_count(client, capsys):
     officer.type("election", "announce", "chair.toml", "--yes")
     vote_and_close(client, "chair", members(client))
     for _ in range(2):  # the second attempt finds the ballots open and counted
-        assert "count differs" in officer.type("election", "open", "chair", "--yes", exit_code=6)
+        assert "count differently" in officer.type(
+            "election", "open", "chair", "--yes", exit_code=6
+        )
         assert client.get_sealed_election("chair").stage == SealedStage.COUNTED
-    assert "count differs" in officer.type("election", "publish", "chair", exit_code=6)
+    assert "count differently" in officer.type("election", "publish", "chair", exit_code=6)
     assert client.get_sealed_election("chair").stage == SealedStage.COUNTED
 
 
@@ -94,9 +96,9 @@ def test_a_meetings_chair_does_not_publish_a_false_count(client, tmp_path):
     vote = hall.prepare(votes.motion("Buy the boat?"))
     hall.open(vote)
     vote_and_close(client, vote, members(client))
-    with pytest.raises(LocalError, match="count differs"):
+    with pytest.raises(LocalError, match="count differently"):
         hall.advance(vote)
-    with pytest.raises(LocalError, match="count differs"):
+    with pytest.raises(LocalError, match="count differently"):
         manage.publish(client, vote)
     assert client.get_sealed_election(vote).stage == SealedStage.COUNTED
 

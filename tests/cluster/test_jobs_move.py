@@ -226,7 +226,7 @@ def test_sending_waits_for_a_majority_and_keeps_other_desks_out(cluster, client,
     seen = []
 
     def lose_majority():
-        with pytest.raises(LocalError, match="another desk is sending"):
+        with pytest.raises(LocalError, match="other mail is being sent"):
             Mailer(second).send(client, Request(election))
         for name in followers:
             cluster.kill(name)

@@ -208,7 +208,7 @@ def test_a_key_opens_only_the_recorded_ballots(client, desks, swept, monkeypatch
             opens(b, never_opened=False)
         right = replace_hash(bytes(32))
         for folder in desks:
-            with pytest.raises(LocalError, match="begun to open other ballots"):
+            with pytest.raises(LocalError, match="begun to count other ballots"):
                 opens(folder)
         replace_hash(right)
         patch.setattr(Connection, "call", Mock(side_effect=unavailable("no leader")))

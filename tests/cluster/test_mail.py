@@ -288,7 +288,7 @@ def test_a_run_can_be_stopped_and_excludes_a_second_one(officer, server, client,
 
     def interfere(progress):
         if progress.sent == 1:
-            with pytest.raises(LocalError, match="being sent from this folder already"):
+            with pytest.raises(LocalError, match="other mail is being sent"):
                 Mailer(Path()).send(client, request)
             stop.set()
 
@@ -358,11 +358,11 @@ def test_a_notice_a_test_and_the_result_have_no_real_code(officer, server, clien
     Path("words.txt").write_text("Our own words.")
     officer.type("mail", "test", "chair", "--text-from", "words.txt")
     assert "Our own words." in officer.type("mail", "invite", "chair", "--dry-run")
-    assert "no result" in officer.type("mail", "results", "chair", "--yes", exit_code=6)
+    assert "not published" in officer.type("mail", "results", "chair", "--yes", exit_code=6)
     vote(client, "chair", "Ada")
     client.close_election("chair")
     client.wait_results("chair")
-    assert "voting is over" in officer.type("mail", "invite", "chair", "--yes", exit_code=6)
+    assert "chair is over" in officer.type("mail", "invite", "chair", "--yes", exit_code=6)
     officer.type("mail", "results", "chair", "--yes")
 
     notice, result = server.to(ADA)

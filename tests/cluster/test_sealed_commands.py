@@ -229,5 +229,5 @@ def end(desk: Desk, club: Club) -> None:
     assert "Ann Archer is elected" in told
     assert "it is final" in told
     refused = club.officer("annul", "board", "--reason", "late", "--yes", exit_code=3)
-    assert "its outcome was confirmed" in refused
+    assert "the result is confirmed" in refused
     assert "declared the key of trustee 2 of board lost" in desk.type("log")

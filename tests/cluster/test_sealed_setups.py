@@ -156,9 +156,9 @@ def test_every_step_waits_for_the_setups_lock(client, tmp_path, monkeypatch):
     relay = invite(client, setup := write(tmp_path, TRUSTEES))
     with setup.locked():
         for step in (setups.draft, setups.thaw, announcing.freeze, announcing.announce):
-            with pytest.raises(LocalError, match="is busy with it"):
+            with pytest.raises(LocalError, match="is working on this draft"):
                 step(client, setup)
-        with pytest.raises(LocalError, match="is busy with it"):
+        with pytest.raises(LocalError, match="is working on this draft"):
             relay.advance(client)
 
 
@@ -187,7 +187,7 @@ def test_a_thaw_before_the_freeze_is_refused_and_keeps_the_trustees_links(client
 
 def test_only_the_reviewed_file_is_announced_and_only_with_a_saved_key(client, tmp_path):
     seen = announcing.review(client, setup := write(tmp_path)).seen
-    with pytest.raises(LocalError, match="first make its key"):
+    with pytest.raises(LocalError, match="save the backup first"):
         announcing.announce(client, setup, WORDS, seen=seen)
     setup.file.write_text(setup.file.read_text().replace("Ben", "Bea"))
     act = announcing.announce(client, setup, WORDS, seen=seen, makes_key=True).act

@@ -24,7 +24,7 @@ from lifecycle.world import World
 pytestmark = pytest.mark.long
 
 REASONS = {
-    "exists": ("on the roll already; another", "already a member. Another"),
+    "exists": ("already a member; another", "already a member. Another"),
     "namesake": ("may be the same person", "Is this really another person"),
     "no address": ("is not an e-mail address",) * 2,
     "code exposed": ("former address of .* still work", "old address still works"),
@@ -50,7 +50,7 @@ REASONS = {
     "few online": ("[Oo]nly 1 voted online",) * 2,
     "too many papers": ("makes 2 papers of 1 for 1 marks", "make 2 papers of 1 for 1 marks"),
     "paper missing": ("arks without a paper: 1",) * 2,
-    "paper is over": ("takes no more paper ballots", "The paper ballots are finished"),
+    "paper is over": ("no more paper ballots are taken", "The paper ballots are finished"),
     "awaits paper": ("waits for (its )?paper ballots",) * 2,
     "too many hands": ("adds up to 18, and those entitled had only 17",) * 2,
     "no hands": ("[Aa]ll totals are 0",) * 2,

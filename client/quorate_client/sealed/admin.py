@@ -148,7 +148,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         self._check_open()
         if charter.ca not in map(ca_fingerprint, load_authorities(self._profile.ca)):
             raise local_error(
-                "the cluster was restored or has a new CA since this meeting's secret votes were "
+                "the servers were restored or have new certificates since the secret votes were "
                 "set up; vote openly, or create a new meeting for the remaining secret votes",
                 code="meeting-ca-changed",
             )
@@ -380,10 +380,8 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         for authority in load_authorities(self._profile.ca):
             if has_issued(authority, own):
                 return authority
-        raise local_error(
-            "your certificate was not issued by the CA in the cluster's folder",
-            code="certificate-foreign",
-        )
+        text = "your certificate does not belong to the servers that this folder is for"
+        raise local_error(text, code="certificate-foreign")
 
     async def put_opening(self, e: bytes, files: Mapping[str, bytes]) -> bytes:
         """Upload one trustee's opening: a layer's lists and accounts, by their record names.

@@ -241,11 +241,8 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
         weight_unit=asked.weight_unit,
     )
     if len(definition.written) > MAX_VOTE_BYTES:
-        raise local_error(
-            "a secret vote holds about 10,000 members, and fewer with proxies or long texts; "
-            "hold it as a sealed election of its own",
-            code="secret-vote-too-large",
-        )
+        text = "a secret vote in a meeting holds about 10,000 members; hold this one as an election"
+        raise local_error(text, code="secret-vote-too-large")
     return definition
 
 
@@ -365,13 +362,11 @@ def _check_weights(
 
 def _check_class_count(count: int) -> None:
     if count > MAX_CLASSES:
-        raise local_error(
-            f"the roll has {count} different weights, and at most {MAX_CLASSES} "
-            "are allowed; group voters into bands of equal weight",
-            code="too-many-weights",
-            count=count,
-            most=MAX_CLASSES,
+        text = (
+            f"the members have {count} different weights, and at most {MAX_CLASSES} are allowed; "
+            "group voters into bands of equal weight"
         )
+        raise local_error(text, code="too-many-weights", count=count, most=MAX_CLASSES)
 
 
 def _padded_length(questions: Sequence[Question]) -> int:

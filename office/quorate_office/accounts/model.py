@@ -329,11 +329,8 @@ class Accounts:
         self._check_unknown(passkey)
         usable = officer.passkeys_at(passkey.host)
         if len(usable) >= MAX_PASSKEYS:
-            raise local_error(
-                f"an officer has at most {MAX_PASSKEYS} passkeys; remove one first",
-                code="passkeys-full",
-                most=MAX_PASSKEYS,
-            )
+            text = f"you can have at most {MAX_PASSKEYS} passkeys; remove one first"
+            raise local_error(text, code="passkeys-full", most=MAX_PASSKEYS)
         officer.passkeys = [*usable, passkey]
         self._record(EventKind.PASSKEY_ADDED, officer, officer.name)
 

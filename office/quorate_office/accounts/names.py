@@ -41,18 +41,14 @@ def parse_name(typed: str, taken: Iterable[str]) -> str:
     """Return a new officer's name, tidied. Raises LocalError."""
     name = tidy(typed)
     if not _is_well_formed(name):
-        raise local_error(
-            f"a name has 1 to {MAX_NAME_CHARS} characters: letters of one alphabet, digits,"
-            " spaces and . , - '",
-            code="officer-name-invalid",
-            most=MAX_NAME_CHARS,
+        text = (
+            f"enter a name of up to {MAX_NAME_CHARS} characters; use letters of one alphabet, "
+            "digits, spaces, full stops, commas, hyphens and apostrophes"
         )
+        raise local_error(text, code="officer-name-invalid", most=MAX_NAME_CHARS)
     if any(_looks_like(name, role) for role in RESERVED):
-        raise local_error(
-            f"{name!r} is reserved; give the person's own name",
-            code="officer-name-reserved",
-            name=name,
-        )
+        text = f"{name!r} is reserved; enter the person's own name"
+        raise local_error(text, code="officer-name-reserved", name=name)
     for other in taken:
         if _looks_like(name, other):
             raise local_error(

@@ -238,8 +238,6 @@ def _seconds(table: Mapping[str, object], key: str, default: int) -> int:
             Message('must be a duration such as "1d" or "12h", or 0', code="duration-invalid"),
         ) from None
     if seconds > MAX_DAYS * DAY_S:
-        raise ElectionFileError(
-            (key,),
-            Message(f"must be at most {MAX_DAYS} days", code="duration-too-long", most=MAX_DAYS),
-        )
+        text = f"that is too long: at most {MAX_DAYS} days are allowed"
+        raise ElectionFileError((key,), Message(text, code="duration-too-long", most=MAX_DAYS))
     return seconds

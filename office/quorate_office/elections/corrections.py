@@ -79,7 +79,8 @@ def require_electorate(client: Client, codes: CodeList, name: str) -> Electorate
         return electorate
     is_meeting = any(each.name == name for each in unended_meetings(client))
     if not is_meeting and client.get_election(name).HasField("delete_time"):
-        raise local_error(f"{name}: its ballots are deleted", code="electorate-deleted")
+        text = f"{name}: the ballots and the list of voters of this election are deleted"
+        raise local_error(text, code="electorate-deleted")
     raise local_error(
         f'{name} has no list of voters of its own (codes = "election"), so the member list says '
         "who may vote; change that instead",

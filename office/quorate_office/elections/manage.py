@@ -108,7 +108,7 @@ def annul(
             delete_secrets(codes_in(folder), [before.electorate])
         return Ended(act)
     if sealed.stage == SealedStage.FINAL:
-        problem = "its outcome was confirmed, which cannot be undone"
+        problem = "the result is confirmed, so it cannot be annulled any more"
         raise Refused("ACT_REFUSED", Message(problem, code="already-confirmed"))
     act = client.submit_action_once(*actions.annulment(sealed.definition.e, reason))
     if act.outcome == ActionOutcome.DONE:

@@ -238,10 +238,8 @@ def _definition(client: Client, gettext: Callable[[str], str]) -> Definition:
 
 def _check_roll(result: RollChanged) -> None:
     if result.outcome == PutRollBatchOutcome.ROLL_FROZEN:
-        raise local_error(
-            "the roll is frozen for a sealed election; try again when that election has ended",
-            code="practice-roll-frozen",
-        )
+        text = "the members cannot change during a secret ballot; try again when it has ended"
+        raise local_error(text, code="practice-roll-frozen")
     if result.outcome != PutRollBatchOutcome.DONE:
         raise _refused(result.outcome.name)
 
@@ -252,8 +250,5 @@ def _check_action(outcome: ActionOutcome) -> None:
 
 
 def _refused(outcome: str) -> Exception:
-    return local_error(
-        f"the cluster refused a step of the practice ({outcome}); try again",
-        code="practice-refused",
-        outcome=outcome,
-    )
+    text = f"a step of the practice failed ({outcome}); try again"
+    return local_error(text, code="practice-refused", outcome=outcome)

@@ -87,7 +87,7 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     require_restored(first)
     sealed = client.get_sealed_election(name, e=first.sealed) if first.sealed else None
     if first.meeting or (first.state in RUNNING and not is_stranded(sealed)):
-        problem = f"{name}: it is still open, or is a meeting's vote, so it is not held again"
+        problem = f"{name} is still open, or is a meeting's vote; it cannot be held again here"
         raise local_error(problem, code="repeat-not-due", name=name)
     if is_stranded(sealed):
         manage.annul(client, folder, name, REASON)
@@ -160,5 +160,5 @@ def _save(client: Client, folder: Path, written: WrittenElection) -> None:
         return
     outcome = drafting.save_draft(client, folder, written, replaces=b"").act.outcome
     if outcome not in {ActionOutcome.DONE, ActionOutcome.DRAFT_CHANGED}:  # another officer's stays
-        problem = f"{name}: the cluster has refused the draft: {outcome.name}"
+        problem = f"{name}: the servers have refused the draft: {outcome.name}"
         raise local_error(problem, code="repeat-refused", reason=outcome.name)

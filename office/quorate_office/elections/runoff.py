@@ -28,11 +28,8 @@ def needs_runoff(publication: Publication) -> bool:
 def require_runoff(publication: Publication) -> None:
     """Raise LocalError unless a question has gone to a run-off."""
     if not needs_runoff(publication):
-        raise local_error(
-            f"{publication.name}: no question needs a run-off",
-            code="no-runoff",
-            name=publication.name,
-        )
+        text = f"no question of {publication.name} needs a run-off"
+        raise local_error(text, code="no-runoff", name=publication.name)
 
 
 def default_name(election: str) -> str:

@@ -295,7 +295,10 @@ class BackgroundSender:
         if not sharing.is_shared(self._folder) or not mailer.lacks_login(groups):
             return ""
         user = mailer.organisation.mail.user
-        problem = f"the mail waits for a desk that has the password or the token command of {user}"
+        problem = (
+            f"this e-mail waits for a desk that can sign in as {user}; enter the password in the "
+            "mail settings, or ask your operator to set the token command at every desk"
+        )
         return Message(problem, code="mail-waits-for-login", user=user)
 
     def _close_note(self, run: Run, after: _After, stop: Event) -> None:

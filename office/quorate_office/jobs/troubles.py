@@ -332,6 +332,6 @@ def _login_problem(mailer: Mailer) -> str:
         return message_of(error)
     except OSError as error:
         server, reason = mailer.organisation.mail.server, error.strerror or str(error)
-        problem = f"cannot connect to {server}: {reason}"
+        problem = f"{server} cannot be reached ({reason}); check its address and port"
         return Message(problem, code="mail-unreachable", server=server, reason=reason)
     return ""

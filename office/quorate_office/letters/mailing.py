@@ -237,12 +237,11 @@ def parse_root_url(typed: str, *, allow_lan: bool = False) -> str:
     """Like `parse_site_url`, but refuse a path: `quorate-web` serves only at a host's root."""
     address = parse_site_url(typed, allow_lan=allow_lan)
     if urlsplit(address).path != "/":
-        raise local_error(
-            f"{typed}: the voting site cannot be below a path; give it a host name of its own, "
-            "such as https://vote.example.org",
-            code="address-has-path",
-            address=typed,
+        text = (
+            f"{typed} has a path; give the voting site a host name of its own, such as "
+            "https://vote.example.org"
         )
+        raise local_error(text, code="address-has-path", address=typed)
     return address
 
 
@@ -263,16 +262,13 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
     except NotFound as error:
         meeting = _meeting_instead(client, name, error)
         if meeting.state == MeetingState.ENDED:
-            problem = f"{name}: the meeting has ended, so nobody is invited"
+            problem = f"{name} has ended, so nobody is invited"
             raise local_error(problem, code="meeting-over", name=name) from None
         found = LetterElection.of_meeting(name, meeting.terms).with_read_token(client)
         return replace(found, agenda=read_agenda(client, meeting)), True
     if now.election.state in _OVER:
-        raise local_error(
-            f"{name}: the election is over, so no letters are needed",
-            code="election-over",
-            name=name,
-        )
+        text = f"{name} is over, so no letters are needed"
+        raise local_error(text, code="election-over", name=name)
     if now.election.sealed:
         sealed = client.get_sealed_election(name)
         sealed.check()

@@ -21,7 +21,8 @@ from quorate_office.organisation.mail_account import (
 from quorate_office.organisation.settings import Organisation, change_settings, load_password
 
 OPERATORS_ACCOUNT = Message(
-    "only the operator can change this account's servers", code="mail-operator-account"
+    "your operator has set up this account; ask them to change its servers",
+    code="mail-operator-account",
 )
 
 

@@ -131,17 +131,17 @@ def _check_meeting(subject: Election, kind: Kind) -> None:
 def _check_open(election: Election, kind: Kind) -> None:
     name = election.name
     if election.state == ElectionState.ANNOUNCED and kind == Kind.REMINDER:
-        problem = f"{name}: voting has not begun, so there is nobody to remind"
+        problem = f"voting in {name} has not begun, so there is nobody to remind"
         raise local_error(problem, code="mail-not-open", name=name)
     if election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
-        problem = f"{name}: voting is over, so nobody is invited or reminded"
+        problem = f"voting in {name} is over, so nobody is invited or reminded"
         raise local_error(problem, code="mail-over", name=name)
 
 
 def require_restored(election: Election) -> None:
     """Raise LocalError unless a restore may have lost some of an election's ballots."""
     if not election.HasField("restore"):
-        problem = f"{election.name}: no restore has lost any of its ballots"
+        problem = f"no restore has lost any ballots of {election.name}"
         raise local_error(problem, code="not-restored", name=election.name)
 
 
@@ -180,6 +180,6 @@ def _publication(client: Client, name: str, language: str) -> Publication:
     results = client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         require_no_paper_awaited(client, name)
-        problem = f"{name}: no result is published; see `quorate election result`"
+        problem = f"the result of {name} is not published; see `quorate election result`"
         raise local_error(problem, code="mail-no-result", name=name)
     return fetch_publication(client, name, results, language=language)

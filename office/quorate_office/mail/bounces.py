@@ -195,9 +195,5 @@ def _quoted(text: str) -> str:
 
 def unreadable(name: str, reason: str) -> LocalError:
     """Return the error for a mailbox."""
-    return local_error(
-        f"{name}: cannot read bounces: {reason}",
-        code="mail-bounces-unreadable",
-        mailbox=name,
-        reason=reason,
-    )
+    text = f"returned mail cannot be read from {name}: {reason}"
+    return local_error(text, code="mail-bounces-unreadable", mailbox=name, reason=reason)

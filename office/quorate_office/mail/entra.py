@@ -37,35 +37,40 @@ _NATIONAL_RESOURCES = {
 _PENDING = {"authorization_pending", "slow_down"}
 _REFUSALS = {
     Message(
-        "Microsoft does not know this tenant; copy the directory (tenant) ID again",
+        "Microsoft does not know this tenant; copy the “Directory (tenant) ID” again",
         code="microsoft-no-tenant",
     ): "90002 900023 50059 invalid_tenant",
     Message(
-        "the application allows no public client flows; turn them on under Authentication",
+        "the application may not sign in with a code yet; under its “Authentication”, turn on "
+        "“Allow public client flows”",
         code="microsoft-not-public",
     ): "7000218 70002 invalid_client",
     Message(
-        "this tenant has no such application, or it is disabled; copy both IDs again",
+        "Microsoft finds no active application with this ID in this tenant; copy both IDs again "
+        "from the application's overview",
         code="microsoft-no-application",
     ): "700016 700038 7000112 unauthorized_client",
     Message(
-        "the application may not use the mailbox; an administrator must grant consent",
+        "the application may not use the mailbox yet; under its “API permissions”, your "
+        "administrator must add those of step 3, and choose “Grant admin consent”",
         code="microsoft-no-consent",
     ): "65001 650057 90008 90094 90095 consent_required invalid_scope",
     Message(
-        "the organisation's security settings forbid signing in with a code; ask its administrator",
+        "your organisation's security settings forbid this sign-in; ask your administrator to "
+        "allow “device code flow” for this account, or use another provider",
         code="microsoft-blocked",
     ): "53000 53001 53003 530032 530035 530036",
     Message(
-        "this account may not use the application; sign in with one of the organisation",
+        "this account may not use the application; sign in with an account of your organisation, "
+        "or ask your administrator to assign it to the application",
         code="microsoft-wrong-user",
     ): "50020 50105 90072",
     Message(
-        "the sign-in was declined; start again, and accept what Microsoft asks",
+        "the sign-in was declined at Microsoft; get a new code, and accept what Microsoft asks",
         code="microsoft-declined",
     ): "65004 authorization_declined access_denied",
     Message(
-        "the code has expired; start again for a new one", code="microsoft-code-expired"
+        "the code has expired; get a new one, and enter it at once", code="microsoft-code-expired"
     ): "70019 70020 expired_token code_expired bad_verification_code",
 }
 """With the AADSTS numbers and the OAuth errors that mean each. A number is more precise."""
@@ -82,7 +87,10 @@ class RefusedError(LocalError):
         word = found[0] if (found := re.fullmatch(r"[a-z_]{1,40}", answer["error"])) else "?"
         self.error = f"AADSTS{number}" if number else word
         known = (it for key in (number, word) for it in _REFUSALS if key in _REFUSALS[it].split())
-        problem = f"Microsoft has refused the sign-in ({self.error}); ask your administrator"
+        problem = (
+            "Microsoft has refused the sign-in; try again, or give your administrator this error "
+            f"code: {self.error}"
+        )
         super().__init__(next(known, Message(problem, code="microsoft-refused", error=self.error)))
 
 
@@ -155,7 +163,10 @@ def unreachable(host: str, cause: str | OSError) -> TokenUnavailableError:
     """Return the error for one of Microsoft's servers that gives no usable answer."""
     said = getattr(cause, "verify_message", "") or getattr(cause, "strerror", "") or str(cause)
     reason = clean_reply(said)
-    problem = f"cannot reach Microsoft at {host}: {reason}; check the connection, and try again"
+    problem = (
+        f"Microsoft cannot be reached at {host} ({reason}); check the internet connection, and "
+        "try again"
+    )
     return TokenUnavailableError(
         Message(problem, code="microsoft-unreachable", host=host, reason=reason)
     )

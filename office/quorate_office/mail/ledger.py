@@ -56,11 +56,11 @@ def only_sender(folder: Path, *, is_leased: bool = False) -> Generator[None]:
     """
     with sender_lock(folder / QUEUE_FOLDER) as is_free:
         if not is_free:
-            problem = "mail is being sent from this folder already; wait until that has ended"
+            problem = "other mail is being sent; try again when that has ended"
             raise BusyError(Message(problem, code="mail-busy"))
         with nullcontext(sharing.Lease()) if is_leased else sharing.lease(folder, LEASE) as lease:
             if lease is None:
-                problem = "another desk is sending mail; wait until that has ended"
+                problem = "other mail is being sent; try again when that has ended"
                 raise BusyError(Message(problem, code="mail-busy"))
             yield
 

@@ -151,11 +151,9 @@ def _chosen(
     addresses = {letter.name: letter.email for letter in audience.letters}
     for voter in request.resend:
         if is_checked and not addresses.get(voter):
-            raise local_error(
-                f"{voter} has no e-mail address or no valid code on the list, or may not vote in "
-                "this election",
-                code="mail-not-a-recipient",
-                name=voter,
+            text = (
+                f"{voter} has no e-mail address or no valid code, or may not vote in this election"
             )
+            raise local_error(text, code="mail-not-a-recipient", name=voter)
     unfinished = (each.voter for each in known if each.state in FAILED | PENDING)
     return {*request.resend, *(unfinished if request.resend_failed else ())}

@@ -94,14 +94,15 @@ def exchange_problem(reply: str, sender: str) -> Message | None:
     """Return the cure, if a reply is one with which Microsoft Exchange refuses the account."""
     if _SMTP_AUTH_OFF.search(reply):
         problem = (
-            "Microsoft 365 lets no program send from this mailbox; its administrator must turn on "
-            f"Authenticated SMTP for it: {reply}"
+            "Microsoft 365 lets no program send from this mailbox yet; in the Microsoft 365 admin "
+            "center, your administrator opens the user, “Mail”, “Manage email apps”, and ticks "
+            f"“Authenticated SMTP”; Microsoft's reply: {reply}"
         )
         return Message(problem, code="microsoft-smtp-off", reply=reply)
     if _SEND_AS_DENIED.search(_ADDRESS.sub("", reply)):
         problem = (
-            f"the account may not send as {sender}; use its own address, or have its administrator "
-            f"grant Send As: {reply}"
+            f"your account may not send as {sender}; enter its own address in the mail settings, "
+            f"or ask your administrator for the permission “Send as”; Microsoft's reply: {reply}"
         )
         return Message(problem, code="microsoft-send-as", sender=sender, reply=reply)
     return None

@@ -205,8 +205,8 @@ class SmtpTransport:
         if not is_retry:
             return False
         problem = (
-            "the mail server refused the login's token; the user needs a mailbox, and the right to "
-            f"send by SMTP: {text}"
+            "the mail server refused the sign-in; ask your administrator whether the account has "
+            f"a mailbox, and may send by SMTP: {text}"
         )
         raise LocalError(Message(problem, code="mail-token-refused", reply=text))
 
@@ -241,7 +241,7 @@ class SmtpTransport:
         has_hung_up = isinstance(error, smtplib.SMTPServerDisconnected | ConnectionResetError)
         if self._was_reached or (has_hung_up and not isinstance(error.__context__, TimeoutError)):
             return Attempt(Outcome.UNAVAILABLE, reason)
-        problem = f"cannot connect to {server}: {reason}; check its address and port"
+        problem = f"{server} cannot be reached ({reason}); check its address and port"
         message = Message(problem, code="mail-unreachable", server=server, reason=reason)
         return Attempt(Outcome.BLOCKED, message)
 

@@ -57,7 +57,11 @@ def check_in_scanned(directory: Directory, meeting: str, text: str) -> Movement:
     found = directory.client.get_meeting(meeting)
     follow_members(directory.client, directory.letters, found)
     if (member := MeetingMembers(directory, found.terms, guests=True).scanned(text)) is None:
-        raise local_error("this code belongs to no member of the meeting", code="scan-unknown")
+        raise local_error(
+            "this code belongs to no member of the meeting, or is from another invitation; search "
+            "by name",
+            code="scan-unknown",
+        )
     return set_attendance(directory, meeting, member.number, present=True)
 
 

@@ -313,7 +313,8 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
     if problem := hands.why_unfit(plan.definition):
         raise local_error(f"the totals do not fit: {problem}", code="hands-unfit")
     if not any(map(any, hands)):
-        raise local_error("all totals are 0; nobody would have voted", code="hands-none")
+        text = "all totals are 0; enter how many voted for each choice"
+        raise local_error(text, code="hands-none")
     if plan.has_changed and (
         sum(hands.heads) > voting.voters or sum(hands.weights) > voting.weight
     ):

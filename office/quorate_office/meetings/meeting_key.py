@@ -54,9 +54,8 @@ class Teller(NamedTuple):
 def charter_of(terms: MeetingTerms) -> Charter:
     """Return a meeting's charter. Raises LocalError if it has none."""
     if not terms.charter:
-        raise local_error(
-            "the meeting is not set up for secret votes; do that first", code="meeting-no-charter"
-        )
+        text = "this meeting is not set up for secret votes; do that first"
+        raise local_error(text, code="meeting-no-charter")
     try:
         return Charter.read(terms.charter)
     except ValueError as error:
@@ -194,10 +193,8 @@ def invite_tellers(  # noqa: PLR0913 - the tellers, and where their links lead
 
 def _new_contacts(terms: MeetingTerms, names: Sequence[str], site: str) -> Contacts:
     if terms.charter:
-        raise local_error(
-            "the meeting's trustees are fixed, since members' links depend on them",
-            code="tellers-fixed",
-        )
+        text = "the tellers cannot change any more, because members' links name them"
+        raise local_error(text, code="tellers-fixed")
     is_usable = all(0 < len(name.encode()) <= MAX_NAME_BYTES for name in names)
     if len(names) > MAX_TELLERS or len(set(names)) < len(names) or not is_usable:
         raise local_error(

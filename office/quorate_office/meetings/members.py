@@ -10,7 +10,6 @@ from urllib.parse import parse_qs
 from quorate_client import Unauthenticated
 from quorate_client.errors import local_error
 from quorate_counting.definition import ELECTION_CODES
-from quorate_counting.display import quoted
 from quorate_office.roll.csv_import import NUMBER_SEPARATOR
 from quorate_office.roll.directory import Directory, Found, Member, split_words
 from quorate_office.roll.electorates.announced import guests_of
@@ -111,13 +110,12 @@ class MeetingMembers:
         """
         found = self._matching(text.strip()) if name_key(text).strip() else []
         if not found:
-            problem = f"no member of the meeting matches {quoted(text)}"
+            problem = f"no member of the meeting matches {text!r}"
             raise local_error(problem, code="member-unknown", text=text)
         if len(found) > 1:
             listed = ", ".join(self._names(found[:MAX_NAMED_MATCHES]).values())
             raise local_error(
-                f"{quoted(text)} matches several members, such as {listed}; write one of them in "
-                "full",
+                f"{text!r} matches several members, such as {listed}; write one of them in full",
                 code="member-ambiguous",
                 names=listed,
                 text=text,

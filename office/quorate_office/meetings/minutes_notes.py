@@ -88,7 +88,7 @@ def save_notes(client: Client, folder: Path, meeting: Meeting, changed: Mapping[
     """Replace the texts of some fields. An empty one is removed. Raises LocalError."""
     texts = {field: tidy_note(field, text) for field, text in changed.items()}
     if meeting.is_attendance_deleted:
-        text = "the meeting's votes and attendance have been deleted, so it keeps no notes"
+        text = "the names and notes were deleted with the meeting's votes"
         raise local_error(text, code="notes-deleted")
     for field, text in texts.items():
         check_note(meeting, field, text)
@@ -119,11 +119,11 @@ def check_note(meeting: Meeting, field: str, text: str) -> None:
     """Raise LocalError unless a tidy text fits one of `max_lengths`."""
     if len(text) > (most := max_lengths(meeting)[field]):
         raise local_error(
-            f"{field}: it has {len(text):,} characters, and at most {most:,} are allowed",
+            f"{field}: this text has {len(text):,} characters; shorten it to {most:,}",
             code="note-too-long",
             size=len(text),
             most=most,
         )
     if visible(text, keep="\n\t") != text:
-        problem = f"{field}: it has a control character or a hidden one; type it again"
+        problem = f"{field}: this text has an invisible character; type it again instead of pasting"
         raise local_error(problem, code="note-hidden")

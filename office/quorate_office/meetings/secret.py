@@ -115,8 +115,8 @@ def open_secret_vote(
         is_done = result.outcome is ActionOutcome.DONE
         if is_done and actions.await_signatures(client, definition) is SealedStage.ANNOUNCED:
             raise local_error(
-                "most of the meeting's nodes have not signed the vote; it opens when they do. If "
-                "they were replaced since secret votes were set up, annul it and vote openly",
+                "most servers have not signed this vote yet; it opens when they do; if they were "
+                "replaced since you set up secret votes, annul it and vote openly",
                 code="secret-vote-unsigned",
             )
         return MeetingResult(result.outcome, refused_because=result.refused_because)

@@ -42,7 +42,7 @@ def check_line(field: str, text: str, most: int = MAX_TEXT_CHARS) -> None:
     has_control = any(char < " " or "\x7f" <= char <= "\x9f" for char in text)
     has_surrogate = any("\ud800" <= char <= "\udfff" for char in text)
     if len(text) > most or has_control or has_surrogate or len(text.splitlines()) > 1:
-        problem = f"must be one line of text, with at most {most} characters"
+        problem = f"enter one line of text, with at most {most} characters"
         raise SettingError(field, Message(problem, code="setting-not-a-line", most=most))
 
 
@@ -104,11 +104,8 @@ def parse_server(typed: str, ports: Mapping[str, int] = SMTP_PORTS) -> Server:
     is_valid = server.scheme in ports and not address_problem(str(server).partition("://")[2])
     if has_extras or not is_valid or not server.path.isprintable():
         example = f"{usual}://mail.example.org:{ports[usual]}"
-        raise local_error(
-            f"not the address of a mail server; write it as {example}, without user or password",
-            code="mail-server-invalid",
-            example=example,
-        )
+        text = f"write the mail server as {example}, without user or password"
+        raise local_error(text, code="mail-server-invalid", example=example)
     return server
 
 
@@ -142,7 +139,7 @@ class MailAccount:
             check_line(field, getattr(self, field))
         for field in ("rate", "daily_limit"):
             if not 0 <= getattr(self, field) <= MAX_COUNT:
-                problem = f"must be a whole number from 0 to {MAX_COUNT}"
+                problem = f"enter a whole number from 0 to {MAX_COUNT}"
                 raise SettingError(field, Message(problem, code="setting-count", most=MAX_COUNT))
         if self.server:
             with checking("server"):

@@ -87,10 +87,16 @@ class Application:
 
     def __post_init__(self) -> None:
         if not _GUID.fullmatch(self.id):
-            problem = "must be the application (client) ID of the registration"
+            problem = (
+                "copy the “Application (client) ID” from the application's overview; it has 36 "
+                "characters"
+            )
             raise SettingError("application", Message(problem, code="microsoft-application-id"))
         if not _GUID.fullmatch(self.tenant) and not _DOMAIN.fullmatch(self.tenant):
-            problem = "must be the directory (tenant) ID, or the organisation's domain"
+            problem = (
+                "copy the “Directory (tenant) ID” from the application's overview; it has 36 "
+                "characters"
+            )
             raise SettingError("tenant", Message(problem, code="microsoft-tenant-id"))
 
 

@@ -289,5 +289,5 @@ def _is_logo(file_name: str) -> bool:
 
 def _logo_error() -> SettingError:
     most = MAX_LOGO_BYTES >> 10
-    problem = f"must be an SVG, PNG, WebP or JPEG file of at most {most} KiB"
+    problem = f"choose an SVG, PNG, WebP or JPEG file of at most {most} KiB"
     return SettingError("logo", Message(problem, code="setting-logo", most=most))

@@ -459,7 +459,7 @@ def send(poll: Poll) -> Finished:
     _reopen(poll, count.revision)
     problem = (
         "marks or papers were added elsewhere while this count was sent, so it is not finished; "
-        "check the summary, and enter the papers that it lacks"
+        "check the numbers, and enter only the papers that they lack"
     )
     raise Refused("PAPERS_DIFFER", Message(problem, code="paper-overtaken"))
 
@@ -497,13 +497,11 @@ def _final_numbers(poll: Poll, *, is_new: bool) -> Finished:
     if poll.election.annulled_because:
         raise poll.refusal()
     if paper.ballots < expected:
-        message = Message(
-            f"it was closed when only {paper.ballots} of the {expected} papers were counted; "
-            "if the others matter, annul it",
-            code="paper-too-late",
-            counted=paper.ballots,
-            papers=expected,
+        text = (
+            f"the election was closed when only {paper.ballots} of the {expected} papers were "
+            "counted; if the others matter, annul it"
         )
+        message = Message(text, code="paper-too-late", counted=paper.ballots, papers=expected)
         raise Refused("ELECTION_CLOSED", message)
     return Finished(paper.marks, paper.ballots, is_new)
 

@@ -163,7 +163,8 @@ def scanned(poll: Poll, text: str) -> Person:
             )
     if not found:
         raise local_error(
-            "this QR code belongs to none of these voters; it may be from another election",
+            "this QR code belongs to none of these voters; it may be from another election; "
+            "search by name instead",
             code="paper-scan-unknown",
         )
     return found[0]
@@ -253,7 +254,8 @@ def key_of(poll: Poll, secret: bytes, number: int, public: bytes) -> Ed25519Priv
         if key.public_key().public_bytes_raw() == public:
             return key
     raise local_error(
-        "a member was marked with another folder's keys; count the papers in that folder",
+        "a member was marked at a desk that does not share its data with this one; count the "
+        "papers there",
         code="paper-key-missing",
     )
 

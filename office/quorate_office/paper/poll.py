@@ -164,17 +164,20 @@ class Poll:
                 problem = "papers are counted after online voting, which is still open"
                 return Refused("ELECTION_OPEN", Message(problem, code="paper-still-open"))
             case ElectionState.ANNULLED:
-                text = Message("it is annulled, so no ballot counts", code="paper-annulled")
+                text = Message("the election is annulled", code="paper-annulled")
                 return Refused("ELECTION_ANNULLED", text)
             case _:
-                text = Message("it is over, and takes no more paper ballots", code="paper-over")
+                text = Message(
+                    "voting is over, and no more paper ballots are taken", code="paper-over"
+                )
                 return Refused("ELECTION_CLOSED", text)
 
 
 def unexpected(outcome: ActionOutcome | str, because: str = "") -> LocalError:
     """Return the error for a refusal by the cluster that has no wording of its own."""
     reason = " ".join(filter(None, (getattr(outcome, "name", str(outcome)), because)))
-    return local_error(f"the cluster has refused: {reason}", code="paper-refused", reason=reason)
+    text = f"the servers have refused that ({reason})"
+    return local_error(text, code="paper-refused", reason=reason)
 
 
 def _find_unopened(client: Client, name: str) -> tuple[Election, Definition] | None:

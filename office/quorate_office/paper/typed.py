@@ -52,7 +52,9 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
         return SPOILT
     parts = [each for each in _SEPARATORS.split(word) if each]
     if not parts:
-        raise local_error("no answer; type - for blank, or / for spoilt", code="paper-no-answer")
+        raise local_error(
+            "type the answer, or - for blank, or / for spoilt", code="paper-no-answer"
+        )
     is_named = question.kind == "choosing" and not any(map(str.isdigit, word))
     if is_named and (choice := named_choice(question, word)) is not None:
         return checked(question, (choice,), withdrawn)
@@ -66,12 +68,11 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
 def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[int]) -> Answer:
     """Return the ranking or the scores with this text in each choice's box. Raises LocalError."""
     if len(boxes) != len(question.choices):
-        raise local_error(
-            f"needs {len(question.choices)} entries, one for each choice from top to bottom, with "
-            "- for an empty box",
-            code="paper-boxes",
-            count=len(question.choices),
+        text = (
+            f"type {len(question.choices)} entries, one for each row from top to bottom, with - "
+            "for an empty one"
         )
+        raise local_error(text, code="paper-boxes", count=len(question.choices))
     if question.kind == "scoring":
         scores = tuple(_read_score(question, each) for each in boxes)
         return checked(question, scores if max(scores) >= 0 else (), withdrawn)
@@ -79,7 +80,7 @@ def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[i
     used, ranks = sorted(set(places) - {0}), list[tuple[int, ...]]()
     for place in used:  # after two first places, the next is 2 or 3
         if place not in {len(ranks) + 1, sum(map(len, ranks)) + 1}:
-            problem = "the ranking skips a number; correct it, or enter it as spoilt"
+            problem = "the ranking skips a number; correct it, or type / for spoilt"
             raise local_error(problem, code="paper-rank-gap")
         ranks.append(tuple(at for at, each in enumerate(places) if each == place))
     return checked(question, tuple(ranks), withdrawn)
@@ -98,23 +99,19 @@ def checked(question: Question, answer: Answer, withdrawn: Collection[int]) -> A
         problem = "this question cannot be left blank; enter it as spoilt"
         raise local_error(problem, code="paper-not-blank")
     if question.kind == "ranking" and "same rank" in check(question, answer):
-        problem = "two choices have the same number; correct it, or enter it as spoilt"
+        problem = "two choices have the same number; correct it, or type / for spoilt"
         raise local_error(problem, code="paper-equal-ranks")
     if shown.max == 1:
-        problem = "only one choice is allowed; correct it, or enter it as spoilt"
+        problem = "only one choice is allowed; correct it, or type / for spoilt"
         raise local_error(problem, code="paper-one-choice")
-    raise local_error(
-        f"{shown.min} to {shown.max} choices are allowed; correct it, or enter it as spoilt",
-        code="paper-choices",
-        least=shown.min,
-        most=shown.max,
-    )
+    text = f"{shown.min} to {shown.max} choices are allowed; correct it, or type / for spoilt"
+    raise local_error(text, code="paper-choices", least=shown.min, most=shown.max)
 
 
 def _read_choices(question: Question, parts: Sequence[str]) -> tuple[int, ...]:
     chosen = [_number(each, 1, len(question.choices)) - 1 for each in parts]
     if len(set(chosen)) < len(chosen):
-        raise local_error("a number is there twice", code="paper-twice")
+        raise local_error("you have typed a number twice", code="paper-twice")
     return tuple(sorted(chosen))
 
 
@@ -180,7 +177,7 @@ def read_weight(poll: Poll, text: str) -> int:
         return weight
     listed = ", ".join(poll.unit.format(each) for each in sorted(weights)[:20])
     raise local_error(
-        f"give the weight or share on the paper; those of the marked members are {listed}",
+        f"type the weight or share on the paper; those of the marked members are {listed}",
         code="paper-weight",
         weights=listed,
     )

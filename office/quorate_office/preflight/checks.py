@@ -40,12 +40,17 @@ def check_site(
     """
     url, parts = url.rstrip("/"), urlsplit(url)
     if not url:
-        return failed(Message("the voting site has no address", code="check-site-missing"))
+        text = "the voting site has no address yet; invitations need one"
+        return failed(Message(text, code="check-site-missing"))
     if is_local_url(url):
-        problem = f"{url} works on this computer only"
+        problem = (
+            f"invitations would lead to {url}, which works on this computer only; change that "
+            "before you go on: Quorate cannot move to a server while an election or meeting is "
+            "unfinished"
+        )
         return failed(Message(problem, code="check-site-loopback", address=url))
     if is_secret and parts.scheme != "https":
-        problem = f"a secret ballot needs HTTPS, which {url} lacks"
+        problem = f"{url} is not encrypted; secret votes need an address that begins with https://"
         return failed(Message(problem, code="check-site-plain", address=url))
     if skipped := _skip(parts.hostname or ""):
         return skipped
@@ -60,9 +65,13 @@ def check_site(
     if wrong := _describe_wrong_site(url, answer, cluster):
         return failed(wrong)
     if is_lan or _is_lan_host(parts.hostname or ""):
-        text = f"{url} answers, in the local network only"
+        text = (
+            f"your voting site answers at {url}; only devices in the same network can open it, so "
+            "members cannot vote from home"
+        )
         return Finding(Verdict.LAN_ONLY, Message(text, code="check-site-lan", address=url))
-    return Finding(Verdict.PASSED, Message(f"{url} answers", code="check-site-ok", address=url))
+    text = f"your voting site answers at {url}, with a valid certificate"
+    return Finding(Verdict.PASSED, Message(text, code="check-site-ok", address=url))
 
 
 def site_problem(url: str) -> str:
@@ -96,16 +105,21 @@ def _ask_ready(url: str, connection: HTTPConnection) -> HTTPResponse:
 
 def _describe_wrong_site(url: str, answer: HTTPResponse | None, cluster: bytes) -> Message | None:
     if answer and answer.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
-        problem = f"{url} takes no ballots: the answer is {answer.status}"
+        problem = (
+            f"the server at {url} answers, but its voting site is not working (error "
+            f"{answer.status})"
+        )
         return Message(problem, code="check-site-down", address=url, status=answer.status)
     if answer and answer.status == HTTPStatus.MISDIRECTED_REQUEST:
-        problem = f"the server at {url} is not set up for that name"
+        problem = f"the server at {url} answers, but was not set up for this address"
         return Message(problem, code="check-site-misdirected", address=url)
     if not answer or answer.status != HTTPStatus.OK or CLUSTER_HEADER not in answer.headers:
-        problem = f"{url} is another website, or a voting site of an earlier version"
+        problem = f"{url} shows another website, or a voting site that has not been upgraded yet"
         return Message(problem, code="check-site-foreign", address=url)
     if answer.headers[CLUSTER_HEADER] != cluster.hex():
-        problem = f"{url} is the voting site of another cluster"
+        problem = (
+            f"{url} is the voting site of another installation; your members cannot vote there"
+        )
         return Message(problem, code="check-site-other-cluster", address=url)
     return None
 
@@ -122,7 +136,11 @@ def check_mail(mailer: Mailer) -> Finding:
     """Test that the mail server takes the account's login. No mail is sent."""
     account = mailer.organisation.mail
     if not account.is_set_up:
-        return failed(Message("no mail account is set up", code="check-mail-missing"))
+        text = (
+            "no mail account is connected, so no e-mail can be sent; printed letters work "
+            "without one"
+        )
+        return failed(Message(text, code="check-mail-missing"))
     if skipped := _skip(account.host):
         return skipped
     try:
@@ -132,9 +150,9 @@ def check_mail(mailer: Mailer) -> Finding:
     except LocalError as error:
         if isinstance(reply := message_of(error), Message):
             return failed(reply)
-        problem = f"{account.host} takes no mail: {reply}"
+        problem = f"{account.host} takes no mail at the moment: {reply}"
         return failed(Message(problem, code="check-mail-closed", host=account.host, reply=reply))
-    text = f"{account.host} accepts the account"
+    text = f"{account.host} accepts your mail account; no e-mail was sent"
     return Finding(Verdict.PASSED, Message(text, code="check-mail-ok", host=account.host))
 
 
@@ -143,7 +161,7 @@ def check_sign_in(provider: Provider, portal: str) -> Finding:
     if skipped := _skip(urlsplit(provider.issuer).hostname or "github.com"):
         return skipped
     check_provider(provider, redirect_address(portal))
-    text = f"{provider.name} answers"
+    text = f"{provider.name} answers; nobody was signed in"
     return Finding(Verdict.PASSED, Message(text, code="check-sign-in-ok", name=provider.name))
 
 
@@ -153,19 +171,23 @@ def check_backup(connect: Callable[[], Client]) -> Finding:
         status = BackupStatus.of(client.cluster_status().nodes)
     copy = status.off_site
     if copy is None and status.last is None:
-        return failed(Message("no backup has been made", code="check-backup-none"))
+        text = "there is no backup yet; if the disk fails, your members and all votes are lost"
+        return failed(Message(text, code="check-backup-none"))
     if copy is None:
-        return failed(Message("no off-site target is set up", code="check-backup-no-target"))
+        text = "backups are not copied to another machine; if the disk fails, they are lost with it"
+        return failed(Message(text, code="check-backup-no-target"))
     if copy.is_current:
-        message = Message("a recent backup is off-site", code="check-backup-ok")
+        message = Message("a recent backup is stored on another machine", code="check-backup-ok")
         return Finding(Verdict.PASSED, message, copy.last)
     if copy.problem:
-        problem = f"copying backups fails: {copy.problem}"
+        problem = f"copying backups to the other machine fails: {copy.problem}"
         message = Message(problem, code="check-backup-failing", reason=copy.problem)
     elif copy.last is None:
-        message = Message("no backup has arrived off-site", code="check-backup-not-arrived")
+        text = "a place for backups is set up, but no backup has arrived there yet"
+        message = Message(text, code="check-backup-not-arrived")
     else:
-        message = Message("the last off-site backup is old", code="check-backup-stale")
+        text = "backups have stopped arriving on the other machine"
+        message = Message(text, code="check-backup-stale")
     return Finding(Verdict.FAILED, message, copy.last)
 
 
@@ -174,30 +196,41 @@ def _skip(host: str) -> Finding | None:
     domains = os.environ.get(UNCHECKED_DOMAINS, "").lower().replace(",", " ").split()
     if not any(f".{host}".endswith(f".{domain}") for domain in domains):
         return None
-    text = f"{host} is exempt by {UNCHECKED_DOMAINS}"
+    text = f"your operator has switched off the test of {host}"
     return Finding(Verdict.SKIPPED, Message(text, code="check-skipped", host=host))
 
 
 def _describe_failure(host: str, error: BaseException) -> Message:
     """Name the cause of a connection's failure. smtplib wraps a timeout in an error of its own."""
     if isinstance(error, socket.gaierror):
-        return Message(f"the name {host} is not found", code="check-no-name", host=host)
+        text = f"the name {host} was not found; check its spelling and your internet connection"
+        return Message(text, code="check-no-name", host=host)
     if isinstance(error, ConnectionRefusedError):
-        return Message(f"{host} refuses the connection", code="check-refused", host=host)
+        text = f"{host} refused the connection; nothing is running at that port"
+        return Message(text, code="check-refused", host=host)
     if isinstance(error, TimeoutError) or isinstance(error.__context__, TimeoutError):
-        return Message(f"the connection to {host} timed out", code="check-timeout", host=host)
+        text = f"the connection to {host} timed out; the server may be off, or behind a firewall"
+        return Message(text, code="check-timeout", host=host)
     if isinstance(error, ssl.SSLError):
         return _describe_tls_failure(host, error)
     reason = clean_reply(getattr(error, "strerror", "") or str(error))
-    return Message(f"{host}: {reason}", code="check-broken", host=host, reason=reason)
+    text = f"the connection to {host} failed: {reason}"
+    return Message(text, code="check-broken", host=host, reason=reason)
 
 
 def _describe_tls_failure(host: str, error: ssl.SSLError) -> Message:
     if not isinstance(error, ssl.SSLCertVerificationError):
-        return Message(f"{host} offers no TLS", code="check-no-tls", host=host)
-    whose, number = f"the certificate of {host}", getattr(error, "verify_code", 0)
+        text = (
+            f"no encrypted connection to {host} is possible; it may have no certificate yet, or "
+            "the port is wrong"
+        )
+        return Message(text, code="check-no-tls", host=host)
+    whose = f"the certificate of {host}"
+    number = getattr(error, "verify_code", 0)
     if number in _EXPIRED:
         return Message(f"{whose} has expired", code="check-expired", host=host)
     if number in _OTHER_NAME:
-        return Message(f"{whose} is for another name", code="check-other-name", host=host)
-    return Message(f"{whose} is not trusted", code="check-untrusted", host=host)
+        text = f"{whose} is for another name"
+        return Message(text, code="check-other-name", host=host)
+    text = f"{whose} is not from a trusted issuer"
+    return Message(text, code="check-untrusted", host=host)

@@ -49,7 +49,8 @@ class Run:
         except LocalError as error:
             self._finding = failed(message_of(error))
         except QuorateError:
-            self._finding = failed(Message("the nodes do not answer", code="check-no-cluster"))
+            text = "your own servers did not answer, so this could not be tested"
+            self._finding = failed(Message(text, code="check-no-cluster"))
         finally:
             self._ended_s = time.monotonic()
             self._ended.set()

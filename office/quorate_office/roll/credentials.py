@@ -54,7 +54,7 @@ def lock_code_list(path: Path, timeout_s: float | None = None) -> Generator[None
             ):
                 raise TimeoutError  # noqa: TRY301
         except TimeoutError as error:
-            problem = f"{path}: another command or desk is changing it; try again when that is done"
+            problem = f"somebody else is changing {path}; try again in a moment"
             raise local_error(problem, code="code-list-busy", file=path) from error
         except OSError as error:
             raise write_error(path, error) from error

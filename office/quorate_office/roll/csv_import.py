@@ -243,7 +243,7 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
     key_folder = path.parent if options.reads_key_files else None
     for row in members:
         if mistakes >= MAX_MISTAKES:
-            text = f"stopped after {MAX_MISTAKES:,} mistakes; is it the right file?"
+            text = f"the check stopped after {MAX_MISTAKES:,} errors; is this the right file?"
             stopped = Finding(0, Message(text, code="csv-too-many-errors", most=MAX_MISTAKES))
             return WholeList(Entries(voters, [stopped, *findings], titles), weights.scale, {})
         before = len(findings)
@@ -442,13 +442,15 @@ def without_remarks(
     members, remarks = list[Row](), [*rows[:header], *rows[end:]]
     for row in rows[header + 1 : end]:
         if row.cells == rows[header].cells:
-            message = Message("the header is repeated; skipped", code="csv-repeated-header")
+            message = Message(
+                "this line repeats the headings and is skipped", code="csv-repeated-header"
+            )
             findings.append(note(row.line, message))
         else:
             (remarks if is_total(row) and "@" not in row.text(email) else members).append(row)
     for row in remarks:
         text = excerpt(", ".join(row.filled))
-        message = Message(f"{text} is not a member; skipped", code="csv-remark", text=text)
+        message = Message(f"{text} is not a member and is skipped", code="csv-remark", text=text)
         findings.append(note(row.line, message))
         if (stated := stated_count(row)) not in (None, len(members)):
             message = Message(
@@ -464,13 +466,11 @@ def without_remarks(
 
 def _too_many_cells(row: Row, header: Row) -> Finding:
     cells, titles = len(row.cells), len(header.cells)
-    message = Message(
-        f"{cells} cells, and the header has {titles}; put values that contain a comma in quotation "
-        "marks",
-        code="csv-too-many-cells-in-row",
-        cells=cells,
-        titles=titles,
+    text = (
+        f"this line has {cells} cells, but there are {titles} headings; put values that contain a "
+        "comma in quotation marks"
     )
+    message = Message(text, code="csv-too-many-cells-in-row", cells=cells, titles=titles)
     return Finding(row.line, message)
 
 
@@ -559,7 +559,9 @@ def _parse_keys(
 ) -> tuple[bytes, bytes] | None:
     if file:
         if folder is None:
-            problem = f"{file} names a key file, and none is read here"
+            problem = (
+                f"{file} names a key file, which this desk cannot read; delete the column “key”"
+            )
             raise LocalError(Message(problem, code="key-file-refused", file=file))
         (first, second), _ = read_public_keys(folder / file)
         if second is None:
@@ -646,8 +648,8 @@ def _check_addresses(voters: Sequence[Entry], *, has_column: bool) -> Iterator[F
         for text, is_wrong in ((voter.name, False), (voter.group, has_column)):
             if "@" in text and _EMAIL.search(text, 0, MAX_EMAIL_CHARS):
                 message = Message(
-                    f"{quoted(text)} has an e-mail address, and names and groups are stored on the "
-                    "nodes; put it in a column called email",
+                    f"{quoted(text)} has an e-mail address; names and groups are stored on the "
+                    "servers, so put the address in a column called email",
                     code="email-on-roll",
                     name=text,
                 )

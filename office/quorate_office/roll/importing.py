@@ -459,7 +459,7 @@ def _check(
         raise refusal
     is_outdated = share_settings(letters) != preview.former_shares
     if letters is not None and (is_outdated or replaced_values(letters) != preview.replaced):
-        problem = "a member was corrected after the list was checked; nothing was done"
+        problem = "a member has been corrected since your list was checked; nothing was done"
         raise local_error(problem, code="import-outdated")
 
 

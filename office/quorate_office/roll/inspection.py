@@ -180,14 +180,15 @@ def possible_readings(data: bytes, line: int) -> dict[str, str]:
 def _find_header(table: Table, path: Path) -> tuple[int, Columns]:
     """Return the header's index and the fields. Unknown headings give no fields."""
     if not table.rows:
-        raise local_error(f"{path}: the list is empty", code="csv-empty")
+        raise local_error(f"{path}: this file is empty", code="csv-empty")
     try:
         return find_columns(table.rows, path, {})
     except LocalError:
         at = guess_header(table.rows)
     if at is None:
         raise local_error(
-            f"{path}: the list has no headings; add a first line such as Name,Email",
+            f"{path}: your list has no headings; add a first line that says what each column is, "
+            "such as Name and E-mail",
             code="headings-missing",
         )
     return at, {}

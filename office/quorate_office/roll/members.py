@@ -341,7 +341,7 @@ def check_account(client: Client, letters: CodeList, login: str, account: str) -
     if account in ("", account_of(letters, login)):
         return
     if not is_account(account):
-        text = f"an account is a user name, address or id of at most {MAX_ACCOUNT_CHARS} characters"
+        text = f"enter a user name, an address or an id, of at most {MAX_ACCOUNT_CHARS} characters"
         message = Message(text, code="member-account-invalid", most=MAX_ACCOUNT_CHARS)
         raise MemberError(message, "account")
     others = [each for each in logins_with(letters, account) if each != login]
@@ -429,7 +429,8 @@ def _check(name: str, email: str, number: str, group: str | None, weight: int) -
         message = Message(text, code="member-number-invalid", problem=problem)
         raise MemberError(message, "member_number")
     if group == "":
-        raise MemberError(Message("the group is missing", code="member-group-empty"), "group")
+        text = "choose a group for this member"
+        raise MemberError(Message(text, code="member-group-empty"), "group")
     if group and (problem := text_problem(group)):
         text = f"the group {quoted(group)} {problem}"
         message = Message(text, code="group-invalid", group=group, problem=problem)
@@ -454,8 +455,8 @@ def _former_self(
     people = [it._replace(group=(it.voter or letters[it.login_id]).group) for it in similar]
     if any(each.voter and is_listed_as(entry, each) for each in people):
         text = (
-            f"{quoted(entry.name)} is on the roll already; another member of that name needs "
-            "another member number or e-mail address"
+            f"{quoted(entry.name)} is already a member; another member of that name needs another "
+            "member number or e-mail address"
         )
         raise MemberError(Message(text, code="member-exists", name=entry.name), "name")
     voters, removed = ([it for it in people if bool(it.voter) == on] for on in (True, False))

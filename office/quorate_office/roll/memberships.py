@@ -53,13 +53,11 @@ def rows_by_owner(
         if row.text(alike) == first.text(alike) and row.text(weight) and first.text(weight):
             same[0].append(row)
             continue
-        message = Message(
+        text = (
             f"{quoted(name)} is also on line {first.line}; to add them up, give both lines a "
-            "weight and the same group",
-            code="weights-unsummable",
-            name=name,
-            line=first.line,
+            "share and the same group"
         )
+        message = Message(text, code="weights-unsummable", name=name, line=first.line)
         findings.append(Finding(row.line, message))
     return owners, findings
 

@@ -79,7 +79,10 @@ def replace_unused_codes(client: Client, letters: CodeList) -> list[str]:
         is_current = each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
         if is_current and all(it.id != each.electorate for it in electorates):
             if each.sealed and not each.electorate:
-                problem = f"{each.name}: the roll is frozen; replace the codes when it has ended"
+                problem = (
+                    f"the member list is frozen for the secret ballot {each.name}; replace the "
+                    "codes when it has ended; if you suspect misuse, annul it"
+                )
                 raise local_error(problem, code="renewal-sealed", name=each.name)
             current.append((each.groups, client.who_has_voted(each.name) or ()))
 

@@ -318,7 +318,7 @@ def _refuse_second_key(setup: SetupFolder) -> None:
 def _saved_key(setup: SetupFolder) -> ElectionKey:
     _refuse_second_key(setup)
     if (key := setups.key_of(setup)) is None:
-        raise local_error(f"{setup.file}: first make its key, and save it", code="key-unsaved")
+        raise local_error(f"{setup.file}: save the backup first", code="key-unsaved")
     forget_passphrases(setup.file.parent, setup.file.name)  # `make_key` may have been killed
     return key
 

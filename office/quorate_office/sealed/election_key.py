@@ -139,11 +139,8 @@ class ElectionKey:
         try:
             return KeyFile.read(read_file(self.path, limit=MAX_BYTES))
         except (LocalError, ValueError):
-            raise local_error(
-                f"{self.path}: the election's key is missing or damaged",
-                code="key-missing",
-                file=self.path,
-            ) from None
+            text = f"the election's key is missing or damaged: {self.path}"
+            raise local_error(text, code="key-missing", file=self.path) from None
 
     def create(self, draft: Draft, passphrase: str) -> None:
         """Make the key for a draft's only trustee, unless it exists. Raises LocalError."""
@@ -252,7 +249,8 @@ def parse_backup(content: bytes) -> Backup:
 
 def unlock_backup(backup: Backup, wanted: WantedKey, passphrase: str) -> tuple[KeyFile, bytes]:
     """Return a backup as a key file with the same passphrase, and its seed. Raises LocalError."""
-    foreign = local_error("this is the backup of another key", code="backup-foreign")
+    text = "this is the backup of another key; choose this election's"
+    foreign = local_error(text, code="backup-foreign")
     if isinstance(backup, KeyFile):
         if (backup.election_id, backup.trustee.signing_key) != wanted[:2]:
             raise foreign
@@ -283,7 +281,8 @@ def unlock_file(file: KeyFile, passphrase: str) -> TrusteeKeys:
     except ValueError as error:
         raise local_error(str(error), code="passphrase-wrong") from None
     if keys.public(file.trustee.name) != file.trustee:
-        raise local_error("this is the backup of another key", code="backup-foreign")
+        text = "this is the backup of another key; choose this election's"
+        raise local_error(text, code="backup-foreign")
     return keys
 
 

@@ -25,12 +25,21 @@ def objection_to_saving(
     """Return why the acting officer may not save a key. A meeting's key comes with its `terms`."""
     maker = key.read_maker() or _maker_in_log(client, key, terms)
     if maker is None:
-        return Message("it is not known who made this key", code="key-maker-unknown")
+        return Message(
+            "this desk does not know who made this key, so nobody can save it here; use the "
+            "backup that you have, or ask the server's operator",
+            code="key-maker-unknown",
+        )
     if maker.name != acting_officer():
-        return Message(f"{maker.name} made this key", code="key-of-other", name=maker.name)
+        text = f"only {maker.name}, who made this key, can save a backup of it"
+        return Message(text, code="key-of-other", name=maker.name)
     officer = AccountStore(folder).current().named(maker.name)
     if officer is None or all(each.created > maker.at for each in officer.passkeys):
-        return Message("your passkeys are newer than this key", code="key-older-than-passkeys")
+        return Message(
+            "your passkeys were replaced after this key was made, so you cannot save it here; use "
+            "the backup that you have, or ask the server's operator",
+            code="key-older-than-passkeys",
+        )
     return None
 
 

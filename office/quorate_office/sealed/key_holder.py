@@ -140,8 +140,8 @@ def check_and_publish(client: Client, election: SealedElection) -> ActionResult:
     counted = count_record(audited.record, audited.history, head, audited.steps[-1])
     if counted.written != election.response.outcome:
         raise local_error(
-            "the nodes' count differs from the count of the record on this machine, so nothing "
-            "was published; use the same version of Quorate as the nodes, or ask an auditor",
+            "nothing was published, because this desk and the servers count differently; ask your "
+            "operator whether both have the same version",
             code="count-differs",
         )
     return client.submit_action_once(*actions.publication(election))

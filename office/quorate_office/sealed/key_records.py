@@ -33,8 +33,8 @@ def record_opening(
             recorded = [each for (each,) in database.execute(sql, (subject,))]
             if recorded not in ([], [ballots]):
                 raise local_error(
-                    "a copy of this key has begun to open other ballots, and the key may open only "
-                    "one set; if these are the right ones, annul the vote and hold it again",
+                    "a copy of this key has begun to count other ballots, so these stay closed; "
+                    "if these are the right ones, annul the vote and hold it again",
                     code="key-opened-other",
                 )
             log()

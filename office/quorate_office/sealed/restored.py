@@ -50,12 +50,11 @@ def records_by_election(
                 file=file,
             )
         if report.title not in names or report.title in found:
-            raise local_error(
-                f"{file}: is a record of {report.title}; give one for each election on hold",
-                code="restored-record-other",
-                file=file,
-                name=report.title,
+            text = (
+                f"{file} is a record of {report.title}; choose only one for each election that is "
+                "on hold"
             )
+            raise local_error(text, code="restored-record-other", file=file, name=report.title)
         found[report.title] = content
     return found
 

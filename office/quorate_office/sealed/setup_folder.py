@@ -111,7 +111,7 @@ class SetupFolder:
         folder = self.file.parent
         own = "" if is_shared(folder) else f".{self.file.stem}"
         path = folder / f"{own}.setup.lock"
-        busy = f"{self.file}: another command or desk is busy with it; try again"
+        busy = f"{self.file}: somebody else is working on this draft; try again in a moment"
         with ExitStack() as stack:
             try:
                 stack.enter_context(lock_file(path, LOCK_TIMEOUT_S))
@@ -227,13 +227,11 @@ class SetupFolder:
             if keys.election_id != draft.election_id or name not in draft.trustees:
                 continue
             if found.setdefault(name, keys.trustee) != keys.trustee:
-                raise local_error(
-                    f"{path}: another file has different keys for {name}; ask the trustee "
-                    "which file is right, and remove the other",
-                    code="trustee-keys-conflict",
-                    file=path,
-                    name=name,
+                text = (
+                    f"two files have different keys for {name}; ask the trustee which is right, "
+                    f"and remove the other: {path}"
                 )
+                raise local_error(text, code="trustee-keys-conflict", file=path, name=name)
         return found
 
     def accepts(self, definition: Definition) -> tuple[Accept, ...]:

@@ -186,7 +186,8 @@ def lacks_key(setup: SetupFolder) -> bool:
 def restore_key(setup: SetupFolder, backup: Backup, passphrase: str) -> None:
     """Put the officer's key for a setup in place, before the election is announced."""
     if (made := setup.own_keys()) is None:
-        raise local_error("this is the backup of another key", code="backup-foreign")
+        text = "this is the backup of another key; choose this election's"
+        raise local_error(text, code="backup-foreign")
     own, title = made.trustee, setup.election()[0].name
     wanted = WantedKey(made.election_id, own.signing_key, title, own.name)
     ElectionKey.at(setup.file.parent, made.election_id).restore(backup, wanted, passphrase)

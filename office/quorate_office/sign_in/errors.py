@@ -55,8 +55,8 @@ def no_configuration(address: str) -> SignInError:
 def issuer_differs(issuer: str, address: str) -> SignInError:
     """Return the error for a discovery document of another issuer."""
     text = (
-        f"the provider calls itself {issuer}; enter that as the issuer, or else the whole "
-        f"address {address}"
+        f"the provider calls itself {issuer}; enter that as the issuer; if that fails, enter the "
+        f"whole address {address}"
     )
     return SignInError(
         Cause.ISSUER, Message(text, code="sign-in-issuer-differs", issuer=issuer, address=address)
@@ -65,18 +65,15 @@ def issuer_differs(issuer: str, address: str) -> SignInError:
 
 def other_issuer() -> SignInError:
     """Return the error for a token or a callback of another issuer."""
-    text = (
-        "the answer names another issuer; check the issuer, and the address at which the "
-        "provider is reached"
-    )
+    text = "the provider's answer names another issuer; check the issuer here and at the provider"
     return SignInError(Cause.ISSUER, Message(text, code="sign-in-issuer-other"))
 
 
 def no_tenant() -> SignInError:
     """Return the error for Entra's issuer for all tenants."""
     text = (
-        "this issuer is for all tenants; put your directory (tenant) ID in place of common or"
-        " organizations"
+        "this issuer is for all tenants; put your directory (tenant) ID in place of “common” or "
+        "“organizations”"
     )
     return SignInError(Cause.ISSUER, Message(text, code="sign-in-issuer-tenant"))
 
@@ -98,7 +95,7 @@ def wrong_secret() -> SignInError:
 
 def wrong_redirect(address: str) -> SignInError:
     """Return the error for a refused redirect address."""
-    text = f"the provider refuses the redirect address; register exactly {address}"
+    text = f"the provider refuses the redirect address; register exactly {address} there"
     return SignInError(Cause.REDIRECT, Message(text, code="sign-in-redirect", address=address))
 
 
@@ -119,15 +116,19 @@ def clocks_differ(seconds: int) -> SignInError:
 
 def no_claim(claim: str, claims: str) -> SignInError:
     """Return the error for a missing claim."""
-    text = f"the provider sends no claim {claim}; choose one of {claims}, or release it there"
+    text = (
+        f"the provider sends no claim “{claim}”, but only these: {claims}; have it release that "
+        "claim or a verified “email”, or choose another claim"
+    )
     return SignInError(Cause.CLAIM, Message(text, code="sign-in-claim", claim=claim, claims=claims))
 
 
 def unverified() -> SignInError:
     """Return the error for an address that is not verified."""
     text = (
-        "the provider does not say that the address is verified (email_verified); give the "
-        "member list a column of accounts, or verify the address there"
+        "the provider does not say that your address is verified (the claim email_verified); "
+        "verify it there, or choose a claim for a column of accounts; if members cannot change "
+        "their addresses there, let the desk trust them under “More settings”"
     )
     return SignInError(Cause.CLAIM, Message(text, code="sign-in-claim-unverified"))
 
@@ -135,8 +136,9 @@ def unverified() -> SignInError:
 def addresses_hidden() -> SignInError:
     """Return the error for GitHub's refusal to list an account's addresses."""
     text = (
-        "GitHub refuses to show e-mail addresses; register an OAuth app, or let your GitHub App "
-        "read the account permission Email addresses"
+        "GitHub refuses to show e-mail addresses, so only members with an account on the member "
+        "list can sign in; register an OAuth app, or let your GitHub App read the account "
+        "permission “Email addresses”"
     )
     return SignInError(Cause.CLAIM, Message(text, code="sign-in-addresses-hidden"))
 
@@ -165,8 +167,8 @@ def denied(reason: str) -> SignInError:
 def stale_login() -> SignInError:
     """Return the error for a login from before the flow."""
     text = (
-        "the provider has not asked for the password again; let it honour prompt=login, or "
-        "turn off the fresh login"
+        "the provider has not asked for the password again; let it honour prompt=login, or choose "
+        "not to ask again under “More settings”"
     )
     return SignInError(Cause.STALE_LOGIN, Message(text, code="sign-in-stale-login"))
 

@@ -204,13 +204,13 @@ def _checked(typed: Provider) -> Provider:
         if not getattr(provider, name):
             raise _missing(name)
     if provider.issuer and (not is_safe_url(provider.issuer) or "?" in provider.issuer):
-        problem = "must be an address that begins with https://, such as https://login.example.org"
+        problem = "enter an address that begins with https://, such as https://login.example.org"
         raise SettingError("issuer", Message(problem, code="sign-in-address-invalid"))
     if provider.is_entra and provider.claim == "email":
         problem = "Microsoft Entra does not verify this claim; use preferred_username or oid"
         raise SettingError("claim", Message(problem, code="sign-in-entra-email"))
     if provider.ca and not _is_ca(provider.ca):
-        problem = "must be a certificate that begins with -----BEGIN CERTIFICATE-----"
+        problem = "paste a certificate that begins with -----BEGIN CERTIFICATE-----"
         raise SettingError("ca", Message(problem, code="sign-in-ca-invalid"))
     return provider
 

@@ -36,7 +36,7 @@ def test_link(folder: Path, portal: str) -> str:
     """Return the link that begins a test. Raises LocalError."""
     with Store(folder, create=False) as store:
         if (settings := read_settings(store)) is None:
-            raise local_error("signing in is not set up", code="sign-in-off")
+            raise local_error("signing in with an account is not set up", code="sign-in-off")
     ticket = Fernet(settings.key).encrypt(_TICKET).decode().replace("=", "%3D")
     return f"{portal.rstrip('/')}{START_PATH}?test={ticket}"
 

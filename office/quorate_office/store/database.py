@@ -308,7 +308,7 @@ class Store:
     def _version(self) -> int:
         [(version,)] = self.query("PRAGMA user_version")
         if version > len(MIGRATIONS):
-            problem = f"{self.path}: written by a newer quorate; upgrade this one"
+            problem = f"a newer version of Quorate has written {self.path}; upgrade this one"
             raise local_error(problem, code="store-newer", file=self.path)
         return int(version)
 
@@ -428,7 +428,7 @@ def _has_content(path: Path) -> bool:
 
 
 def _busy(path: Path) -> LocalError:
-    problem = f"{path}: another command or desk is changing it; try again when that is done"
+    problem = f"{path}: another command or desk is saving a change; try again in a moment"
     return local_error(problem, code="store-busy")
 
 
@@ -449,8 +449,8 @@ def _store_error(path: Path, error: sqlite3.DatabaseError) -> LocalError:
         return _busy(path)
     if "invalid uri authority" in str(error) or path.absolute().drive.startswith("\\\\"):
         problem = (
-            f"{path.parent}: is a network folder, where the officers' database cannot be kept"
-            " safely; move the folder to this computer's own disk"
+            f"{path.parent} is a network folder, where the desk cannot keep its data safely; move "
+            "the folder to this computer's own disk"
         )
         return local_error(problem, code="store-on-network", folder=path.parent)
     is_failed_write = code in {
@@ -459,7 +459,10 @@ def _store_error(path: Path, error: sqlite3.DatabaseError) -> LocalError:
         sqlite3.SQLITE_READONLY,
     }
     if code == sqlite3.SQLITE_FULL or (is_failed_write and _is_full(path.parent)):
-        problem = f"{path}: the disk is full; free some space, and try again"
+        problem = (
+            f"{path}: the disk is full; free some space; then check whether your change was made, "
+            "and repeat it if not"
+        )
         return local_error(problem, code="store-full")
     is_corrupt = code in {sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB}
     if is_corrupt or str(error).startswith(_OTHER_DAMAGE):  # such a text may quote a code

@@ -93,7 +93,7 @@ def alerts_change(to: str | None, heartbeat: str | None) -> Callable[[Path], Non
 def _parse_recipients(typed: str) -> tuple[str, ...]:
     words = typed.replace(",", " ").replace(";", " ").split()
     if len(words) > MAX_RECIPIENTS:
-        problem = f"must be at most {MAX_RECIPIENTS} addresses"
+        problem = f"enter at most {MAX_RECIPIENTS} addresses"
         raise SettingError(
             "alerts_to", Message(problem, code="alerts-too-many", most=MAX_RECIPIENTS)
         )

@@ -55,8 +55,8 @@ def test_ordinary_names_are_accepted(name: str):
 @pytest.mark.parametrize(
     ("name", "problem"),
     [
-        *((each, "a name has") for each in ("", "...", "x" * 61, "Eve (via Ada)", "E\u202eve")),
-        *((each, "a name has") for each in ("Bill C\u043ex", "E\u200dve", "Eve\ud800", "=1+A1")),
+        *((each, "enter a name") for each in ("", "...", "x" * 61, "Eve (via Ada)", "E\u202eve")),
+        *((each, "enter a name") for each in ("Bill C\u043ex", "E\u200dve", "Eve\ud800", "=1+A1")),
         *((each, "reserved") for each in ("Registrar", "0perator", "operator.", "The System")),
         *(
             (each, "already")

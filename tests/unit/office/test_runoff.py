@@ -45,7 +45,7 @@ def test_a_run_off_has_the_open_question_and_the_first_rounds_rules() -> None:
 
 
 def test_there_is_no_run_off_after_a_majority() -> None:
-    with pytest.raises(LocalError, match="no question needs a run-off"):
+    with pytest.raises(LocalError, match=r"no question of \S+ needs a run-off"):
         plan_runoff(first_round(51, 25, 24), name="again", ends=ENDS)
 
 
@@ -102,7 +102,7 @@ def test_a_tie_that_stands_goes_to_a_run_off(method, votes, fields, choices, the
     first = published(counted(method, votes, ties="none", **fields))
     [question] = plan_runoff(first, name="again", ends=ENDS).definition.questions
     assert (" ".join(question.choices), question.method, question.seats) == (choices, then, 1)
-    with pytest.raises(LocalError, match="no question needs a run-off"):
+    with pytest.raises(LocalError, match=r"no question of \S+ needs a run-off"):
         plan_runoff(published(counted(method, votes, **fields)), name="again", ends=ENDS)
 
 

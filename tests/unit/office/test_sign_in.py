@@ -163,7 +163,7 @@ def test_an_address_counts_only_if_it_is_verified(uni):
     assert (identify(plain).accounts, identify(trusting).is_verified) == ((), True)
     assert claim_problem(plain, identify(plain)).code == "sign-in-claim-unverified"
     other = uni.provider(claim="uid")
-    assert "no claim uid; choose one of email, name, sub" in claim_problem(other, identify(other))
+    assert "“uid”, but only these: email, name, sub" in claim_problem(other, identify(other))
     uni.user["email_verified"] = False
     assert not identify(trusting).is_verified
     uni.user |= {"tid": "tenant", "oid": "object", "email_verified": True}  # Entra's

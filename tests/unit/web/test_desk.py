@@ -768,7 +768,7 @@ def test_no_casting_vote_decides_a_tie_that_withheld_ballots_could_break(
     form = {"name": "fee", "question": FEE.id, "vote": "yes", "sure": "yes"}
     refused = desk.post("/election/casting-vote", data=form)
     assert refused.status_code == 422
-    assert "Withheld ballots could break the tie" in refused.text
+    assert "withheld ballots could break the tie" in refused.text
 
 
 @pytest.mark.long

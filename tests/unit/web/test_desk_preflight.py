@@ -197,7 +197,7 @@ def test_reloading_repeats_no_refused_login(desk, mail_server, tmp_path, monkeyp
     monkeypatch.setattr(runs, "MAX_AGE_S", dict.fromkeys(runs.MAX_AGE_S, 0))
     set_up(tmp_path, mail_server.port, "wrong")
     for _ in range(3):
-        assert "Check the user name and password" in rows(result(desk))["mail"]
+        assert "Check the user and password" in rows(result(desk))["mail"]
     assert mail_server.logins == ["wrong"]
     result(desk, again="yes")
     assert mail_server.logins == ["wrong"] * 2

@@ -221,7 +221,7 @@ def test_the_inviter_chooses_the_name(ada, stranger):
     stranger.enrol(token_in(ada.confirm("invite", invitee="Ben")), "The chair")
     assert "Ben" in re.findall('class="signed-in".*', stranger.get(OFFICERS).text)[0]
     taken = ada.confirm("invite", invitee="BEN")
-    assert (taken.status_code, "tells the two apart" in taken.text) == (422, True)
+    assert (taken.status_code, "tells them apart" in taken.text) == (422, True)
 
 
 @pytest.mark.long

@@ -251,7 +251,7 @@ class Electorate:
         if voter.group not in self.rules.groups:
             groups = ", ".join(self.rules.groups)
             raise local_error(
-                f"{quoted(name)} is in the group {quoted(voter.group)}, and {self.name} is for "
+                f"{quoted(name)} is in the group {quoted(voter.group)}, and this vote is for "
                 f"{groups}; change their group first",
                 code="admit-other-group",
                 name=name,
@@ -267,13 +267,11 @@ class Electorate:
             )
         if self.weights is not None and weight not in self.weights:
             share = weight_unit(self.codes).format(weight)
-            raise local_error(
+            text = (
                 f"{quoted(name)} has the weight {share}, which nobody else in this secret ballot "
-                "has, so the result would show their vote; they cannot be added with it",
-                code="admit-rare-weight",
-                name=name,
-                weight=share,
+                "has; the result would show their vote, so they cannot be added with it"
             )
+            raise local_error(text, code="admit-rare-weight", name=name, weight=share)
 
     def replace_code(self, login: str, *, replaces: int = 0) -> Replaced:
         """Give an entry its next election code, as one step of `replacing_codes`. Raises NotFound.

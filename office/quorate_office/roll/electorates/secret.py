@@ -49,13 +49,11 @@ def require_secret(codes: CodeList, electorate_id: bytes, name: str = "this elec
         codes.store.catch_up()
     if (secret := find_secret(codes, electorate_id)) is None:
         folder = codes.path.absolute().parent
-        raise local_error(
-            f"{folder} lacks the codes of {name}; use the folder in which it was announced, or "
-            "restore a backup of that folder from after the announcement",
-            code="electorate-secret-missing",
-            folder=folder,
-            name=name,
+        text = (
+            f"the folder {folder} lacks the codes of {name}; use the desk at which it was "
+            "announced, or restore a backup from after the announcement"
         )
+        raise local_error(text, code="electorate-secret-missing", folder=folder, name=name)
     return secret
 
 

@@ -282,11 +282,8 @@ def _renewal(electorate: Electorate, login: str, outcome: Replaced) -> Renewal:
 
 
 def _left_roll(name: str) -> str:
-    return Message(
-        f"{name} has no lasting code on the member list any more; add them to it again first",
-        code="code-of-former-member",
-        name=name,
-    )
+    text = f"{name} is no longer on the member list; add them again to replace their lasting code"
+    return Message(text, code="code-of-former-member", name=name)
 
 
 def _used_in_open_vote(name: str) -> str:

@@ -154,7 +154,8 @@ def write(  # noqa: PLR0913, PLR0917 - as `create`
     """Like `create`, for these voters. An electorate that is announced stays as it is."""
     if not candidates and not rules.is_meeting:
         raise local_error(
-            "nobody on the member list is in the election's groups; see `quorate roll import`",
+            "nobody on the member list is in this election's groups; add members first; see "
+            "`quorate roll import`",
             code="electorate-empty",
         )
     if not _has_electorates(client):
@@ -206,7 +207,7 @@ def refusal(result: RollChanged) -> LocalError:
 
 def voting_is_over() -> LocalError:
     """Return the error for a change after the end."""
-    text = "voting has ended, so its voters cannot change"
+    text = "voting has ended, so the list of voters cannot change"
     return Refused("ELECTION_OVER", Message(text, code="electorate-over"))
 
 

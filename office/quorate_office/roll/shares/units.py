@@ -196,5 +196,5 @@ def spread_unit(client: Client, unit: WeightUnit) -> None:
 
 
 def _unfinished() -> UnitError:
-    text = "an import that changes the shares' unit has not finished; import the whole list again"
+    text = "an import of new shares has not finished; import the whole member list again"
     return UnitError(Message(text, code="weight-unit-changing"))

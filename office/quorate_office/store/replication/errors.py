@@ -42,7 +42,10 @@ def unsupported() -> StoreUnavailableError:
 
 def outcome_unknown(request_id: bytes) -> StoreOutcomeUnknownError:
     """Return the error for a commit that got no answer."""
-    problem = "the cluster did not confirm the change; once it answers, check whether it was made"
+    problem = (
+        "the servers did not confirm the change; when they answer again, check whether it was "
+        "made, and repeat it if not"
+    )
     return StoreOutcomeUnknownError(Message(problem, code="store-outcome-unknown"), request_id)
 
 
@@ -54,7 +57,10 @@ def conflict() -> StoreConflictError:
 
 def lease_lost() -> LeaseLostError:
     """Return the error for a fenced commit."""
-    problem = "another desk has taken over this work, since this one was out of reach; try again"
+    problem = (
+        "this desk was out of reach for a while, and another has taken this work over; check what "
+        "was done, and try again"
+    )
     return LeaseLostError(Message(problem, code="lease-lost"))
 
 
@@ -88,7 +94,7 @@ def foreign(folder: Path) -> LocalError:
 def over_quota() -> LocalError:
     """Return the error for a commit that the cluster has no room for."""
     problem = (
-        "the cluster's store has no room for this change; import a long list in parts, or delete "
-        "old elections with their mail"
+        "the servers have no room for this change; import a long list in parts, or delete old "
+        "elections with their mail"
     )
     return local_error(problem, code="store-quota")

@@ -118,7 +118,10 @@ class Replica:
             try:
                 self._replace_copy(page, theirs)
             except MismatchError:
-                problem = "the cluster's copy is incomplete or was tampered with; use a desk's"
+                problem = (
+                    "the servers' copy of this office is incomplete, or was tampered with; tell "
+                    "the person who runs them, and use a desk that has the data"
+                )
                 raise local_error(problem, code="store-untrusted") from None
             self._database.executemany("INSERT OR IGNORE INTO openings VALUES (?, ?)", opened)
             self._database.executemany(KEEP_SECRET, secrets)
@@ -324,7 +327,7 @@ class Replica:
             raise errors.foreign(self.connection.folder)
         if head.schema > len(MIGRATIONS):
             problem = (
-                f"{self.connection.folder}: another desk runs a newer quorate; upgrade this one"
+                f"a newer version of Quorate has written {self.connection.folder}; upgrade this one"
             )
             raise local_error(problem, code="store-newer", file=self.connection.folder)
         return head

@@ -51,7 +51,7 @@ def test_no_letters_are_written_for_an_address_that_cannot_be_served(
 ) -> None:
     assert codes
     _, err = terminal.run(*LETTERS, "--entrance", "https://club.example/vote", exit_code=6)
-    assert "cannot be below a path" in err
+    assert "has a path" in err
     assert not Path("codes").exists()
 
 

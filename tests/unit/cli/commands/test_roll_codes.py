@@ -91,7 +91,7 @@ def test_writers_at_the_same_time_keep_all_codes(terminal):
 def test_a_writer_gives_up_on_a_list_that_stays_locked(terminal, monkeypatch):
     monkeypatch.setattr(credentials, "LOCK_TIMEOUT_S", 0)
     with CodeList(FILE).locked():
-        assert "is changing it" in run(terminal, "roll", "add", "Ann", exit_code=6)
+        assert "somebody else is changing" in run(terminal, "roll", "add", "Ann", exit_code=6)
 
 
 def test_an_outdated_plan_does_not_overwrite_a_valid_code(terminal, client):

@@ -183,7 +183,7 @@ def test_a_note_does_not_block_the_import(file: Path) -> None:
     found = entries(file, "name\nAnne Smith\nanne smith\nname\n\u0410nne\n")
     assert len(found.voters) == 3
     assert [str(finding) for finding in found.findings] == [
-        "line 4: note: the header is repeated; skipped",
+        "line 4: note: this line repeats the headings and is skipped",
         "line 3: note: 'anne smith' differs from line 2 only in upper and lower case",
         "line 5: note: '\u0410nne' has letters of Latin and Cyrillic, which may look alike",
     ]
@@ -192,7 +192,7 @@ def test_a_note_does_not_block_the_import(file: Path) -> None:
 @pytest.mark.parametrize("word", ["Total", "SUMME:", "Grand total"])
 def test_a_row_of_sums_is_reported(file: Path, word: str) -> None:
     (found,) = entries(file, f"name,weight\nAda,2\nBob,3\n{word},5\n").findings
-    assert str(found) == f"line 4: note: '{word}, 5' is not a member; skipped"
+    assert str(found) == f"line 4: note: '{word}, 5' is not a member and is skipped"
 
 
 def test_a_column_that_is_not_used_is_reported(file: Path) -> None:

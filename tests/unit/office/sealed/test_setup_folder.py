@@ -39,7 +39,7 @@ def test_keys_are_found_under_any_name_and_those_of_others_are_left(dossier: Set
     (folder / "again.json").write_bytes(keys("Ada"))
     assert list(dossier.keys(DRAFT)) == ["Ada"]
     (folder / "other.json").write_bytes(keys("Ada", b"t" * 32))
-    with pytest.raises(LocalError, match="ask the trustee which file is right"):
+    with pytest.raises(LocalError, match="ask the trustee which is right"):
         dossier.keys(DRAFT)
 
 

@@ -11,8 +11,6 @@ TEXTS = {
     "hands-needs-upgrade": lazy(
         "To enter it again after the meeting, every server needs version 0.5. Ask your operator."
     ),
-    "hands-more-changed": lazy("Further members who changed: %(count)s."),
-    "hands-none": lazy("All totals are 0. Enter how many voted for each choice."),
     "hands-unfit": lazy("In one row, the number of members does not fit their weight. Check both."),
     "vote-awaits-paper": lazy("A vote waits for its paper ballots. Enter them first, or annul it."),
 }

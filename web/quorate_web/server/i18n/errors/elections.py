@@ -3,22 +3,13 @@
 from quorate_web.server.i18n import lazy
 
 TEXTS = {
-    # The practice election
-    "practice-roll-frozen": lazy(
-        "The members cannot change during a secret ballot. Try again when it has ended."
-    ),
-    "practice-group": lazy("Nobody can join or leave the group of the sample members."),
-    "practice-refused": lazy("A step of the practice failed (%(outcome)s). Try again."),
     # An officer's actions
     "end-passed": lazy("The end has passed: nobody could vote."),
     "reason-invalid": lazy("Enter a reason in one or two sentences. Voters will see it."),
-    "already-confirmed": lazy("The result is confirmed, so it cannot be annulled any more."),
     "not-published": lazy("Publish the result first."),
     "not-finished": lazy("Voting has not ended yet."),
     "not-a-candidate": lazy("No candidate on the ballot has this name."),
     "question-unknown": lazy("The election has no such question."),
-    "tie-undecided": lazy("Withheld ballots could break the tie. Repeat the vote."),
-    "tie-uncounted": lazy("Uncounted paper ballots could break the tie. Repeat the vote."),
     "runoff-file-taken": lazy("This name is taken by the file %(file)s. Choose another one."),
     # A field of the election form, or a name
     "text-missing": lazy("Fill in this field."),
@@ -76,20 +67,12 @@ TEXTS = {
         "A default option is for choosing one proposal. To elect people, offer “None of the "
         "above” instead."
     ),
-    "link-invalid": lazy("Enter a web address such as https://example.org/ann"),
     "statement-too-long": lazy(
         "This is too long: it has %(size)s bytes, and %(most)s are allowed. Shorten it and link "
         "to the rest."
     ),
-    "photo-invalid": lazy(
-        "This is not a JPEG, PNG or WebP image, or it is damaged. Save it as JPEG."
-    ),
-    "photo-too-large": lazy(
-        "This photo has more than %(most)s MB or too many pixels. Save a smaller copy."
-    ),
     "trustee-count": lazy("Enter 1 to %(most)s trustees."),
     "duration-invalid": lazy("Enter a duration such as 12h, 1d or 1w (hours, days, weeks), or 0."),
-    "duration-too-long": lazy("That is too long: at most %(most)s days are allowed."),
     # Warnings about an election, from the nodes
     "group-empty": lazy("No member is in the group %(group)s."),
     "group-misspelled": lazy("No member is in the group %(group)s. Did you mean %(near)s?"),

@@ -3,22 +3,7 @@
 from quorate_web.server.i18n import lazy
 
 TEXTS = {
-    "proxy-excluded": lazy(
-        "%(member)s has no vote here, because their proxy %(holder)s is excluded. To let them "
-        "vote, give the proxy to somebody else before the vote opens."
-    ),
     # A meeting's members and votes
-    "member-unknown": lazy("No member of the meeting matches “%(text)s”."),
-    "member-ambiguous": lazy(
-        "“%(text)s” matches several members, such as %(names)s. Write one of them in full."
-    ),
-    "scan-unknown": lazy(
-        "This code belongs to no member of the meeting, or is from another invitation. Search by "
-        "name."
-    ),
-    "arrived-late": lazy("A vote is open already. They can vote from the next one on."),
-    "proxies-count": lazy("They also vote for: %(names)s."),
-    "proxies-rest": lazy("Until they return, nobody represents: %(names)s."),
     "proxy-not-secret": lazy(
         "This desk lacks the holder's code, so this proxy cannot vote in secret."
     ),
@@ -39,20 +24,11 @@ TEXTS = {
     "vote-unfinished": lazy("A vote has no result yet. Finish or annul it first."),
     "vote-uncounted": lazy("Nothing is counted yet."),
     # Secret votes in a meeting
-    "meeting-no-charter": lazy("This meeting is not set up for secret votes. Do that first."),
     "charter-unknown": lazy("This meeting's secret votes need a newer version of Quorate."),
     "meeting-key-missing": lazy(
         "The meeting's key is not at this desk. Restore it from its backup, under Secret votes."
     ),
-    "tellers-fixed": lazy("The tellers cannot change any more, because members' links name them."),
     "tellers-invalid": lazy("Enter up to %(most)s different names, one on each line."),
-    "secret-vote-too-large": lazy(
-        "A secret vote in a meeting holds about 10,000 members. Hold this one as an election."
-    ),
-    "secret-vote-unsigned": lazy(
-        "Most servers have not signed this vote yet. It opens when they do. If they were replaced "
-        "since you set up secret votes, annul it and vote openly."
-    ),
     "secret-vote-rare-weights": lazy(
         "Fewer than %(least)s of those who may vote have the weight %(weights)s, so the result "
         "would show their votes. Choose “Count every ballot”, give everybody one vote, or vote "

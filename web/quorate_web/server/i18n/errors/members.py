@@ -7,44 +7,26 @@ TEXTS = {
     "csv-malformed": lazy(
         "Line %(line)s cannot be read as CSV. Check it for a single quotation mark."
     ),
-    "csv-empty": lazy("This file is empty."),
-    "headings-missing": lazy(
-        "Your list has no headings. Add a first line that says what each column is, such as Name "
-        "and E-mail."
-    ),
     "csv-not-text": lazy("This kind of file cannot be read. Save your list as .xlsx or CSV."),
     "workbook-unreadable": lazy(
         "This workbook is damaged or has a password. Save it again without one."
     ),
     "sheet-unknown": lazy("The file has no such sheet."),
     "sheet-ambiguous": lazy("Several sheets have names: %(sheets)s. Choose one."),
-    "sheet-chosen": lazy("Only the sheet %(sheet)s is read."),
-    "rows-hidden": lazy("The workbook has hidden rows. They are read like the others."),
     "filter-invalid": lazy("%(filter)s is not a heading and a value, such as Paid=yes."),
     "filter-column-unknown": lazy("There is no column %(column)s. Your list has: %(columns)s"),
     "filter-leaves-nobody": lazy(
         "Nobody meets your condition. The column %(column)s has: %(values)s"
     ),
     "filter-leaves-out": lazy("Members left out by your choice under %(column)s: %(count)s"),
-    "csv-remark": lazy("%(text)s is not a member and is skipped."),
-    "csv-count-differs": lazy(
-        "This line says %(stated)s, but the list has %(count)s. Check that it is complete."
-    ),
     "csv-too-many-cells": lazy(
         "The list has too many cells. Copy the rows and columns that you need to a new file."
     ),
-    "csv-too-many-errors": lazy("The check stopped after %(most)s errors. Is this the right file?"),
     "csv-mixed-names": lazy(
         "The column %(column)s has a full name on line %(whole)s and part of a name on line "
         "%(part)s. Choose which columns have the names: %(column)s or %(both)s"
     ),
     "csv-duplicate-column": lazy("Two columns are called %(title)s."),
-    "csv-unused-columns": lazy("These columns are not used: %(columns)s"),
-    "csv-repeated-header": lazy("This line repeats the headings and is skipped."),
-    "csv-too-many-cells-in-row": lazy(
-        "This line has %(cells)s cells, but there are %(titles)s headings. Put values that "
-        "contain a comma in quotation marks."
-    ),
     # One voter of a list
     "name-invalid": lazy("The name %(name)s: %(problem)s"),
     "group-invalid": lazy("The group %(group)s: %(problem)s"),
@@ -53,37 +35,20 @@ TEXTS = {
         "for members without one."
     ),
     "weight-invalid": lazy("The weight %(weight)s is not a whole number from 1 to %(most)s."),
-    "spreadsheet-error": lazy("This is an error or a formula from your spreadsheet."),
-    "key-file-outdated": lazy("%(file)s has no ballot key, because an earlier version made it."),
-    "key-file-refused": lazy(
-        "%(file)s names a key file, which this desk cannot read. Delete the column “key”."
-    ),
     "key-file-invalid": lazy("%(file)s is not a usable key file."),
-    "name-unlikely": lazy("%(name)s will be imported as a voter, but does not look like a name."),
     "names-are-numbers": lazy(
         "The names in %(column)s are numbers. If another column has the names, go back and choose "
         "it."
-    ),
-    "account-repeated": lazy(
-        "%(other)s has the account %(account)s too. Neither can sign in with it."
-    ),
-    "member-account-invalid": lazy(
-        "Enter a user name, an address or an id, of at most %(most)s characters."
     ),
     "member-lapsed": lazy(
         "%(name)s will be imported, but %(column)s is “%(value)s”. To leave such members out, go "
         "back to the columns and untick that value."
     ),
     "member-expired": lazy("%(name)s will be imported, but %(column)s is in the past."),
-    "email-on-roll": lazy(
-        "%(name)s has an e-mail address. Names and groups are stored on the servers, so put the "
-        "address in a column called email."
-    ),
     "csv-two-names": lazy(
         "%(column)s and %(both)s have different names. Choose the one that you mean."
     ),
     "filter-value-unknown": lazy("Nobody has “%(value)s” in %(column)s, only %(values)s."),
-    "group-default": lazy("Your list has no groups, so new voters join the group %(group)s."),
     "name-mixed-alphabets": lazy("%(name)s mixes letters of two alphabets, which may look alike."),
     # A voter list compared with the roll
     "maybe-renamed": lazy(
@@ -125,7 +90,6 @@ TEXTS = {
         "The column %(column)s is not used, so new members get one vote each. If it has their "
         "numbers of votes, go back and choose it."
     ),
-    "email-several": lazy("There are several e-mail addresses. Mail goes to %(address)s."),
     "match-unclear": lazy(
         "Is %(name)s the member %(other)s? Their names, member numbers and addresses agree only "
         "in part. If they are one person, edit that member to match your list. If not, add this "
@@ -136,19 +100,11 @@ TEXTS = {
         "%(other)s was removed, and may have voted. If this is the same person, add them with "
         "their former name and number, and then correct those. Is this really another person?"
     ),
-    "member-exists": lazy(
-        "%(name)s is already a member. Another member of that name needs another member number or"
-        " e-mail address."
-    ),
     "member-unlisted": lazy(
         "%(name)s has no code at this desk, so their details cannot be saved here. Give them "
         "a new code first."
     ),
-    "member-email-invalid": lazy(
-        "%(address)s is not an e-mail address. Enter one such as ann@example.org."
-    ),
     "member-number-invalid": lazy("The member number: %(problem)s"),
-    "member-group-empty": lazy("Choose a group for this member."),
     "name-confusable": lazy("%(name)s looks the same as %(other)s, who is on the member list."),
     "name-on-roll": lazy("%(name)s is already on the member list."),
     "number-differs": lazy(
@@ -160,9 +116,6 @@ TEXTS = {
     ),
     "import-unconfirmed": lazy(
         "An election has been announced since your list was checked. Nothing was done."
-    ),
-    "import-outdated": lazy(
-        "A member has been corrected since your list was checked. Nothing was done."
     ),
     "removes-most-voters": lazy(
         "%(absent)s of %(total)s voters are not in your list and would be removed. Check that the "

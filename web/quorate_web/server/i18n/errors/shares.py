@@ -6,9 +6,6 @@ TEXTS = {
     # A member's share
     "share-decimal": lazy("%(whole)s.%(decimals)s"),
     "share-ambiguous": lazy("The share %(share)s may have decimals or thousands."),
-    "share-unclear": lazy(
-        "Does the share %(share)s mean %(first)s or %(second)s? Write the one that you mean."
-    ),
     "share-invalid": lazy("%(share)s is not a valid share. Write a number such as %(example)s."),
     "share-too-fine": lazy(
         "The share %(share)s cannot be kept exactly in steps of %(unit)s, and is never rounded. "
@@ -20,10 +17,6 @@ TEXTS = {
     ),
     "share-missing": lazy("%(name)s has no share. Every member of this list needs one."),
     "share-empty": lazy("Enter the member's share."),
-    "weights-unsummable": lazy(
-        "%(name)s is also on line %(line)s. To add them up, give both lines a share and the same "
-        "group."
-    ),
     # The totals of a show of hands
     "hands-impossible": lazy(
         "These hands cannot add up to %(total)s, since those entitled have from %(least)s to "
@@ -31,9 +24,6 @@ TEXTS = {
     ),
     "hands-twice": lazy("%(name)s is ticked for two choices. Keep one."),
     # The list's unit
-    "weight-unit-changing": lazy(
-        "An import of new shares has not finished. Import the whole member list again."
-    ),
     "weight-unit-partial": lazy(
         "These shares need steps of %(unit)s, unlike those that you have. So your file must have "
         "every member, and it lacks %(names)s. Add them to the file, or choose to remove them."
@@ -45,10 +35,6 @@ TEXTS = {
     "weight-unit-in-rule": lazy(
         "These shares would change the meaning of a quorum in %(names)s. First "
         "write that quorum as a fraction, such as 1/2."
-    ),
-    "weight-rule-fixed": lazy(
-        "Your members have shares with decimals. Write a quorum by weight as a "
-        "fraction, such as 1/2, and not as a number."
     ),
     # Settings
     "heads-majority-unweighted": lazy(
