@@ -64,6 +64,7 @@ def _open_ordinary(desk: Window) -> str:
     desk.page.check("[name=sealed][value=no]")
     desk.press("#election .save button")
     _confirm(desk, "/draft/announce")
+    desk.press("a.back")
     return _name_on(desk.page)
 
 
@@ -128,8 +129,7 @@ def secret_ballot(club: Club) -> None:
         page.click("form[action='/secret/backup'] button")
     desk.press("#written-down")
     page.fill("#passphrase", words)
-    _confirm(desk, "/secret/announce")
-    desk.press("#next-step ~ .buttons a[href^='/mail']")
+    desk.press("form[action='/secret/announce'] button")
     save(page, "desk-invitations", HEADER, ".columns")
     desk.press("button[value=send]")
 

@@ -56,6 +56,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
         f"/result?name={held.over}": "result",
         f"/certificate?name={held.over}": "certificate",
         "/turnout": "turnout",
+        "/caveats": "caveats",
         "/log": "log",
         "/settings/alerts": "alerts",
         "/settings/sign-in": "members' sign-in, without a portal",
@@ -105,10 +106,12 @@ def _drafting(window: Window, name: str) -> Iterator[str]:
     page.wait_for_selector(
         "#ballot-preview .hint >> text=/\\b2 (seats|Sitze|Plätze)/"
     )  # as she types
-    window.press("button[value=add-motion]")
+    page.click("button[value=add-motion]")
     page.wait_for_selector("[name='q1.text']:focus")  # she keeps her place
     page.fill("[name='q1.text']", "Raise the fee?")
     page.check("[name=sealed][value=no]")
+    yield "new election"
+    window.press("button[formaction$='options=all']")
     page.evaluate(_OPEN_ALL)
     page.fill("#name", name)
     page.fill("#quorum", "4/3")
@@ -217,6 +220,7 @@ def _correcting(window: Window, name: str, council: Council) -> Iterator[str]:
     window.press("#election .save button")
     page.check("form[action='/draft/announce'] [name=sure]")
     window.press("form[action='/draft/announce'] button")
+    window.press("a.back")
     election = page.url
     window.open("/voter/new")
     page.fill("#display_name", f"Late for {name}")

@@ -9,7 +9,7 @@ NODES_MS = 90_000
 
 def start_secret_ballot(window, title, backup, *, weighted=False):
     """Go from the template to an open election, and return the key's passphrase."""
-    page = window.open("/draft/new?template=person")
+    page = window.open("/draft/new?template=person&options=all")
     for field, text in {"title": title, "q0.text": "Who?", "q0.choices": "Ann\nBen"}.items():
         page.fill(f"[name='{field}']", text)
     early = page.get_by_role("checkbox", name="Officers may end it early")
@@ -31,19 +31,22 @@ def open_draft(window, backup):
 
     def announce(passphrase):
         page.fill("#passphrase", passphrase)
-        page.check(f"{opening} [name=sure]")
         window.press(f"{opening} button")
 
+    expect(page.locator("#check")).to_be_visible()
+    expect(page.locator("main")).not_to_contain_text("lasting code")
     window.press("#written-down")
     expect(page.get_by_role("alert")).to_contain_text("Save the backup first")
     with page.expect_download() as saved:
         page.click("form[action='/secret/backup'] button")
     saved.value.save_as(backup)
     window.press("#written-down")
-    expect(page.locator("main")).to_contain_text("A new code, which works only here")
+    expect(page.locator("#check, #preflight, #suggested")).to_have_count(0)  # none is shown twice
     announce("six other words than the right")
     expect(page.get_by_role("alert")).to_contain_text("not the passphrase")
     announce(words)
+    if "/mail" in page.url:  # unless the servers are still signing
+        window.press("a.back")
     expect(page.locator("#next-step")).to_have_text("Invite the members", timeout=NODES_MS)
     return words
 

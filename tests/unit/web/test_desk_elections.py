@@ -63,28 +63,72 @@ def enrol(cluster, *groups):
 
 
 def next_task(desk):
-    """Return where the checklist's current step leads."""
-    return re.findall(r'<li aria-current="step">.*?href="(.*?)"', desk.get("/").text, re.DOTALL)
+    """Return where the first page's form, template or election leads."""
+    leads = r'class="card" method="post" action|<h2><a href|</div>\n<a class="button[^>]* href'
+    return re.findall(f'(?:{leads})="(.*?)"', desk.get("/").text)[0]
 
 
-def test_the_checklist_leads_from_nothing_to_the_invitations(desk, cluster):
+def test_the_first_page_leads_from_nothing_to_the_invitations(desk, cluster):
     cluster.voted = 0
-    assert next_task(desk) == ["/settings"]
+    assert next_task(desk) == "/welcome"
     assert desk.post("/settings", data=CLUB).url.path == "/"
     enrol(cluster, practice.GROUP)
-    assert next_task(desk) == ["/roll"]
+    assert next_task(desk) == "/welcome"
     enrol(cluster, "full")
-    assert next_task(desk) == ["/going-public"]
-    desk.post("/settings", data=CLUB | {"site": "http://127.0.0.1:7900"})
-    assert next_task(desk) == ["/going-public"]
-    desk.post("/settings", data=CLUB | {"site": "vote.example.org"})
-    assert next_task(desk) == ["/draft/templates"]
+    assert next_task(desk) == "/draft/new?template=person"
     cluster.drafts["lunch"] = LUNCH
-    assert next_task(desk) == ["/draft?name=lunch"]
+    assert next_task(desk) == "/draft?name=lunch"
     cluster.elections["lunch"] = cluster.drafts.pop("lunch")
-    assert next_task(desk) == ["/mail?election=lunch"]
+    assert next_task(desk) == "/mail?election=lunch"
     cluster.voted = 1
-    assert next_task(desk) == []
+    assert next_task(desk) == "/election?name=lunch"
+
+
+def test_the_first_form_takes_the_name_and_the_list_and_keeps_other_settings(desk, tmp_path):
+    Organisation(site="https://vote.example.org", time_zone="Asia/Tokyo").save(tmp_path)
+    members = {"file": ("a.csv", b"Name\nAda Lang\n")}
+    assert "Ada Lang" in desk.post("/welcome?language=de", data=CLUB, files=members).text
+    assert desk.post("/welcome").url.path == "/roll"
+    assert Organisation.load(tmp_path) == Organisation(
+        CLUB["name"], site="https://vote.example.org", time_zone="Asia/Tokyo", language="de"
+    )
+
+
+def methods_on(page):
+    return re.findall(r'<option data-has="[^"]*" value="(.*?)"', page.text)
+
+
+def test_one_remembered_switch_shows_all_options_and_changes_no_value(desk, cluster):
+    enrol(cluster, "full")
+    usual = desk.get("/draft/new")
+    assert len(methods_on(usual)) == 4
+    assert "<div hidden>" in usual.text
+    typed = shown(usual.text) | {"title": ["Board"], "q0.method": ["schulze"]}
+    everything = desk.post("/draft/write?options=all", data=typed)
+    assert "<div hidden>" not in everything.text
+    assert shown(everything.text).items() >= typed.items()
+    assert len(methods_on(desk.get("/draft/new"))) == 14
+    fewer = desk.post("/draft/write?options=usual", data=shown(everything.text))
+    assert shown(fewer.text) == typed
+    assert len(methods_on(fewer)) == 5
+    assert len(methods_on(desk.get("/draft/new"))) == 4
+
+
+def test_the_summary_states_once_each_default_that_can_decide(desk, cluster):
+    enrol(cluster, *["full"] * 7)
+    motion = {"q1.text": "Fee?", "q1.method": "motion", "q0.choices": "Ann\nBen", "quorum": "1/3"}
+    page = desk.post("/draft/write", data=shown(desk.get("/draft/new").text) | TYPED | motion).text
+    for fact in (
+        "that is 3 of 7",
+        "blank ballots count towards the quorum",
+        "the computer draws lots",
+        "Abstentions do not count",
+        "In a tie, the motion is rejected",
+        "Officers may end it early",
+        'href="/caveats"',
+    ):
+        assert page.count(fact) == 1, fact
+    assert "could find out who voted what" in desk.get("/caveats").text
 
 
 def test_settings_are_remembered_and_used_on_every_page(desk, cluster, tmp_path):

@@ -137,7 +137,7 @@ def set_up(folder, mail_port, password="right", site=""):  # noqa: S107
 
 def rows(page):
     """Return the text of each test, with the addresses that it links to."""
-    found = re.findall(r'<li id="preflight-(\w+)">(.*?)</li>', page.text, re.DOTALL)
+    found = re.findall(r'<li id="preflight-(\w+)"[^>]*>(.*?)</li>', page.text, re.DOTALL)
     plain = {topic: re.sub(r'<a href="(.*?)">|<.*?>', r"\1", row) for topic, row in found}
     return {topic: html.unescape(row) for topic, row in plain.items()}
 

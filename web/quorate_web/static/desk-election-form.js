@@ -8,10 +8,13 @@ const form = document.getElementById("election");
 let timer;
 let latest = 0;
 
+function typedFields() {
+  return new URLSearchParams([...new FormData(form)].filter(([, value]) => typeof value === "string"));
+}
+
 async function updatePreview() {
   const request = ++latest;
-  const fields = new URLSearchParams([...new FormData(form)].filter(([, value]) => typeof value === "string"));
-  const paper = (await loadPage("/draft/preview", fields))?.getElementById("ballot-preview");
+  const paper = (await loadPage("/draft/preview", typedFields()))?.getElementById("ballot-preview");
   if (paper && request === latest) document.getElementById("ballot-preview").replaceWith(paper);
 }
 
@@ -36,6 +39,25 @@ function fitMethodToSeats(seats) {
   if (method.value === "irv" && Number(seats.value) > 1) method.value = "scottish-stv";
 }
 
+/** Add a question without leaving the page. If that fails, the server's page says why. */
+async function addQuestion(button) {
+  const [fields, questions] = [typedFields(), document.getElementById("questions")];
+  const at = questions.children.length;
+  fields.set("do", button.value);
+  const card = (await loadPage("/draft/write", fields))?.getElementById("questions")?.children[at];
+  if (questions.children.length > at) return; // a double click
+  if (!card) return form.requestSubmit(button);
+  questions.append(card);
+  card.querySelector("textarea").focus();
+  updatePreview();
+}
+
+for (const button of form.querySelectorAll(".add button")) {
+  button.addEventListener("click", (event) => {
+    event.preventDefault();
+    addQuestion(button);
+  });
+}
 form.addEventListener("input", ({ target }) => {
   showRulesForSecrecy();
   if (target.name.endsWith(".seats")) fitMethodToSeats(target);

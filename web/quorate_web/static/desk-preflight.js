@@ -15,10 +15,8 @@ let timer = 0;
 async function update(fields) {
   clearTimeout(timer);
   const page = /** @type {Document | null} */ (await loadPage(address, fields));
-  for (const part of ["#preflight ul", "#preflight .hint"]) {
-    const [shown, fresh] = [document.querySelector(part), page?.querySelector(part)];
-    if (fresh && !fresh.isEqualNode(shown)) shown?.replaceWith(fresh);
-  }
+  const [shown, fresh] = [document, page].map((each) => each?.querySelector("#preflight ul"));
+  if (shown && fresh && !fresh.isEqualNode(shown)) shown.replaceWith(fresh);
   const next = page?.querySelector("#preflight button");
   if (next) Object.assign(button, { textContent: next.textContent, value: next.getAttribute("value") }); // it keeps the focus
   poll(next ? POLL_MS : RETRY_MS);

@@ -33,6 +33,7 @@ from quorate_web.desk.elections.ballot_preview import preview_ballot
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
     METHOD_NAMES,
+    USUAL_METHODS,
     apply_command,
     fields_of,
     groups_in,
@@ -257,7 +258,8 @@ async def announce(ctx: DeskContext) -> Response:
     )
     if isinstance(act, Response):
         return act
-    return ctx.after_action(act, lambda: redirect("/election", name=name))
+    then = form_value(ctx.filled, "then")
+    return ctx.after_action(act, lambda: redirect("/election", name=name, then=then))
 
 
 @desk_page
@@ -297,6 +299,7 @@ async def find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]
 
 async def _draft(ctx: DeskContext, found: Draft, status: int = 200) -> Response:
     definition, sizes = definition_of(found), await count_groups(ctx)
+    voters = sum(sizes.get(group, 0) for group in definition.groups)
     page = f"/draft?{urlencode({'name': found.name})}"
     return ctx.render_desk(
         "elections/draft.html",
@@ -305,10 +308,9 @@ async def _draft(ctx: DeskContext, found: Draft, status: int = 200) -> Response:
         draft=found,
         hash=to_base64(found.definition_hash),
         preflight=await preflight_for(ctx, definition.groups, page),
-        preview=preview_ballot(fields_of(found.name, definition, ctx.zone)),
-        rules=stated_rules(ctx, definition),
+        rules=stated_rules(ctx, definition, voters),
         unsure=status != 200,  # noqa: PLR2004 - HTTP
-        voters=sum(sizes.get(group, 0) for group in definition.groups),
+        voters=voters,
     )
 
 
@@ -342,6 +344,7 @@ async def _form(
         methods=METHOD_NAMES,
         preview=preview_ballot(filled),
         questions=questions_in(filled),
+        usual_methods=USUAL_METHODS,
         usual_paper_days=USUAL_PAPER_DAYS,
         zones=zone_options(form_value(filled, "zone")),
         **hints,

@@ -61,6 +61,8 @@ METHOD_NAMES: Mapping[str, Text] = {
     method.short_name: Text(method.summary) for method in METHODS.values()
 }
 """The menu of counting methods."""
+USUAL_METHODS = ("plurality", "motion", "irv", "scottish-stv")
+"""Those that the menu has without "Show all options"."""
 
 METHOD_FIELDS = {method.short_name: shown_fields(method) for method in METHODS.values()}
 

@@ -76,6 +76,8 @@ async def _show(
     is_stuck: bool = False,
 ) -> Response:
     found = await read_status(ctx, name)
+    if ctx.query("then") == found.next_step == "invite" and not ctx.desk.sign_in_with:
+        return redirect("/mail", election=name, opened="yes")
     now, publication, turnout = found.details, found.publication, found.details.election.turnout
     samples = (
         await asyncio.to_thread(history, ctx.desk.folder, now) if found.state == "OPEN" else []

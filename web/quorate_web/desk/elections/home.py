@@ -1,8 +1,7 @@
-"""The desk's first page: troubles, the first-run checklist, and each election's next step."""
+"""The desk's first page: troubles, the way to a first election, and each election's next step."""
 
 import asyncio
 from collections.abc import Sequence
-from typing import NamedTuple
 
 from starlette.responses import Response
 
@@ -14,7 +13,6 @@ from quorate_client import (
     NotFound,
     QuorateError,
 )
-from quorate_common.address import is_local_url
 from quorate_office.elections import practice
 from quorate_office.elections.restores import open_restores
 from quorate_office.organisation.settings import Organisation
@@ -24,7 +22,6 @@ from quorate_office.troubles.rule import Kind, Trouble
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
-from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page
@@ -41,16 +38,6 @@ _OF_A_MAJORITY = {Kind.NO_VOTING, Kind.NODE_DOWN}
 _DISABLING = {Kind.NO_VOTING, Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.CA_CERTIFICATE}
 """The troubles that explain why the elections cannot be shown."""
 _RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
-
-
-class Checklist(NamedTuple):
-    """Which steps of a first election are done, in their order."""
-
-    organisation: bool
-    members: bool
-    hosting: bool
-    election: bool
-    invitations: bool
 
 
 @offline_page
@@ -79,17 +66,8 @@ async def _overview(
     drafts = [each async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)]
     found = await asyncio.gather(*(_status(ctx, each) for each in elections[:MAX_DETAILED]))
     detailed = [status for status in found if status is not None]
-    real = [each for each in detailed if not practice.is_practice(each.details.election.groups)]
-    held = [each for each in real if each.state != "ANNULLED"]
-    site = site_for(ctx.desk, ctx.desk.organisation, ())
-    checklist = Checklist(
-        organisation=bool(ctx.desk.organisation.name),
-        members=await _has_members(ctx),
-        hosting=bool(site) and not is_local_url(site),
-        election=bool(held),
-        invitations=any(each.next_step not in {"signatures", "invite"} for each in held),
-    )
-    if not checklist.members:  # there is nothing to lose yet
+    has_members = await _has_members(ctx)
+    if not has_members:  # there is nothing to lose yet
         troubles = [each for each in troubles if each.key.kind is not Kind.NO_BACKUP]
     settings_error = None
     try:
@@ -99,12 +77,12 @@ async def _overview(
     return ctx.render_desk(
         "elections/home.html",
         attempts=await count_attempts(ctx),
-        checklist=checklist,
         detailed=detailed,
         drafts=drafts,
         error_text=error_text,
         freezes=await orphaned_freezes(ctx),
-        held=held,
+        has_members=has_members,
+        is_nameless=not ctx.desk.organisation.name and not settings_error,
         is_recovery_unsaved=await asyncio.to_thread(recovery.is_unsaved, ctx),
         on_hold=await ctx.desk.run(held_elections),
         restores=await ctx.desk.run(open_restores),

@@ -20,8 +20,6 @@ from quorate_office.sealed.election_key import ElectionKey, WantedKey, parse_bac
 from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import progress, sealed
-from quorate_web.desk.elections.ballot_preview import preview_ballot
-from quorate_web.desk.elections.election_form import fields_of
 from quorate_web.desk.elections.elections import show_error
 from quorate_web.desk.elections.key_backup import (
     RIGHT_PASSPHRASE,
@@ -68,6 +66,9 @@ async def _show_draft(
     key, lacks_key = setups.key_of(setup), setups.lacks_key(setup)
     if ctx.query("saved") and not key and not lacks_key:
         errors = [_UNSAVED]
+    voters = sum(each.holders for each in found.definition.classes) if found else None
+    shown = f"{found.seen}-{voters}-{len(found.warnings)}" if found else None
+    is_checked = bool(key) and shown in {ctx.query("saved"), form_value(ctx.filled, "saved")}
     here = f"/secret?{urlencode({'file': file})}"
     return ctx.render_desk(
         "elections/key_holder.html",
@@ -78,17 +79,17 @@ async def _show_draft(
         filled=ctx.filled,
         has_key=bool(key),
         lacks_key=lacks_key,
+        is_checked=is_checked,  # the page before had this very summary
         is_frozen=setup.definition() is not None,
         preflight=await preflight_for(ctx, written.definition.groups, here, is_secret=True),
-        preview=preview_ballot(fields_of(written.name, written.definition, ctx.zone)),
         problem=problem,
         refusal=await backup_refusal(ctx, key),
-        rules=stated_rules(ctx, written.definition),
+        rules=stated_rules(ctx, written.definition, voters),
+        shown=shown,
         seen=found and found.seen,
         suggested="" if key or lacks_key or problem else suggest_passphrase(ctx.desk.folder, file),
         terms=written.sealed,
-        unsure=status != 200 and "seen" in ctx.filled and not confirmed(ctx),  # noqa: PLR2004 - HTTP
-        voters=found and sum(each.holders for each in found.definition.classes),
+        voters=voters,
         warnings=list(map(error_text, found.warnings if found else ())),
     )
 
@@ -137,7 +138,9 @@ async def announce(ctx: DeskContext) -> Response:
         return act
     if act.outcome == ActionOutcome.DRAFT_CHANGED:
         return await _show_draft(ctx, file, 409, [FieldError("check", ACTION_ERRORS[act.outcome])])
-    return ctx.after_action(act, lambda: redirect("/election", name=written.name))
+    return ctx.after_action(
+        act, lambda: redirect("/election", name=written.name, then=form_value(ctx.filled, "then"))
+    )
 
 
 @desk_page

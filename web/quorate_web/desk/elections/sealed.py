@@ -174,7 +174,7 @@ async def show_setup(
         missing=missing,
         needed=needed,
         seen=seen,
-        rules=stated_rules(ctx, written.definition),
+        rules=stated_rules(ctx, written.definition, None),
         step=step.name,
         trustee_page_hash=trustee_page_hash,
         unsure=status != 200 and not errors,  # noqa: PLR2004 - HTTP

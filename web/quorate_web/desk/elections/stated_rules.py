@@ -1,34 +1,49 @@
 """A ballot's rules as sentences, for the officer to check before announcing it."""
 
+from dataclasses import replace
+from typing import NamedTuple
+
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
-from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
+from quorate_counting.publishing.rules import describe_quorum, describe_rules, describe_tie_rule
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
+from quorate_counting.rules import Headcount
+from quorate_office.election_toml import common_quorum
 from quorate_web.desk.request import DeskContext
+from quorate_web.server.forms import instructions
 
 
-def stated_rules(ctx: DeskContext, definition: Definition) -> list[tuple[Question, list[str]]]:
-    """Return each question with its method and rules, as sentences in the officer's language."""
-    gettext = ctx.gettext
-    stated = list[tuple[Question, list[str]]]()
+class StatedRules(NamedTuple):
+    """Each question with its own sentences, and the sentences that hold for all of them."""
+
+    questions: list[tuple[Question, list[str]]]
+    common: list[str]
+
+
+def stated_rules(ctx: DeskContext, definition: Definition, voters: int | None) -> StatedRules:
+    """Return the methods and rules in the officer's language, each of them once."""
+    gettext, unit = ctx.gettext, definition.weight_unit
+    localizer = ctx.site.renderer.localizers[ctx.language]
+    stated, quorum = StatedRules([], []), common_quorum(definition.questions)
+    if quorum:
+        entitled = Headcount(voters, voters) if voters and quorum.by == "heads" else None
+        stated.common.extend(describe_quorum(quorum, entitled, gettext, unit))
+    elif not any(each.quorum for each in definition.questions):
+        stated.common.append(gettext("No quorum is required."))
     for question in definition.questions:
-        method = question.counting_method
-        is_overruled = method is PLURALITY and question.majority  # most votes may not be enough
-        sentences = [] if is_overruled else [f"{gettext(method.summary)}."]
+        method, sentences = question.counting_method, list[str]()
         if not method.is_motion:
+            if not (method is PLURALITY and question.majority):  # most votes may not be enough
+                sentences.append(f"{gettext(method.summary)}.")
             sentences.append(gettext("Seats: {}.").format(question.seats))
-        names = list(map(isolated, question.choices))
-        weighted = definition.is_weighted(question)
+            sentences += map(localizer.render, instructions(question))
         sentences += describe_rules(
-            question,
-            weighted=weighted,
+            replace(question, quorum=None) if quorum else question,
+            weighted=definition.is_weighted(question),
             gettext=gettext,
-            names=names,
-            weight_unit=definition.weight_unit,
+            names=list(map(isolated, question.choices)),
+            weight_unit=unit,
         )
-        sentences += describe_tie_rule(question, gettext)
-        if question.ties == "lot" and not method.is_motion:
-            sentences.append(gettext("To hold a run-off instead, edit the question."))
-        stated.append((question, sentences))
+        stated.questions.append((question, sentences + describe_tie_rule(question, gettext)))
     return stated

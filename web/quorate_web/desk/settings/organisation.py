@@ -6,8 +6,9 @@ from dataclasses import replace
 from functools import cache, partial
 from zoneinfo import available_timezones
 
-from starlette.responses import Response
+from starlette.responses import RedirectResponse, Response
 
+from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
@@ -64,7 +65,7 @@ async def settings(ctx: DeskContext) -> Response:
 
 @desk_page
 async def save(ctx: DeskContext) -> Response:
-    """Store the settings. After the first time, go on with the checklist."""
+    """Store the settings. After the first time, go back to the first page."""
     typed = {field: form_value(ctx.filled, field).strip() for field in _FIELDS}
     if not typed["name"]:
         return _form(ctx, ctx.filled, [FieldError("name", lazy("Enter your organisation's name."))])
@@ -84,6 +85,23 @@ async def save(ctx: DeskContext) -> Response:
     except SettingError as error:
         return _form(ctx, ctx.filled, [FieldError(error.field, describe_error(error))])
     return redirect("/settings", saved="yes") if ctx.desk.organisation.name else redirect("/")
+
+
+@desk_page
+async def welcome(ctx: DeskContext) -> Response:
+    """Store the organisation's name from the first page, and pass its member list on."""
+    if name := form_value(ctx.filled, "name").strip():
+        stored = ctx.desk.organisation
+        change = partial(
+            replace,
+            name=name,
+            contact=form_value(ctx.filled, "contact").strip() or stored.contact,
+            language=ctx.language if stored.language == SOURCE_LANGUAGE else stored.language,
+            time_zone=stored.time_zone if ctx.desk.hosted else ctx.zone,
+        )
+        await asyncio.to_thread(change_settings, ctx.desk.folder, change)
+    has_list = any(each.name for each in ctx.files.values())
+    return RedirectResponse("/roll/upload", 307) if has_list else redirect("/roll")
 
 
 @desk_page

@@ -8,6 +8,7 @@ _POST = ["POST"]
 ROUTES = [
     Route("/settings", organisation.settings),
     Route("/settings", organisation.save, methods=_POST),
+    Route("/welcome", organisation.welcome, methods=_POST),
     Route("/settings/zone", organisation.assume_zone, methods=_POST),
     Route("/settings/alerts", alerts.show),
     Route("/settings/alerts", alerts.save, methods=_POST),
