@@ -65,7 +65,7 @@ _OF_SOMETHING_ELSE = re.compile(
 _WHEN = (
     r"(?:[\W\d]|\b(?:on|in|since|as of|am|im|zum|seit|per|member|mitglied"
     r"|(?:jan|feb|m[aä]r|apr|ma[iy]|ju[nl]|aug|sep|o[ck]t|nov|de[cz])"
-    r"(?:r?uary?|ch|z|il|[eiyt]|ust|t?ember|ober)?)\b)*+"
+    r"(?:r?uary?|ch|z|il|[eiyt]|ust|t?ember|ober)?)\b){0,30}"
 )
 _DEAD = "deceased|died|passed away|verstorben|gestorben|†"
 _LEFT = re.compile(
