@@ -4,6 +4,7 @@ A catalogue covers the voters' pages, the desk, the letters and the booth. Engli
 text. `python -m quorate_web.i18n.update` brings the catalogues up to date with the source.
 """
 
+import re
 from datetime import datetime, timedelta
 from functools import cache
 from gettext import NullTranslations
@@ -39,6 +40,25 @@ def translations(language: str) -> NullTranslations:
         write_mo(file := BytesIO(), read_catalogue(language))
         save_cached(name, source, compiled := file.getvalue())
     return Translations(BytesIO(compiled))
+
+
+def page_form(text: str) -> str:
+    """Return a text of a letter or script with the pages' placeholders: `%(name)s` for `{name}`."""
+    return re.sub(r"\{(\w+)\}", r"%(\1)s", text)
+
+
+def keyed_form(text: str) -> str:
+    """Reverse `page_form`."""
+    return re.sub(r"%\((\w+)\)s", r"{\1}", text)
+
+
+@cache
+def translate_keyed(language: str, context: str, text: str) -> str:
+    """Translate a letter's text by its own entry, or else by the one that it shares."""
+    catalogue = translations(language)
+    if (own := catalogue.pgettext(context, text)) != text or " " not in text:
+        return own
+    return keyed_form(catalogue.gettext(page_form(text)))
 
 
 def minute_after(at: datetime) -> datetime:

@@ -20,7 +20,7 @@ from markupsafe import Markup, escape
 from quorate_counting.display import visible
 from quorate_counting.publishing import markup
 from quorate_counting.shares import WeightUnit
-from quorate_office.i18n import LANGUAGES, format_time, minute_after, translations
+from quorate_office.i18n import LANGUAGES, format_time, minute_after, translate_keyed, translations
 from quorate_office.letters.agenda import AgendaItem
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.roll.credentials import Letter
@@ -363,7 +363,7 @@ class Wording:
         self._locale = self._text("locale")
 
     def _text(self, key: str) -> str:
-        return self._translations.pgettext(f"letter:{key}", TEXTS[key])
+        return translate_keyed(self._language, f"letter:{key}", TEXTS[key])
 
     def __call__(self, key: str, *, count: int | None = None, **values: object) -> Markup:
         """Return the text with this key, filled with `values`. `count` selects the plural form."""

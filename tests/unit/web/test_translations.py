@@ -8,6 +8,7 @@ import pytest
 from babel.messages.catalog import Catalog
 
 from quorate_office.i18n import LANGUAGES, read_catalogue
+from quorate_office.letters.wording import Wording
 from quorate_web.i18n.update import BOOTH, booth_files, booth_texts, source_texts, updated_catalogue
 from quorate_web.server.i18n.locales import Localizer
 
@@ -61,11 +62,26 @@ def test_a_new_language_starts_as_english_and_is_listed_in_the_booth(source: Cat
     assert "eo" not in LANGUAGES, "this test needs a language without a catalogue"
     esperanto = updated_catalogue("eo", source)
     assert ids(esperanto) == ids(source)
-    esperanto.get("Need help?", "booth:help").string = "Ĉu helpi?"
+    esperanto.get("Need help?").string = "Ĉu helpi?"
     generated = booth_files({"eo": esperanto})
     texts = json.loads(generated[BOOTH / "locales/eo.json"])
     assert texts == booth_texts() | {"help": "Ĉu helpi?"}
     assert '"eo": "Esperanto"' in generated[BOOTH / "ui/i18n.js"]
+
+
+def test_equal_texts_share_an_entry_unless_they_are_one_word(source: Catalog) -> None:
+    assert source.get("Choose exactly %(max)s.")
+    assert not source.get("Choose exactly {max}.", "booth:how.exactly")
+    booth = json.loads((BOOTH / "locales/de.json").read_bytes())
+    assert "genau {max}" in booth["how.exactly"]
+    assert Wording("de")("repeat.title", title="X") == "Wiederholung: X"
+    assert booth["none"] != read_catalogue("de")["none"].string
+
+
+def test_a_text_keeps_its_translation_when_it_is_no_longer_shared() -> None:
+    source = Catalog()
+    own = source.add("Choose exactly {max}.", context="booth:how.exactly")
+    assert "genau {max}" in updated_catalogue("de", source).get(own.id, own.context).string
 
 
 def test_every_key_that_the_booth_uses_has_a_text() -> None:

@@ -9,6 +9,7 @@ New texts get an empty translation, and texts that the source no longer has are 
 import argparse
 import json
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from importlib import resources
 from io import BytesIO
@@ -20,7 +21,14 @@ from babel.messages.extract import extract
 from babel.messages.pofile import write_po
 from jinja2.ext import babel_extract
 
-from quorate_office.i18n import CATALOGUE_FOLDER, LANGUAGES, SOURCE_LANGUAGE, read_catalogue
+from quorate_office.i18n import (
+    CATALOGUE_FOLDER,
+    LANGUAGES,
+    SOURCE_LANGUAGE,
+    keyed_form,
+    page_form,
+    read_catalogue,
+)
 from quorate_office.letters.wording import TEXTS as LETTER_TEXTS
 from quorate_web.i18n.messages import source_messages
 from quorate_web.server.i18n.errors import DESK_TEXTS, EXTRACTED_FILE
@@ -58,7 +66,11 @@ msgstr ""
 
 
 def source_texts() -> Catalog:
-    """Return every English text. Those of letters and scripts have their key as the context."""
+    """Return every English text.
+
+    Those of letters and scripts have their key as the context, unless they share an entry with an
+    equal text. A single word never shares one, since it may have two meanings.
+    """
     found = Catalog()
     for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *WEB.glob("**/templates/**/*.html")):
         for forms in _extract(file):
@@ -66,9 +78,14 @@ def source_texts() -> Catalog:
     for text in (*shared_booth_texts(), *message_texts().values()):
         found.add(text)
     keyed = {"letter": LETTER_TEXTS, "booth": booth_texts(), "trustee": trustee_texts()}
+    uses = Counter(text for texts in keyed.values() for text in texts.values())
     for part, texts in keyed.items():
         for key, text in texts.items():
-            found.add(text, context=f"{part}:{key}")
+            shared = found.get(page_form(text))
+            if " " in text and (not shared.pluralizable if shared else uses[text] > 1):
+                found.add(page_form(text))
+            else:
+                found.add(text, context=f"{part}:{key}")
     return found
 
 
@@ -101,10 +118,16 @@ def updated_catalogue(language: str, source: Catalog) -> Catalog:
     """Return a catalogue of exactly the source's texts, with the translations that exist."""
     known = read_catalogue(language) if language in LANGUAGES else Catalog(locale=language)
     updated = Catalog(locale=language)
+    by_text = {
+        page_form(it.id): str(it.string) for it in known if isinstance(it.id, str) and it.string
+    }
     for message in source:
         if message.id:
             old = known.get(message.id, message.context)
             translation = old.string if old and old.id == message.id else None
+            if not translation and isinstance(message.id, str) and " " in message.id:
+                form = page_form if "%(" in message.id else keyed_form  # its sharing began or ended
+                translation = form(by_text.get(page_form(message.id), ""))
             updated.add(message.id, translation, context=message.context)
     return updated
 
@@ -139,8 +162,14 @@ def trustee_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
 
 def _translated(catalogue: Catalog, part: str, texts: Mapping[str, str]) -> dict[str, object]:
     """Return each key's translation, or its English text if it has none."""
-    messages = {key: catalogue.get(english, f"{part}:{key}") for key, english in texts.items()}
-    return {key: (each and each.string) or texts[key] for key, each in messages.items()}
+    messages = {
+        key: catalogue.get(english, f"{part}:{key}") or catalogue.get(page_form(english))
+        for key, english in texts.items()
+    }
+    return {
+        key: keyed_form(str(each.string)) if each and each.string else texts[key]
+        for key, each in messages.items()
+    }
 
 
 def _language_names(catalogues: Mapping[str, Catalog]) -> str:
