@@ -102,6 +102,33 @@ def test_the_invitation_to_a_meeting(folder, client, server):
         assert "1 letter is ready" in desk.post("/letters", data=about | paper).text
 
 
+def test_inviting_is_done_once_the_letters_are_opened(folder, server, election):
+    about, page = {"election": election}, f"/election?name={election}"
+    change(folder, mail=MailAccount())
+    with browser_at_desk(folder) as desk:
+        assert "Who provides your e-mail?" in desk.get("/mail", params=about).text
+        account = {"provider": "other", "server": server.url, "sender": ADA, "do": "save"}
+        assert "Send 3 e-mails" in desk.post("/settings/mail", data=about | account).text
+        desk.post("/mail/write", data=about | {"do": "send", "sure": "yes"})
+        await_page(desk, about, "The invitations are sent")
+        paper = {"organisation": "Club", "entrances": SITE, "who": "not-mailed"}
+        ready = desk.post("/letters", data=about | paper).text
+        assert "Print 1 letter" in desk.get(page).text
+        desk.get(unescape(re.findall('href="(/letters/print[^"]*)"', ready)[0]))
+        assert not re.search("Print 1 letter|Invite the members", desk.get(page).text)
+
+
+@pytest.mark.usefixtures("server")
+def test_letters_alone_invite_once_everybody_has_one(folder, election):
+    command = ["letters", str(folder / "letters.csv"), "--election", election]
+    command += ["--cluster", str(folder / "cluster")]
+    with browser_at_desk(folder) as desk:
+        for some in (["--not-mailed"], []):
+            assert main([*command, *some, "--output", str(folder / f"post-{len(some)}")]) == 0
+            page = desk.get("/election", params={"name": election}).text
+            assert ("Invite the members" in page) == bool(some)
+
+
 def test_invitations_reminders_and_the_result(folder, client, server, election):
     about = {"election": election, "kind": "invitation"}
     words = about | {"subject": "Vote now", "text": "Our <b>words</b>"}

@@ -1,7 +1,7 @@
 """`quorate letters`: write voters' letters from the codes file."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from enum import StrEnum
 from pathlib import Path
 from typing import Annotated
@@ -159,6 +159,9 @@ def letters(  # noqa: PLR0913 - what letters differ in
         parts = _parts(found.letters, split or len(found.letters), progress)
         files = {name: done.pages(part) for name, part in parts.items()}
         write_folder(target, {**files, TABLE_FILE: done.table()})
+    if done.printed:
+        with suppress(LocalError):  # a read-only folder still gives letters
+            done.printed.save(listed.path.parent)
     print_skipped("letter", found.others)
     e = done.mailing.ballot.e if done.mailing.ballot else ""
     document = {

@@ -17,15 +17,18 @@ from quorate_office.letters.mailing import (
     Mailing,
     Recipients,
     election_from_cluster,
+    election_or_meeting,
     in_groups,
     is_set_up_in,
     parse_root_url,
 )
 from quorate_office.letters.render import has_room_for_words, write_folder, write_pages, write_table
 from quorate_office.letters.wording import Wording
+from quorate_office.mail.audience import identity_of
 from quorate_office.mail.compose import Words
 from quorate_office.mail.entries import address_book
 from quorate_office.mail.mailer import Mailer
+from quorate_office.mail.printed import Printed
 from quorate_office.mail.queue import Kind
 from quorate_office.organisation.mail_account import check_line, checking
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
@@ -75,6 +78,8 @@ class Letters:
     found: Recipients
     is_verified: bool
     list_unit: str = ""
+    printed: Printed | None = None
+    """To save once the officer has the letters, if they are for an election of the cluster."""
 
     @property
     def is_practice(self) -> bool:
@@ -183,7 +188,11 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         raise NoLettersError(Message(problem, code="letter-nobody", file=codes.path), found.others)
     text = (order.words or mailer.words(name or "", Kind.INVITATION)).text
     mailing = Mailing(order.organisation, order.contact, sites, order.zone, ballot, text)
-    return Letters(order, mailing, found, is_verified, weight_unit(codes).text)
+    printed = None
+    if client is not None and name and isinstance(order.election, str):
+        identity = identity_of(election_or_meeting(client, name))
+        printed = Printed(name, identity, [each.number for each in found.letters])
+    return Letters(order, mailing, found, is_verified, weight_unit(codes).text, printed)
 
 
 def _as_listed(codes: CodeList, typed: str) -> str:

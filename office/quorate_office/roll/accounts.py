@@ -67,6 +67,12 @@ def account_of(letters: CodeList, login: str) -> str:
     return "".join(account for (account,) in rows if account_key(account))
 
 
+def has_accounts(letters: CodeList) -> bool:
+    """Return whether any present or former member has an account."""
+    sql = "SELECT 1 FROM member_accounts WHERE account_key > '' AND +list = ? LIMIT 1"
+    return bool(letters.store.query(sql, (letters.rows.name,)))
+
+
 def stored_accounts(letters: CodeList) -> dict[str, Stored]:
     """Return the accounts of present and former members, by login id."""
     sql = "SELECT login, account, replaced FROM member_accounts WHERE list = ?"

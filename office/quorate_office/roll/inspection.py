@@ -82,6 +82,7 @@ class ListOverview:
         columns: in the file's order.
         fields: the headings that each field would be read from. It lacks unrecognised names.
         is_plain: it has no weights or accounts, and neither its sheet nor a column is a guess.
+        may_have_weights: a column has weights, or looks as if it might.
     """
 
     sheet: str
@@ -90,6 +91,7 @@ class ListOverview:
     columns: Sequence[Column]
     fields: Mapping[str, Sequence[str]]
     is_plain: bool = False
+    may_have_weights: bool = False
 
     def left_out(self, filters: Iterable[Filter]) -> dict[Filter, tuple[int, int]]:
         """Return the filters that leave out an offered value, with its column and place."""
@@ -144,14 +146,14 @@ def inspect_member_list(
     ]
     titles = {name: [header.cells[at] for at in places] for name, places in fields.items()}
     sheets = [each.sheet for each in tables if each.sheet]
+    has_weights = "weight" in fields or any(possible_weights(header, rows, fields))
     is_unsure = (
         len(lists) != 1
-        or "weight" in fields
+        or has_weights
         or any(is_guess(name, header.text(places)) for name, places in fields.items())
-        or any(possible_weights(header, rows, fields))
         or unclear_addresses(header, rows, fields)
     )
-    return ListOverview(table.sheet, sheets, len(rows), columns, titles, not is_unsure)
+    return ListOverview(table.sheet, sheets, len(rows), columns, titles, not is_unsure, has_weights)
 
 
 def exceeds_hosted_limits(data: bytes) -> bool:

@@ -176,7 +176,7 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     page.check("[name=provider][value=other]")
     page.evaluate(_OPEN_ALL)
     yield "mail account"
-    window.open("/letters")
+    window.open("/letters?options=all")
     page.evaluate(_OPEN_ALL)
     page.select_option("#election", "")
     for field, text in {"organisation": "Club", "contact": "Ida", "entrances": "ftp:x"}.items():

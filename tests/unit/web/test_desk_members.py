@@ -241,6 +241,22 @@ def test_a_chosen_removal_takes_only_those_who_were_shown_and_never_most(desk, c
     assert cluster.voters.keys() == {"Al", "Bo", "Di", "Ed"}
 
 
+def test_weights_accounts_and_lasting_codes_appear_once_in_use(desk):
+    def hidden(path):
+        return re.findall(
+            r'<div hidden> ?<div class="field"><label for="(.*?)"', text(desk.get(path))
+        )
+
+    plan = upload(desk, "Name\nAl\n")
+    assert hidden("/roll/columns") == ["column-account", "column-weight"]
+    apply(desk, plan)
+    assert hidden("/voter?name=Al") == ["account", "weight"]
+    assert "/letters?only" not in desk.get("/voter?name=Al").text
+    apply(desk, desk.post("/roll/look", files={"file": ("a.csv", "Name,Votes,Account\nBo,2,bo")}))
+    assert not hidden("/voter?name=Al")
+    assert "/letters?only" in desk.get("/voter?name=Al&options=all").text
+
+
 def test_a_typed_condition_is_offered_again_and_can_be_unticked(desk):
     sent = {"file": ("members.csv", "Name,Kind\nAl,full\nBo,junior\n")}
     apply(desk, desk.post("/roll/look", files=sent, data={"where": "Kind=full"}))

@@ -52,19 +52,25 @@ class ElectionStatus(AnnouncedElection):
     Attributes:
         has_runoff: whether its run-off has been announced.
         has_page_changed: whether the signed page hash is not that of this version's booth.
+        signs_in: whether members can sign in, and so need no invitation.
     """
 
     mail: MailState
     has_runoff: bool
     has_page_changed: bool = False
+    signs_in: bool = False
 
     @property
     def is_invited(self) -> bool:
-        """Whether the invitations are out. Without any mail, a ballot shows that letters are."""
+        """Whether all have a mail or a letter. With no record of either, a ballot shows it."""
         election = self.details.election
         if election.meeting:  # it needs none
             return True
-        return self.mail.invited or (not self.mail.batches and election.turnout.voted > 0)
+        if 0 < election.turnout.eligible <= self.mail.letters_printed:
+            return True
+        if self.mail.batches:
+            return self.mail.invited and not self.mail.letters_due
+        return election.turnout.voted > 0 and (self.signs_in or not self.mail.letters_printed)
 
     @property
     def is_practice(self) -> bool:
@@ -138,6 +144,7 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
         publication=publication,
         mail=await mail_state(ctx, election),
         has_page_changed=state in {"ANNOUNCED", "OPEN"} and await _has_page_changed(ctx, sealed),
+        signs_in=bool(ctx.desk.organisation.sign_in),
         has_runoff=wants_runoff and await find_election(ctx, default_name(name)) is not None,
     )
 

@@ -19,11 +19,12 @@ from quorate_office.accounts.model import EventKind
 from quorate_office.elections import practice
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import PAPERS
+from quorate_office.mail.printed import Printed
 from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
 from quorate_office.organisation.mail_account import SettingError
 from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.mail.mail_state import site_for, subject_of
+from quorate_web.desk.mail.mail_state import site_for, subject_of, uses_lasting_codes
 from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
@@ -39,6 +40,10 @@ REQUIRED = {
 _PARTS_PER_CHUNK = 1000
 _FOLDER = re.compile(r"letters-[0-9]{8}-[0-9]{6}(-[0-9]{1,9})?")
 _LETTER_POLICY = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
+
+
+class _Unopened(dict[str, Printed]):
+    """The letters that were written and not yet opened, by their folder's name."""
 
 
 @desk_page
@@ -69,6 +74,7 @@ async def _form(ctx: DeskContext, filled: FormFields, *errors: FieldError) -> Re
         elections=await current_elections(ctx),
         errors=errors,
         filled=filled,
+        has_lasting_codes=not name and await uses_lasting_codes(ctx),
         is_practice=election is not None and practice.is_practice(election.groups),
         only=letter.display_name if letter else only,
     )
@@ -89,6 +95,8 @@ async def write(ctx: DeskContext) -> Response:
         error = FieldError("entrances" if field == "sites" else field, describe_error(failure))
         return await _form(ctx, filled, error)
     await asyncio.to_thread(done.remember_sender, desk.folder)
+    if folder and done.printed:
+        keep_recent(ctx.own.of(_Unopened), folder.name, done.printed)
     keep_recent(ctx.own.letter_forms, batch := secrets.token_urlsafe(9), filled)
     return ctx.render_desk(
         "mail/printed.html",
@@ -129,6 +137,7 @@ async def printable(ctx: DeskContext) -> Response:
     if not _FOLDER.fullmatch(ctx.query("folder")) or not file.is_file():
         raise NotFound("the letters were deleted")
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
+    await _note(ctx, ctx.own.of(_Unopened).pop(ctx.query("folder"), None))
     return FileResponse(file, headers=headers)
 
 
@@ -153,7 +162,13 @@ def _forgotten(ctx: DeskContext) -> Response:
 async def _batch(ctx: DeskContext) -> Letters:
     prepared = await _prepare(ctx.desk, ctx.own.letter_forms[ctx.query("batch")])
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
+    await _note(ctx, prepared.printed)
     return prepared
+
+
+async def _note(ctx: DeskContext, printed: Printed | None) -> None:
+    if printed:
+        await asyncio.to_thread(printed.save, ctx.desk.folder)
 
 
 def _streamed(parts: Iterator[str], media_type: str, headers: dict[str, str]) -> Response:

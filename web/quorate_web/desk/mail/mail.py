@@ -27,6 +27,7 @@ from quorate_web.desk.mail.mail_state import (
     sender_of,
     site_for,
     subject_of,
+    uses_lasting_codes,
 )
 from quorate_web.desk.paging import CURRENT, PAGE_SIZE, fetch_page
 from quorate_web.desk.refusals import describe_error
@@ -101,6 +102,7 @@ async def mail(ctx: DeskContext) -> Response:
     return ctx.render_desk(
         "mail/overview.html",
         account=ctx.desk.organisation.mail,
+        has_letters=any(e.state in CURRENT for e in elections) or await uses_lasting_codes(ctx),
         portal_url=ctx.desk.portal_url,
         usage=await asyncio.to_thread(usage, ctx.desk.folder),
         mailbox=await asyncio.to_thread(mailbox_failure, mailer_for(ctx.desk)),

@@ -14,8 +14,10 @@ from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Batch, Kind, Mailer, State
 from quorate_office.mail.health import MailHealth
+from quorate_office.mail.printed import count_letters
 from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.paging import CURRENT, PAGE_SIZE
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.i18n import Text
@@ -53,6 +55,18 @@ async def subject_of(ctx: DeskContext, name: str) -> Election:
     return await ctx.desk.run(lambda client: election_or_meeting(client, name))
 
 
+async def uses_lasting_codes(ctx: DeskContext) -> bool:
+    """Return whether to offer lasting codes: the latest election took them, or all is shown."""
+    listed = ctx.client.list_elections(page_size=PAGE_SIZE)
+    real = [each async for each in listed if not practice.is_practice(each.groups)]
+    if ctx.shows_all or not real:
+        return ctx.shows_all
+    last = max(real, key=lambda each: each.end_time.seconds)
+    if not last.electorate:
+        return True
+    return (await ctx.client.get_election_details(last.name)).definition.codes == "lasting"
+
+
 class _Sending:
     """The desk's in-memory state of mail."""
 
@@ -76,6 +90,8 @@ class MailState(NamedTuple):
     batches: Sequence[Batch] = ()
     scheduled: Sequence[datetime] = ()
     running: bool = False
+    letters_printed: int = 0
+    letters_due: int = 0
 
     def latest(self, kind: str) -> Batch | None:
         """Return the last batch of a kind."""
@@ -101,7 +117,12 @@ async def mail_state(ctx: DeskContext, election: Election | str) -> MailState:
 
     def read() -> MailState:
         mailer, running = Mailer(ctx.desk.folder, ctx.desk.organisation), bool(sender.runs(name))
-        return MailState(name, mailer.batches(election), mailer.reminders(name), running)
+        state = MailState(name, mailer.batches(election), mailer.reminders(name), running)
+        if isinstance(election, str) or not (election.state in CURRENT or election.meeting):
+            return state
+        invitation, signs_in = state.latest(Kind.INVITATION), bool(mailer.organisation.sign_in)
+        printed, due = count_letters(ctx.desk.folder, election, invitation, signs_in=signs_in)
+        return state._replace(letters_printed=printed, letters_due=due)
 
     try:
         return await asyncio.to_thread(read)

@@ -16,7 +16,7 @@ from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 
 _UNKNOWN = FieldError(
-    "name", lazy("Nobody has this login name. Check its spelling. It may be erased already.")
+    "name", lazy("Nobody has this name. Check its spelling. It may be erased already.")
 )
 
 

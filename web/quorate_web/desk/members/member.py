@@ -11,7 +11,7 @@ from quorate_client import Client
 from quorate_office import sign_in
 from quorate_office.elections import practice
 from quorate_office.roll import members
-from quorate_office.roll.accounts import account_of, set_account
+from quorate_office.roll.accounts import account_of, has_accounts, set_account
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.upkeep import Renewals
 from quorate_office.roll.latecomers import find_latecomers, kept_ballots
@@ -21,6 +21,7 @@ from quorate_office.roll.shares.units import weight_unit
 from quorate_office.roll.voter_counts import list_scale
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.fields import FieldError, FormError
+from quorate_web.desk.mail.mail_state import uses_lasting_codes
 from quorate_web.desk.mail.new_codes import once, report_on_member
 from quorate_web.desk.members.roll import frozen_until
 from quorate_web.desk.paging import current_elections
@@ -55,9 +56,10 @@ async def _form(
     """Show a member's page, or with None the form for a new one."""
     logins = [member.login_id] if member else []
     attempt_id = form_value(ctx.filled, "attempt") or ctx.query("attempt")
-    groups, late, unit, account, pin, attempt = await ctx.desk.members(
+    counts, uses_accounts, late, unit, account, pin, attempt = await ctx.desk.members(
         lambda it: (
-            it.counts().by_group,
+            it.counts(),
+            has_accounts(it.letters),
             find_latecomers(it.client, logins),
             weight_unit(it.letters),
             account_of(it.letters, member.login_id) if member else "",
@@ -65,7 +67,7 @@ async def _form(
             sign_in.get_attempt(it.letters, attempt_id) if attempt_id and not member else None,
         )
     )
-    groups.pop(practice.GROUP, None)
+    groups = {name: n for name, n in counts.by_group.items() if name != practice.GROUP}
     missed = {each.election.name for each in late}
     elections = [each for each in await current_elections(ctx) if each.name not in missed]
     return ctx.render_desk(
@@ -80,6 +82,9 @@ async def _form(
         filled=ctx.filled,
         frozen_until=await frozen_until(ctx),
         groups=list(groups),
+        has_accounts=uses_accounts or bool(ctx.desk.organisation.sign_in),
+        has_lasting_codes=member and await uses_lasting_codes(ctx),
+        has_weights=counts.is_weighted or bool(unit),
         is_mailed=bool(ctx.query("mailed")),
         kept_in=await _kept_votes(ctx, member.login_id) if member else [],
         kept_outside=await _kept_votes(ctx, member.login_id, member.group) if member else [],

@@ -19,6 +19,7 @@ from quorate_office import sharing
 from quorate_office.elections import practice
 from quorate_office.jobs.roll_import import ImportJob
 from quorate_office.roll import importing
+from quorate_office.roll.accounts import has_accounts
 from quorate_office.roll.columns import HeaderError
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import SUMMABLE, ListOptions
@@ -245,6 +246,8 @@ async def _ask_for_columns(
         file=file.name,
         filled=filled,
         groups=groups,
+        has_accounts=await asyncio.to_thread(lambda: has_accounts(ctx.desk.codes())),
+        has_weights=counts.is_weighted or overview.may_have_weights,
         has_unticked=not set(filled["keep"]).issuperset(_values_except(overview, ())),
         last=last,
         overview=overview,
