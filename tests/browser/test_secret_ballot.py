@@ -160,7 +160,7 @@ def correct_links(chromium, council, desk, server):
     assert not barriers(page, "secret ballot/a used code", "phone")
     desk.press("button:has-text('disputes this ballot')")
     sees(desk, "The dispute is noted")
-    sees(desk, "If that is wrong, correct the address")
+    sees(desk, "Correct the address")
 
 
 def remove_a_member_who_has_not_voted(desk):

@@ -156,7 +156,7 @@ def check_the_name(window: Window) -> None:
     expect(window.page.locator("tbody")).to_contain_text(re.compile("Ada Ash.*Abe Ash"))
     check(window, "other names")
     window.press("tbody button")
-    expect(window.page.locator("main")).to_contain_text("There are no names to check")
+    expect(window.page.locator("main")).to_contain_text("Nobody")
 
 
 def deal_with_attempts(window: Window, desk: Desk, sign_in: Callable[..., str]) -> None:

@@ -80,6 +80,7 @@ _LEFT_STATUS = re.compile(
     rf"|beendet|tot){_WHEN}"
 )
 """Under another heading, these may describe a flat or a newsletter."""
+_RETURNED = re.compile("re-?join|reinstat|readmit|returned|wieder")
 _DEAD_NAME = re.compile(rf"(?!.*(?:estate|heirs|erben|nachlass)).*(?:†|[-,(] ?(?:{_DEAD})\b).*")
 _ISO_DATE = re.compile(r"([0-9]{4})[-/]([0-9]{2})[-/]([0-9]{2})(?![0-9])")
 _LOCAL_DATE = re.compile(r"([0-9]{1,2})([-./])([0-9]{1,2})\2([0-9]{4})\b")
@@ -248,7 +249,7 @@ def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[
             or (is_status and _LEFT_STATUS.fullmatch(cell))
             or (is_own and _LEFT.fullmatch(cell))
         )
-        return bool(is_marked) and not _is_ahead(cell, today)
+        return bool(is_marked) and not (_is_ahead(cell, today) or _RETURNED.search(cell))
 
     return _DEAD_NAME.fullmatch if is_name else has_left
 

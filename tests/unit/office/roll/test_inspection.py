@@ -83,6 +83,7 @@ def test_a_row_that_is_fuller_than_unknown_headings_does_not_replace_them() -> N
         ("Deceased", "yes|x|2020-03-01|1.3.20", "no|-||n/a|0000-00-00"),
         ("Austritt", "|".join(f"{day}.01.2020" for day in range(1, 30)), "|31.12.2999"),
         ("Status", "Deceased", "|".join(f"Grade {each}" for each in range(20))),
+        ("Notes", "Resigned", "Resigned 2010 - rejoined 2015"),
         ("Active", "no", "yes|"),
         ("Flat", "", "left|right"),
         ("Newsletter", "", "cancelled|inactive|active"),

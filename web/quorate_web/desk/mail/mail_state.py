@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_common.commands import command_output
+from quorate_counting.definition import LASTING_CODES
 from quorate_office.elections import practice
 from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.lan import lan_url
@@ -64,7 +65,7 @@ async def uses_lasting_codes(ctx: DeskContext) -> bool:
     last = max(real, key=lambda each: each.end_time.seconds)
     if not last.electorate:
         return True
-    return (await ctx.client.get_election_details(last.name)).definition.codes == "lasting"
+    return (await ctx.client.get_election_details(last.name)).definition.codes == LASTING_CODES
 
 
 class _Sending:
