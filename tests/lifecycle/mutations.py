@@ -122,7 +122,7 @@ MUTATIONS = {
         )
     ],
     "new-surname-votes-twice": [
-        _edit("quorate_office.roll", "if new_people is None and plan.half_matches:", "if False:")
+        _edit("quorate_office.roll", "if new_people is None and plan.needs_answer:", "if False:")
     ],
     "new-code-leaves-link-working": [
         _edit(

@@ -80,6 +80,8 @@ def _replaces_a_name(case):
     return case.is_voting and {
         "a first name": not _has(case, "number", "email"),
         "a surname and address": True,
+        "a leaver and a newcomer": not _has(case, "number"),
+        "a reused number": True,
     }.get(case.change, False)
 
 
@@ -87,7 +89,7 @@ _RENAMES = ("a spelling", "a surname", "a first name", "a surname and address", 
 CORRECTIONS = (
     Correction("may be other people's", RELEASES, lambda case: case.layout == "supervisors"),
     Correction("[half matches]", RELEASES, _half_matches),
-    Correction("`Bob Smith` in a whole list that lacks `Rob Smith`", RELEASES, _replaces_a_name),
+    Correction("any new name in a whole list that lacks another", RELEASES, _replaces_a_name),
     Correction(
         "A guessed column of accounts renames nobody",
         [V0_4],
@@ -115,6 +117,11 @@ CORRECTIONS = (
     ),
 )
 AFTER_AN_UPGRADE = (
+    Correction(
+        "0.2 stored none",
+        [V0_2],
+        lambda case: case.is_voting and case.change == "a leaver and a newcomer",
+    ),
     Correction("[half matches]", [V0_2], lambda case: case.is_voting and case.change in _RENAMES),
     Correction(
         "a latecomer's `5%` can mean 5 or 0.05",
@@ -139,7 +146,7 @@ IN_GATE = {
     *(Case(layout, "other votes", is_voting=False) for layout in LAYOUTS.keys() - _IDENTIFYING),
     *(Case("numbers", change, is_voting=True) for change in (*_RENAMES, "a leaver and a newcomer")),
     *(Case(layout, "a spelling", is_voting=False) for layout in ("everything", "user names")),
-    Case("names", "a first name", is_voting=True),
+    *(Case("names", it, is_voting=True) for it in ("a first name", "a leaver and a newcomer")),
 }
 
 

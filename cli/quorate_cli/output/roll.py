@@ -22,6 +22,7 @@ from quorate_proto.v1.roll_pb2 import Voter
 
 MAX_LISTED = 20
 """Lines of one kind; --json has them all."""
+_MAX_COMPARED = 200
 _MAX_NAMES_LISTED = 5
 NOT_UPGRADED = (
     "until every node runs version 0.3, voters log in with their name and their code; after the "
@@ -73,14 +74,15 @@ def print_warnings(preview: Preview, recoded: Sequence[Voter]) -> None:
     if plan.half_matches:
         lines.append("warning: somebody could get a second ballot, or another person's:")
         lines += _truncated(" ", list(map(_half_match, plan.half_matches)))
-    if replacing := preview.replacing:
-        new = _first_names([entry.display_name for entry in replacing])
-        absent = _first_names([voter.display_name or voter.name for voter in plan.maybe_renamed])
+    if plan.replacing:
+        new = _first_names([entry.display_name for entry in plan.replacing], _MAX_COMPARED)
+        absent = _first_names([person.login_id for person in plan.missing], _MAX_COMPARED)
         lines.append(
-            f"warning: an election is under way, and the list has new names ({new}) while others "
-            f"are missing ({absent}); if a name was only corrected, first correct it with "
-            "`quorate roll edit`, or that person gets a second ballot"
+            f"warning: the list has new names ({new}) while others are missing ({absent}); "
+            "somebody whose name has only changed would get a second ballot"
         )
+    elif preview.near_misses and not plan.half_matches:
+        lines.append("warning: somebody whose name was only corrected would get a second ballot")
     if missing := [voter for voter in preview.without_code if voter.name not in chosen]:
         lines.append(
             f"warning: the codes file has no valid code for {_voter_names(missing)}; use the file "

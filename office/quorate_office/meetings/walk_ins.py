@@ -9,14 +9,13 @@ from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_office.meetings.attendance import unnamed_member
 from quorate_office.roll.csv_import import Entry, member_number_key
-from quorate_office.roll.directory import Directory, Member, split_words
+from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.matching import Matcher, known_people
 from quorate_office.roll.members import MemberError, add_member
 from quorate_office.roll.similarity import look_alike
 from quorate_proto.signing.confusables import tidy
 
 MAX_LOOK_ALIKES = 10
-_MAX_WORDS, _MAX_COMPARED, _PREFIX_CHARS = 4, 200, 3
 
 
 class WalkIn(NamedTuple):
@@ -32,8 +31,7 @@ def look_alikes(directory: Directory, name: str, member_number: str = "") -> lis
     """Return the members of any group who have a similar name, or this member number."""
     same = directory.similar(name, "", member_number)
     near = list(filter(None, (directory.get(each.login_id) for each in same)))
-    for text in _searches(name):
-        near += directory.search(text, limit=_MAX_COMPARED).members
+    near += directory.near(name)[0]
     alike = (each for each in dict.fromkeys(near) if _is_alike(name, member_number, each))
     return list(alike)[:MAX_LOOK_ALIKES]
 
@@ -45,8 +43,7 @@ def _removed_look_alikes(directory: Directory, new: WalkIn) -> list[Member]:
     entry = Entry(0, tidy(new.name), new.group, new.weight, member_number=tidy(new.member_number))
     if Matcher([entry], known_people((), removed)).found:
         return []
-    for text in _searches(new.name):
-        removed += directory.former(text, limit=_MAX_COMPARED)
+    removed += directory.near(new.name)[1]
     near = (
         unnamed_member(it.number)._replace(
             display_name=it.display_name, member_number=it.member_number, group=""
@@ -55,11 +52,6 @@ def _removed_look_alikes(directory: Directory, new: WalkIn) -> list[Member]:
         if it.group != sample_members.GROUP
     )
     return [it for it in near if _is_alike(new.name, new.member_number, it)][:MAX_LOOK_ALIKES]
-
-
-def _searches(name: str) -> list[str]:
-    words = split_words(name)[:_MAX_WORDS]
-    return [" ".join(word[:_PREFIX_CHARS] for word in words), *words] if words else []
 
 
 def _is_alike(name: str, member_number: str, member: Member) -> bool:

@@ -4,6 +4,7 @@ The roll's log is public in a sealed election's record. Changes are submitted in
 voters' random numbers, because the order of the member list or of the names would identify them.
 """
 
+import json
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import AbstractContextManager, nullcontext
@@ -19,6 +20,7 @@ from quorate_client import (
     RollChanged,
     Unknown,
     VoterKey,
+    validation,
 )
 from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_common import sample_members
@@ -30,6 +32,7 @@ from quorate_office.roll.plan import Plan
 from quorate_office.roll.roll_copy import CodeState, accepts, code_state, voters_by_number
 from quorate_office.roll.stored_codes import Intent
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, hash_name
+from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
 
 _ALREADY_ISSUED = (PutRollBatchOutcome.NUMBER_TAKEN, PutRollBatchOutcome.KEY_TAKEN)
@@ -319,12 +322,39 @@ def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:
 
 def voting_groups(client: Client) -> frozenset[str]:
     """Return the groups of the elections and meetings in which ballots can still be cast."""
-    elections = [
-        each.groups
-        for each in client.list_elections(page_size=1000)
-        if each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN} or each.paper.awaited
-    ]
+    elections = [each.groups for each in _unfinished(client)]
     return frozenset[str]().union(*elections, *(each.groups for each in unended_meetings(client)))
+
+
+def removed_while_voting(client: Client, letters: Iterable[Letter]) -> set[str]:
+    """Return the login ids that were removed during an unfinished vote of their group.
+
+    An election that no officer has announced has no known beginning, so every removal counts.
+    """
+    elections = (client.get_election(it.name) for it in _unfinished(client) if not it.meeting)
+    votes = [(set(each.groups), each.announce_time.ToMicroseconds()) for each in elections]
+    meetings = (client.get_meeting(each.name) for each in unended_meetings(client))
+    votes += ((set(each.terms.groups), each.began_us) for each in meetings if each.began_us)
+    rows = (row for row in client.read_audit_log().actions if row.what == "roll")
+    times = {row.object["seq"]: row.at for row in rows if "electorate" not in row.object}
+    removed = {
+        act["number"]: times[batch["seq"]]
+        for batch in map(json.loads, client.get_roll_log())
+        for act in batch.get("acts", ())
+        if act["act"] == "strike" and batch["seq"] in times
+    }
+    return {
+        each.name
+        for each in letters
+        for groups, since_us in (votes if each.number in removed else ())
+        if each.group in groups and removed[each.number] >= validation.from_microseconds(since_us)
+    }
+
+
+def _unfinished(client: Client) -> Iterator[Election]:
+    for each in client.list_elections(page_size=1000):
+        if each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN} or each.paper.awaited:
+            yield each
 
 
 def _removals(voters: Sequence[Voter]) -> Iterator[RollChange]:

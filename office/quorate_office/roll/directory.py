@@ -16,7 +16,7 @@ from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.intents import settle_if_idle
 from quorate_office.roll.matching import LoginIds, Person
 from quorate_office.roll.roll_copy import PAGE_SIZE, CodeState, RollCopy, trait_hashes
-from quorate_office.roll.similarity import UMLAUTS, spell_out
+from quorate_office.roll.similarity import UMLAUTS, spell_out, variant_searches
 from quorate_office.roll.stored_codes import ENTRY
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.folding import fold
@@ -176,6 +176,13 @@ class Directory:
             WHERE list = ? AND voter IS NULL{where} ORDER BY sort_key, login LIMIT ?"""
         rows = self.store.query(sql, (self.list, *values, limit))
         return [letter for (login,) in rows if (letter := self.letters.rows.get(login))]
+
+    def near(self, name: str, *, limit: int = 200) -> tuple[list[Member], list[Letter]]:
+        """Return present and former members who have a part of this name, to compare it with."""
+        texts = dict.fromkeys(variant_searches(name))
+        members = (each for text in texts for each in self.search(text, limit=limit).members)
+        former = (each for text in texts for each in self.former(text, limit=limit))
+        return [*dict.fromkeys(members)], [*dict.fromkeys(former)]
 
     def get(self, login: str) -> Member | None:
         """Return the member who has exactly this login id."""

@@ -22,10 +22,15 @@ from quorate_counting.formats.model import listing
 from quorate_counting.shares import WeightUnit
 from quorate_office.roll import intents
 from quorate_office.roll.accounts import Stored, comparable_accounts, save_accounts, stored_accounts
-from quorate_office.roll.apply import RollUpdater, open_elections, voting_groups
+from quorate_office.roll.apply import (
+    RollUpdater,
+    open_elections,
+    removed_while_voting,
+    voting_groups,
+)
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import Entry, ListOptions, read_whole_list
+from quorate_office.roll.csv_import import ListOptions, read_whole_list
 from quorate_office.roll.electorates.announced import Replaced as Replacement
 from quorate_office.roll.electorates.upkeep import (
     Renewal,
@@ -43,7 +48,7 @@ from quorate_office.roll.import_settings import (
 )
 from quorate_office.roll.inspection import inspect_member_list
 from quorate_office.roll.latecomers import Latecomers, find_latecomers
-from quorate_office.roll.matching import HalfMatch, leaves_address
+from quorate_office.roll.matching import leaves_address
 from quorate_office.roll.members import changing_accounts
 from quorate_office.roll.plan import Plan, compare, compare_accounts
 from quorate_office.roll.shares import units
@@ -130,15 +135,16 @@ class Preview:
     @property
     def risks_second_ballot(self) -> bool:
         """Whether somebody could vote twice, or in another's place. Ask the officer."""
-        return bool(self.plan.half_matches or self.replacing)
+        return self.plan.needs_answer or bool(self.near_misses)
 
     @property
-    def replacing(self) -> list[Entry]:
-        """The new members who could vote, and may be missing ones although nothing agrees."""
-        matched = {each.entry.line for each in self.plan.half_matches}
-        is_voting = any(voter.group in self.voting for voter in self.plan.maybe_renamed)
-        unmatched = (entry for entry in self.plan.maybe_known if entry.line not in matched)
-        return [entry for entry in unmatched if is_voting or entry.group in self.voting]
+    def near_misses(self) -> list[Finding]:
+        """New names that are one letter from an absent member's, if the new member could vote.
+
+        They may be relatives, so a script is only warned.
+        """
+        lines = {entry.line for entry in self.plan.maybe_known if entry.group in self.voting}
+        return [it for it in self.plan.findings if it.code == "maybe-renamed" and it.line in lines]
 
     @property
     def count(self) -> int:
@@ -239,6 +245,8 @@ def preview_import(
         undo_corrections=choices.undo_corrections,
         accounts=comparable_accounts(accounts, stored) if stored else None,
         voting=voting,
+        is_whole=choices.remove_absent,
+        find_leavers=lambda: removed_while_voting(client, () if letters is None else letters),
     )
     if letters is None:
         plan = _without_reread_names(plan)
@@ -349,7 +357,7 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
         preview: what the officer has seen.
         recoded: the members who get a new code; see `Preview.recoded`.
         new_people: whether the officer confirms that no new name is a corrected one. With None,
-            nobody could be asked, and only the plan's `half_matches` are refused.
+            nobody could be asked, and only a plan that `needs_answer` is refused.
         progress: called with the number of changes of the signed roll so far.
     """
     plan, updater = preview.plan, RollUpdater(client, letters, progress)
@@ -438,10 +446,9 @@ def _check(
     if preview.refusal:
         raise preview.refusal
     if not new_people:
-        if new_people is None and plan.half_matches:
-            raise LocalError(_unanswered(plan.half_matches))
+        if new_people is None and plan.needs_answer:
+            raise LocalError(_unanswered(plan))
         is_unchecked = (plan.maybe_known or plan.doubts) and voting_groups(client) - preview.voting
-        # A script's other new names pass: in released ones, some have joined and some have left.
         if is_unchecked or (new_people is not None and preview.risks_second_ballot):
             problem = "an election is under way; confirm that the new members are new people"
             raise local_error(f"{problem} with --new-people", code="import-unconfirmed")
@@ -463,10 +470,14 @@ def _check(
         raise local_error(problem, code="import-outdated")
 
 
-def _unanswered(half_matches: Sequence[HalfMatch]) -> str:
-    names = listing((each.entry.display_name for each in half_matches), 5)
+def _unanswered(plan: Plan) -> str:
+    half_matches = plan.half_matches
+    entries = {it.line: it for it in (*(each.entry for each in half_matches), *plan.replacing)}
+    names = listing((each.display_name for each in entries.values()), 5)
     ways = "for the same person, first correct the voter with `quorate roll edit`"
-    if not all(each.is_assumed for each in half_matches):
+    if not all(each.voter for each in (*plan.missing, *(it.person for it in half_matches))):
+        ways += " (after adding a removed one again under the former name)"
+    if plan.replacing or not all(each.is_assumed for each in half_matches):
         ways += "; --new-people confirms that the new names are other people"
     if any(each.is_assumed for each in half_matches):
         ways += (
@@ -474,7 +485,7 @@ def _unanswered(half_matches: Sequence[HalfMatch]) -> str:
             "`quorate roll add --namesake`"
         )
     return (
-        f"an election or a meeting is unfinished, and lines agree with a voter only in part "
+        f"an election or a meeting is unfinished, and somebody could get a second ballot "
         f"({names}); {ways}; nothing was done"
     )
 

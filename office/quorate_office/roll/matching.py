@@ -11,15 +11,15 @@ Rule 3. A line that agrees with somebody only in part is a doubt, which the offi
         Unanswered, the name decides, with a warning. Between namesakes it is an error.
 Rule 4. A removed voter who returns gets their former login id, and so no second ballot.
 Rule 5. While either of the two could vote, a doubt needs the officer's answer. So does a new line
-        that resembles a missing person, or shares a listed one's name, number or account. In a
-        whole list, one part of the missing person's name is enough.
+        that has somebody's number or account, or their name or a variant of it.
+Rule 6. In a whole list, any new name may be any missing person, however they are spelt. Only member
+        numbers tell them apart. That needs an answer too.
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
-from difflib import get_close_matches
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import count, islice
 from typing import NamedTuple
 
@@ -30,24 +30,21 @@ from quorate_office.roll.credentials import Letter
 from quorate_office.roll.csv_import import Entry, member_number_key, without_leading_zeros
 from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.similarity import (
-    MIN_RESEMBLANCE,
     are_similar,
     first_name,
-    may_be_relatives,
-    name_parts,
-    plain_name,
+    is_variant,
+    look_alike,
     typo_variants,
+    variant_keys,
 )
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy, visual_form
 from quorate_proto.signing.folding import fold
 from quorate_proto.v1.roll_pb2 import Voter
 
-MIN_FIRST_NAME_LENGTH = 5
-"""In a shorter first name, one letter makes another person: Paul and Raul."""
 MAX_CANDIDATES = 5
 """Of the people who share one value with a doubtful line."""
-MAX_COMPARISONS = 50_000
-"""Beyond so many pairs of names, only a difference of one letter is found."""
+MAX_COMPARED = 20
+"""Of the new lines that share one of the `variant_keys` with a person."""
 
 
 class Person(NamedTuple):
@@ -170,92 +167,72 @@ def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Find
             yield note(entry.line, message)
 
 
-def find_maybe_known(
-    new: Sequence[Entry],
-    absent: Sequence[Voter],
-    near_misses: Sequence[Finding],
-    people: Sequence[Person],
-) -> Iterator[Entry]:
-    """Yield the new voters whom nothing tells apart from an absent one.
+def whole_groups(listed: Counter[str], absent: Counter[str], new: Counter[str]) -> set[str]:
+    """Return the groups of which a file is the whole list, given its numbers of people by group.
 
-    In a list of the whole roll or a whole group, any name may have replaced a missing one, as after
-    a marriage, unless both have member numbers. A list of latecomers misses nearly everybody, so
-    there only a similar name counts.
+    A file that names no voter has only latecomers. A group without a line has a list of its own,
+    unless all its voters may be among the new names.
     """
-    similar = {finding.line for finding in near_misses}
-    sizes = Counter(each.group for each in people if each.voter)
-    missing = Counter(voter.group for voter in absent)
-    numbered = {each.login_id for each in people if absent and each.member_number}
-    unnumbered = {voter.group for voter in absent if voter.name not in numbered}
-    is_whole = 0 < len(absent) <= sizes.total() / 2
-    for entry in new:
-        has_gaps = is_whole or 0 < missing[entry.group] <= sizes[entry.group] / 2
-        is_distinct = entry.member_number and entry.group not in unnumbered
-        if entry.line in similar or (has_gaps and not is_distinct):
-            yield entry
+
+    def is_whole(known: int, missing: int, added: int) -> bool:
+        return known > 0 and (known >= missing or 2 * (known + added) > known + missing)
+
+    has_all = is_whole(listed.total(), absent.total(), new.total())
+    return {
+        group
+        for group in {*listed, *absent, *new}
+        if is_whole(listed[group], absent[group], new[group])
+        or (has_all and (listed[group] or new[group] or absent[group] <= new.total()))
+    }
 
 
-def _respelled(
-    entries: Sequence[Entry], people: Sequence[Person], *, any_address: bool = False
+def interchangeable(
+    new: Sequence[Entry], missing: Sequence[Person], voting: AbstractSet[str] | None = None
+) -> tuple[list[Entry], list[Person]]:
+    """Return the new and the missing people who may be each other (rule 6).
+
+    With `voting`, one of the two must be in such a group.
+    """
+
+    def kind(each: Entry | Person) -> tuple[bool, bool]:
+        return bool(each.member_number), voting is None or each.group in voting
+
+    def fits(each: Entry | Person, others: set[tuple[bool, bool]]) -> bool:
+        has_number, can_vote = kind(each)
+        return any((can_vote or votes) and not (has_number and number) for number, votes in others)
+
+    come, gone = set(map(kind, new)), set(map(kind, missing))
+    return [it for it in new if fits(it, gone)], [it for it in missing if fits(it, come)]
+
+
+def _variants(
+    entries: Iterable[Entry], people: Iterable[Person], gone: AbstractSet[str]
 ) -> Iterator[HalfMatch]:
-    """Yield the lines whose name is another spelling of a person's, or perhaps a relative's."""
-    is_small = len(entries) * len(people) <= MAX_COMPARISONS
-    forms_of = _forms if is_small else typo_variants
-    named = defaultdict[str, list[Person]](list)
-    for person in people if entries else ():
-        for form in forms_of(person.display_name):
-            named[form].append(person)
-    for entry in entries if people else ():
-        forms = forms_of(entry.display_name)
-        if is_small:
-            forms = {c for f in forms for c in get_close_matches(f, named, cutoff=MIN_RESEMBLANCE)}
-        for each in (each for form in sorted(forms) for each in named.get(form, ())):
-            if not _are_distinct(entry, each, any_address=any_address):
-                yield HalfMatch(entry, each)
+    """Yield the lines that have a variant of a person's name. `gone` has login ids."""
+    named = defaultdict[str, list[Entry]](list)
+    are_numbered = True
+    for entry in entries:
+        are_numbered &= bool(entry.member_number)
+        for key in variant_keys(entry.display_name, is_query=False):
+            named[key].append(entry)
+    for person in people if named else ():
+        if are_numbered and person.member_number:
+            continue
+        names = {person.display_name, person.login_id}
+        keys = (key for name in names for key in variant_keys(name, is_query=True) if key in named)
+        for entry in {it.line: it for key in keys for it in named[key][:MAX_COMPARED]}.values():
+            if _has_variant(entry, person, is_gone=person.login_id in gone):
+                yield HalfMatch(entry, person)
 
 
-def _retyped(entries: Iterable[Entry], people: Iterable[Person]) -> Iterator[HalfMatch]:
-    """Yield the lines that have a person's name as somebody else would type it."""
-    named = {plain_name(entry.display_name): entry for entry in entries}
-    for each in people if named else ():
-        entry = named.get(plain_name(each.display_name))
-        if entry and not _are_distinct(entry, each, any_address=True):
-            yield HalfMatch(entry, each)
-
-
-def _renamed(entries: Sequence[Entry], people: Sequence[Person]) -> Iterator[HalfMatch]:
-    """Yield the lines that keep a part of a person's name, as with a nickname or after a marriage.
-
-    An address often changes with the name, so only member numbers tell the two apart.
-    """
-    yield from _respelled(entries, people, any_address=True)
-    named = defaultdict[str, dict[tuple[str, bool], Person]](dict)
-    for person in people if entries else ():
-        for part in name_parts(person.display_name):  # one of each kind is enough to ask about
-            named[part].setdefault((person.group, bool(person.member_number)), person)
-    for entry in entries if people else ():
-        for part in reversed(name_parts(entry.display_name)):
-            for each in named.get(part, {}).values():
-                if not _are_distinct(entry, each, any_address=True):
-                    yield HalfMatch(entry, each)
-
-
-def _may_share_first_name(match: HalfMatch) -> bool:
-    if may_be_relatives(match.entry.display_name, match.person.display_name):
+def _has_variant(entry: Entry, person: Person, *, is_gone: bool) -> bool:
+    """Member numbers tell any two people apart, and addresses those with different spellings."""
+    if entry.member_number and person.member_number:
         return False
-    mine, theirs = first_name(match.entry.display_name), first_name(match.person.display_name)
-    return mine == theirs or len(mine) >= MIN_FIRST_NAME_LENGTH
-
-
-def _are_distinct(entry: Entry, person: Person, *, any_address: bool) -> bool:
-    """Return whether both have member numbers, or have different addresses."""
-    has_moved = not any_address and entry.email and leaves_address(person.email, entry.email)
-    return bool(has_moved or (entry.member_number and person.member_number))
-
-
-def _forms(name: str) -> set[str]:
-    """Return a name as written and with sorted words. Names with digits resemble no others."""
-    return set() if any(map(str.isdecimal, name)) else {name.casefold(), fold(name)}
+    typos = not (entry.email and leaves_address(person.email, entry.email))
+    is_alike = look_alike if is_gone and typos else partial(is_variant, typos=typos)
+    names = {person.display_name, person.login_id}
+    return any(is_alike(entry.display_name, name) for name in names)
 
 
 def leaves_address(former: str, new: str) -> bool:
@@ -313,9 +290,8 @@ def is_in_doubt(entry: Entry, person: Person, voting: Callable[[], AbstractSet[s
     if person.voter and agrees:
         return True
     is_relative = person.voter and not (mine.first_name and mine.first_name == theirs.first_name)
-    had_name = plain_name(entry.name) in map(plain_name, (person.display_name, person.login_id))
-    is_retyped = had_name and not _are_distinct(entry, person, any_address=True)
-    is_half_match = agrees or is_retyped or (has_email and not is_relative)
+    has_name = _has_variant(entry, person, is_gone=not person.voter)
+    is_half_match = agrees or has_name or (has_email and not is_relative)
     return is_half_match and not voting().isdisjoint((entry.group, person.group))
 
 
@@ -547,13 +523,12 @@ class Matcher:
             yield line, doubt.finding
 
     def half_matches(
-        self, identified: Sequence[Entry], unsure: Collection[int], voting: AbstractSet[str]
+        self, identified: Sequence[Entry], voting: AbstractSet[str]
     ) -> list[HalfMatch]:
         """Return the lines that need an answer (rule 5), each with one person who it may be.
 
         Args:
             identified: the entries with their login ids and groups.
-            unsure: the line numbers from `find_maybe_known`.
             voting: the groups that have something to vote on.
         """
         found = [
@@ -565,33 +540,17 @@ class Matcher:
         new = {line: identified[line] for line in self._lines if line not in settled}
         found += (HalfMatch(new[line], each) for line, each in self._beside_listed(new.keys()))
         listed = {each.login_id for each in self.found.values()}
-        missing = [self._people[at] for at in self._left if self._people[at].login_id not in listed]
-        absent = [each for each in missing if each.voter and each.voter.number]
-        removed = [it for it in missing if not it.voter and it.group != sample_members.GROUP]
-        replacing = [entry for entry in new.values() if entry.line in unsure]
-        if any(each.voter for each in self.found.values()):
-            found += _respelled(replacing, absent)
-        else:  # only new names: a list of latecomers
-            found += filter(_may_share_first_name, _respelled(replacing, absent))
-        found += _retyped(new.values(), (*self.found.values(), *absent, *removed))
-        found += _renamed([*new.values()], self._expected(absent, new.values()))
-        found += _respelled([*new.values()], removed)
+        people = [each for each in self._people if each.group != sample_members.GROUP]
+        # A file of latecomers lacks everybody, so there only the removed are gone.
+        is_late = not listed and len(self._entries) != len(self._on_roll)
+        gone = {each.login_id for each in people if not is_late or not each.voter} - listed
+        signed = (each for each in people if not each.voter or each.voter.number)
+        found += _variants(new.values(), signed, gone)
         by_line = dict[int, HalfMatch]()
         for each in found:
             if not voting.isdisjoint((each.entry.group, each.person.group)):
                 by_line.setdefault(each.entry.line, each)
         return [by_line[line] for line in sorted(by_line)]
-
-    def _expected(self, absent: list[Person], new: Iterable[Entry]) -> list[Person]:
-        """Return the absent voters of whose roll or group this is a whole list.
-
-        A group's lines count, and not its matches: a list may write every name in a new way.
-        """
-        sizes = Counter(each.group for each in self._people if each.voter)
-        lines = Counter(each.group for each in self.found.values())
-        lines.update(entry.group for entry in new)
-        is_whole = len(absent) <= sizes.total() / 2
-        return [each for each in absent if is_whole or lines[each.group] > sizes[each.group] / 2]
 
     def _beside_listed(self, new: AbstractSet[int]) -> Iterator[tuple[int, Person]]:
         """Yield the new lines that may repeat a person who has a line already."""

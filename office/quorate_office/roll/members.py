@@ -47,7 +47,6 @@ from quorate_office.roll.directory import Member as Member  # noqa: PLC0414
 from quorate_office.roll.electorates.announced import open_electorates
 from quorate_office.roll.electorates.upkeep import Renewals, follow_roll, replacing_codes
 from quorate_office.roll.matching import (
-    MAX_CANDIDATES,
     Matcher,
     Person,
     is_in_doubt,
@@ -59,7 +58,7 @@ from quorate_office.roll.plan import DEFAULT_GROUP, Plan
 from quorate_office.roll.roll_copy import search_text
 from quorate_office.roll.shares.reading import read_share
 from quorate_office.roll.shares.units import settled_unit
-from quorate_office.roll.similarity import plain_name
+from quorate_office.roll.similarity import look_alike
 from quorate_office.roll.stored_codes import Intent
 from quorate_office.roll.voter_counts import list_scale
 from quorate_office.store.locks import retrying
@@ -198,8 +197,10 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
             raise MemberError(Message(text, code="group-missing", name=name), "group")
         entry = Entry(0, name, group or DEFAULT_GROUP, weight, member_number=number, email=email)
         people = directory.similar(name, email, number)
-        for each in directory.search(plain_name(name), limit=MAX_CANDIDATES).members:
-            people += (it for it in directory.similar(each.display_name) if it not in people)
+        members, removed = directory.near(name)
+        for other in [it.display_name for it in members] + [it.display_name for it in removed]:
+            if look_alike(name, other):
+                people += (it for it in directory.similar(other) if it not in people)
         former = _former_self(client, letters, entry, people, namesake=namesake)
         login = former.login_id if former else directory.unused_login_id(name)
         entry = entry.with_login_id(login)

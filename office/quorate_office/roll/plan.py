@@ -6,7 +6,7 @@ roll, unless removal is requested. A corrected name changes only the display nam
 
 import unicodedata
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 from functools import cache
@@ -33,10 +33,11 @@ from quorate_office.roll.matching import (
     Matcher,
     Person,
     assumed_same,
-    find_maybe_known,
     find_renamed,
+    interchangeable,
     known_people,
     leaves_address,
+    whole_groups,
     with_login_ids,
 )
 from quorate_office.roll.similarity import are_similar
@@ -89,6 +90,15 @@ class Plan:
     """Those of `known` with a new account, after the former one."""
     half_matches: list[HalfMatch] = field(default_factory=list[HalfMatch])
     """Lines that need the officer's answer, because an election or a meeting is unfinished."""
+    replacing: list[Entry] = field(default_factory=list[Entry])
+    """New names of a whole list that need the answer too, because each may be one of `missing`."""
+    missing: list[Person] = field(default_factory=list[Person])
+    """Absent voters, and those who were removed during an unfinished election or meeting."""
+
+    @property
+    def needs_answer(self) -> bool:
+        """Whether a script must say that the new names are new people."""
+        return bool(self.half_matches or self.replacing)
 
     def count(self, *, remove: bool) -> int:
         """Return the number of changes. With `remove`, the absent voters are among them."""
@@ -150,6 +160,8 @@ def compare(  # noqa: PLR0913 - the officer's choices
     undo_corrections: bool = False,
     accounts: Mapping[int | str, str] | None = None,
     voting: AbstractSet[str] = frozenset(),
+    is_whole: bool = False,
+    find_leavers: Callable[[], AbstractSet[str]] = frozenset,
 ) -> Plan:
     """Return the plan that makes the roll match the file.
 
@@ -165,6 +177,8 @@ def compare(  # noqa: PLR0913 - the officer's choices
         undo_corrections: whether the file brings such values back.
         accounts: from `comparable_accounts`.
         voting: the groups of the unfinished elections and meetings.
+        is_whole: whether the officer says that the file has everybody.
+        find_leavers: gives the login ids of those who were removed during these votes.
     """
     if group != sample_members.GROUP:  # no list of real members has the samples
         roll = [voter for voter in roll if voter.group != sample_members.GROUP]
@@ -211,22 +225,45 @@ def compare(  # noqa: PLR0913 - the officer's choices
     plan.left_out.extend(_left_out(entries.left_out, plan.absent, people, replaced))
     near_misses = list(find_renamed(plan.new, others))
     plan.findings.extend(near_misses)
-    plan.maybe_known.extend(find_maybe_known(plan.new, plan.absent, near_misses, people))
-    if voting:
-        _add_half_matches(plan, matcher, voters, voting)
+    plan.half_matches.extend(matcher.half_matches(voters, voting) if voting else ())
+    unsure = {finding.line for finding in near_misses}
+    unsure.update(each.entry.line for each in plan.half_matches)
+    if plan.new and people:
+        unsure |= _add_replacing(plan, people, voting, find_leavers, is_whole=is_whole)
+    plan.maybe_known.extend(entry for entry in plan.new if entry.line in unsure)
     plan.findings.extend(_similar_groups(voters, roll))
     plan.findings.sort(key=lambda finding: finding.line)
     return plan
 
 
-def _add_half_matches(
-    plan: Plan, matcher: Matcher, identified: Sequence[Entry], voting: AbstractSet[str]
-) -> None:
-    """Add the lines that need an answer."""
-    unsure = {entry.line for entry in plan.maybe_known}
-    plan.half_matches.extend(matcher.half_matches(identified, unsure, voting))
-    new = (each.entry for each in plan.half_matches if not each.is_assumed)
-    plan.maybe_known.extend(entry for entry in new if entry.line not in unsure)
+def _add_replacing(
+    plan: Plan,
+    people: Sequence[Person],
+    voting: AbstractSet[str],
+    find_leavers: Callable[[], AbstractSet[str]],
+    *,
+    is_whole: bool,
+) -> set[int]:
+    """Apply rule 6 of `matching`. Returns the lines that it concerns, also if nobody can vote."""
+    named = {each.name for each in plan.left_out} | {it.name for it in (*plan.known, *plan.new)}
+    signed = [each for each in people if each.voter and each.voter.number]
+    absent = Counter({each.group: 0 for each in people})  # a group may have lost its last voter
+    absent.update(each.group for each in signed if each.login_id not in named)
+    groups = whole_groups(
+        Counter(each.group for each in signed if each.login_id in named),
+        absent,
+        Counter(entry.group for entry in plan.new),
+    )
+    unsigned = {each.login_id for each in people if each.voter and not each.voter.number}
+    new = [entry for entry in plan.new if entry.name not in unsigned]
+    named |= unsigned
+    gone = [it for it in people if it.login_id not in named and (is_whole or it.group in groups)]
+    missing = [each for each in gone if each.voter]
+    removed = [it for it in gone if not it.voter and it.group in voting - {sample_members.GROUP}]
+    leavers = find_leavers() if any(interchangeable(new, removed)) else frozenset[str]()
+    missing += (each for each in removed if each.login_id in leavers)
+    plan.replacing[:], plan.missing[:] = interchangeable(new, missing, voting)
+    return {entry.line for entry in interchangeable(new, missing)[0]}
 
 
 def compare_accounts(

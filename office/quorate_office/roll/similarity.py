@@ -3,6 +3,7 @@
 import re
 from difflib import SequenceMatcher
 from functools import partial
+from itertools import permutations
 
 from quorate_proto.signing.folding import fold
 
@@ -15,8 +16,10 @@ UMLAUTS |= {"ø": "oe", "Ø": "oe"}
 NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
 _MIN_SHORT_FORM = 3  # Rob for Robert
 _GENERATIONS = frozenset({"jr", "jnr", "jun", "junior", "sr", "snr", "sen", "senior", "ii", "iii"})
-_DECORATION = re.compile(r"[-.'\u2019]|\b(?:dr|prof)\b", re.IGNORECASE)
-_NOT_A_NAME = re.compile(r"[a-z&]|mrs?|ms|dr|prof|herr|frau|v[ao]n|de[nr]?|and|und|the|ltd|gmbh")
+_MIN_FIRST_NAME_LENGTH = 5  # in a shorter one, another letter makes another person: Tim and Tom
+_MAX_WORDS, _PREFIX_CHARS = 4, 3
+_TITLES = frozenset({"mr", "mrs", "ms", "dr", "prof", "herr", "frau"})
+_SPELT_OUT = str.maketrans(UMLAUTS)
 
 
 def are_similar(one: str, other: str) -> bool:
@@ -40,7 +43,62 @@ def are_similar(one: str, other: str) -> bool:
 def look_alike(one: str, other: str) -> bool:
     """Return whether two names are close enough to ask an officer if they are one person's."""
     is_typo = not typo_variants(one).isdisjoint(typo_variants(other))
-    return is_typo or are_similar(one, other) or spell_out(one) == spell_out(other)
+    return is_typo or are_similar(one, other) or is_variant(one, other)
+
+
+def is_variant(one: str, other: str, *, typos: bool = True) -> bool:
+    """Return whether two names are more likely one person's than two relatives'.
+
+    They may differ in titles, umlauts, order and added words, and in one word that is shortened
+    or, with `typos`, misspelt.
+    """
+    if _numbers(one) != _numbers(other):  # flat 1-2 is not flat 2-1
+        return False
+    for spellings in zip(_spellings(one), _spellings(other), strict=True):
+        fewer, more = sorted(spellings, key=len)
+        if not fewer or _differ_in_generation(fewer, more):
+            return False
+        left = [word for word in fewer if word not in more]
+        if not left or "".join(fewer) == "".join(more):
+            return True
+        for word in set(more).difference(fewer) if len(left) == 1 < len(fewer) else ():
+            ends = (fewer[0], more[0]), (fewer[-1], more[-1])
+            if len(fewer) < len(more) and (left[0], word) not in ends:
+                continue  # John Smith is not Mary J. Smith
+            short, long = sorted((left[0], word), key=len)
+            is_shortened = long.startswith(short) and len(long) - len(short) > 1
+            is_first = left[0] == fewer[0] or word == more[0]
+            if is_shortened and (is_first or len(short) == 1):
+                return True
+            if typos and _is_misspelt(short, long, is_first_name=is_first):
+                return True
+    return False
+
+
+def _is_misspelt(short: str, long: str, *, is_first_name: bool) -> bool:
+    if len(long) < _MIN_SHORT_FORM or _shortened(short).isdisjoint(_shortened(long)):
+        return False
+    is_feminine = long == f"{short}a" or (short[:-1] == long[:-1] and "a" in short[-1] + long[-1])
+    is_another = len(short) == len(long) < _MIN_FIRST_NAME_LENGTH and set(short) != set(long)
+    return not (is_first_name and (is_feminine or is_another))
+
+
+def variant_keys(name: str, *, is_query: bool) -> set[str]:
+    """Return keys for an index of names. A query shares one with the names that look like it."""
+    keys = set[str]()
+    for words in _spellings(name):
+        keys.add("".join(words))
+        keys.update(f"{word} {(len(words) == 1) == is_query}" for word in words)  # Ann, Ann Lee
+        keys.update(f"{word} {other[0]}." for word, other in permutations(words[:_MAX_WORDS], 2))
+    numbers = " ".join(_numbers(name))
+    return {key + numbers for key in keys} | typo_variants(name)
+
+
+def variant_searches(name: str) -> list[str]:
+    """Return texts for which a search of the members finds the names that look like this one."""
+    words = [word for word in _words(name) if word[1:] and word not in _TITLES][:_MAX_WORDS]
+    starts = " ".join(word[:_PREFIX_CHARS] for word in words)
+    return [" ".join(words), starts, f"{words[0][:2]} {words[-1]}", *words] if words else []
 
 
 def may_be_relatives(one: str, other: str) -> bool:
@@ -68,19 +126,16 @@ def typo_variants(name: str) -> set[str]:
     key = fold(NAMESAKE_SUFFIX.sub("", name))
     if len(key) < MIN_TYPO_CHECK_LENGTH or any(map(str.isdecimal, key)):
         return {key}
-    return {key, *(key[:place] + key[place + 1 :] for place in range(len(key)))}
+    return _shortened(key)
+
+
+def _shortened(text: str) -> set[str]:
+    return {text, *(text[:place] + text[place + 1 :] for place in range(len(text)))}
 
 
 def spell_out(name: str) -> str:
     """Return the `fold` of a name whose umlauts are written as ae, oe and ue."""
-    return fold(name.translate(str.maketrans(UMLAUTS)))
-
-
-def plain_name(name: str) -> str:
-    """Return one string for a name with or without umlauts, punctuation and academic titles."""
-    if any(map(str.isdecimal, name)):  # flat 1-2 is not flat 2-1
-        return name
-    return spell_out(_DECORATION.sub(" ", name)) or name
+    return fold(name.translate(_SPELT_OUT))
 
 
 def first_name(name: str) -> str:
@@ -89,14 +144,16 @@ def first_name(name: str) -> str:
     return words[0] if words[1:] and not any(map(str.isdecimal, "".join(words))) else ""
 
 
-def name_parts(name: str) -> list[str]:
-    """Return the words by which a changed name is recognised: no initials, titles or particles.
+def _spellings(name: str) -> tuple[list[str], list[str]]:
+    """Return a name's words without titles and apostrophes: with ü as u, and as ue."""
+    name = re.sub("['\u2019]", "", name)
+    words = [word for word in _words(name) if word not in _TITLES]
+    spelt = name.translate(_SPELT_OUT)
+    return words, words if spelt == name else _spellings(spelt)[0]
 
-    Each has the name's digits with it, so that `Flat 3` and `Flat 4` share no part.
-    """
-    words = _words(name)
-    digits = "".join(filter(str.isdecimal, "".join(words)))
-    return [word + digits for word in words if not _NOT_A_NAME.fullmatch(word)]
+
+def _numbers(name: str) -> list[str]:
+    return re.findall(r"\d+\w*", NAMESAKE_SUFFIX.sub("", name).casefold())
 
 
 def _words(name: str) -> list[str]:

@@ -135,7 +135,8 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     reworded = look(b"Name\nMrs Lee\nMr Ray\n")
     assert desk.post("/roll/begin", data=form(reworded, "/roll/begin")).status_code == 422
     plan = look(b"Name\nAnne Lee\nBob Ray\n")
-    assert "New:</strong> Anne Lee<br><strong>Missing:</strong> Ann Lee" in text(plan)
+    assert "New:</strong> Anne Lee</p>" in text(plan)
+    assert re.search('Missing:</strong> <a href="/voter[^>]+>Ann Lee</a></p>', text(plan))
     filled = form(plan, "/roll/begin")
     assert desk.post("/roll/begin", data=filled).status_code == 422
     assert "Anne Lee" not in cluster.voters

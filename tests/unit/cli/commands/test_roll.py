@@ -286,7 +286,7 @@ def test_officers_find_a_voter_whatever_spaces_they_type(terminal: Terminal) -> 
     assert list(voters(terminal)) == ["Alan Turing"]
 
 
-def test_a_name_that_may_be_a_correction_needs_a_yes_during_an_election(terminal, monkeypatch):
+def test_a_name_that_may_be_a_correction_needs_an_answer_during_an_election(terminal, monkeypatch):
     put(MEMBERS)
     imported(terminal)
     put(MEMBERS.replace("Bob", "Rob"))
@@ -299,11 +299,14 @@ def test_a_name_that_may_be_a_correction_needs_a_yes_during_an_election(terminal
         patch.setattr(sys, "stdin", io.StringIO("no\n"))
         assert "new names (Rob) while others are missing (Bob)" in imported(terminal, exit_code=130)
         assert "Rob" not in voters(terminal)
-        imported(terminal, "--yes")
+        for options in (("--yes",), ("--yes", "--remove-absent")):
+            assert "--new-people" in imported(terminal, *options, exit_code=6)
+        assert set(voters(terminal)) == {"Ada", "Bob"}
+        imported(terminal, "--new-people")
         assert "Rob" in voters(terminal)
     put(MEMBERS.replace("Bob", "Rob").replace("Ada,staff", "Ida,board") + "Bob,board,3\n")
-    assert "second ballot" in imported(terminal)  # a script is warned, and goes on as it always did
-    assert "Ida" in voters(terminal)
+    assert "second ballot" in imported(terminal, exit_code=6)
+    assert "Ida" not in voters(terminal)
 
 
 def test_a_code_is_never_an_argument_nor_printed(terminal: Terminal) -> None:
@@ -362,7 +365,7 @@ def test_a_script_can_add_a_relative_during_an_election(terminal, others, relati
     is_whole = others == MEMBERS  # and lacks Paul, so this may be his new name
     before = Path("letters.csv").read_bytes(), voters(terminal)
     for options in ((), ("--yes",), ("--yes", "--remove-absent")) if is_whole else ():
-        assert "may be the voter 'Paul Meier'" in imported(terminal, *options, exit_code=6)
+        assert "are missing (Paul Meier)" in imported(terminal, *options, exit_code=6)
     assert (Path("letters.csv").read_bytes(), voters(terminal)) == before
     assert "second ballot" in imported(terminal, *["--new-people"] * is_whole)
     assert relative in voters(terminal)
@@ -409,7 +412,17 @@ def test_a_half_match_that_is_added_by_hand_needs_an_answer_too(terminal, detail
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("name", ["Juergen Mueller", "Dr Ann Zeller Roy", "Ann Alder"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "Juergen Mueller",
+        "Dr Ann Zeller Roy",
+        "Ann Alder",
+        "Jürgen K. Müller",
+        "J. Müller",
+        "Jürgen Müler",
+    ],
+)
 def test_a_retyped_or_former_name_that_is_added_by_hand_needs_an_answer(terminal, name):
     put("name\nAnn Alder\nJürgen Müller\n")
     imported(terminal)

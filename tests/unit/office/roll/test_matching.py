@@ -1,11 +1,13 @@
 """A list that is imported again finds its people, whatever was corrected."""
 
+from collections import Counter
 from pathlib import Path
 
 import pytest
 
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.matching import whole_groups
 from quorate_office.roll.plan import Plan, compare
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -154,13 +156,12 @@ def test_a_half_match_needs_an_answer_while_somebody_can_vote(before, after, rem
 @pytest.mark.parametrize(
     ("before", "after"),
     [
-        (",Ann Alder,", ",Ann Zeller,"),
         ("1,Ann Alder,", "1,Ann Alder,;1,Ann Zeller,"),
         ("1,Ann Alder,", "1,Ann Alder,;2,Ann Alder,"),
         (",Ann Alder,a@x.org", ",Ann Alder,a@x.org;,Ann Zeller,a@x.org"),
     ],
 )
-def test_so_does_a_new_surname_alone_and_a_second_line(before, after):
+def test_so_does_a_second_line(before, after):
     assert half_matches(before, after) == [(after.split(",")[-2], "Ann Alder")]
 
 
@@ -180,6 +181,10 @@ def test_so_does_a_corrected_spelling_that_is_imported_alone(before, after):
 @pytest.mark.parametrize(
     ("before", "after"),
     [
+        ("Rob", "Bob"),
+        ("Rob Smith", "Zoe Young"),
+        ("Member 12", "Member 13"),
+        ("Dr Ann J. van Alder", "Dr Tom J. van Young"),
         ("Rob Smith", "Bob Smith"),
         ("Rob Smith", "Bob Smyth"),
         ("Rob Smith", "R. Smith"),
@@ -193,10 +198,37 @@ def test_so_does_a_corrected_spelling_that_is_imported_alone(before, after):
         ("Flat 3 Rob Smith", "Flat 3 Bob Smith"),
     ],
 )
-def test_so_does_a_part_of_a_name_that_a_whole_list_lacks(former, line, before, after):
-    lists = former.format(before), line.format(after)
-    assert half_matches(*lists) == [(after, before)]
-    assert half_matches(*lists, voting=["staff"]) == []
+def test_so_does_any_new_name_if_a_whole_list_lacks_another(former, line, before, after):
+    lists = line.format(after) + OTHERS, imported(former.format(before) + OTHERS)
+    plan = plan_of(*lists, voting={"members"})
+    assert [each.display_name for each in (*plan.replacing, *plan.missing)] == [after, before]
+    assert not plan_of(*lists, voting={"staff"}).needs_answer
+
+
+@pytest.mark.parametrize(
+    ("names", "options", "missing"),
+    [
+        ("Bob;Nan;Cy", {}, "Rob Ann Di"),
+        ("Bob;Ann;Cy;Di", {"group": "staff"}, "Rob"),
+        ("Bob", {"is_whole": True}, "Rob Ann Cy Di"),
+        ("Bob;Ann;Cy;Di", {"removed": ["Rob"], "find_leavers": lambda: {"Rob"}}, "Rob"),
+        ("Bob;Ann;Cy;Di", {"removed": ["Rob"]}, ""),
+        ("Bob", {"removed": ["Rob"], "find_leavers": lambda: {"Rob"}}, ""),
+        ("Bob;Eve;Flo;Gus;Hal", {}, ""),
+        ("Di;Bob", {}, ""),
+        ("Ann;Cy;Di", {}, ""),
+    ],
+)
+def test_only_a_whole_list_lacks_somebody(names, options, missing):
+    letters = imported("Rob;Ann;Cy;Di", header="Name")
+    plan = plan_of(names, letters, header="Name", voting={"members"}, **options)
+    assert [each.login_id for each in plan.missing] == missing.split()
+    assert plan.needs_answer == bool(missing)
+
+
+@pytest.mark.parametrize(("staff", "whole"), [(1, {"members", "staff"}), (2, {"members"})])
+def test_a_group_without_a_line_has_its_own_list_unless_all_may_be_renamed(staff, whole):
+    assert whole_groups(Counter(members=9), Counter(staff=staff), Counter(members=1)) == whole
 
 
 def test_so_does_a_list_that_writes_every_name_differently():
@@ -212,15 +244,16 @@ def test_so_does_a_nickname_after_the_member_was_removed():
 @pytest.mark.parametrize(
     ("before", "after"),
     [
-        (",Rob Smith,", ",Zoe Young,"),
         (",Rob Smith,", ",Rob Smith,;,Bob Smith,"),
         ("1,Rob Smith,", "2,Bob Smith,"),
-        (",Dr Ann J. van Alder,", ",Dr Tom J. van Young,"),
-        (",Member 12,", ",Member 13,"),
+        (",Member 12,", ",Member 12,;,Member 13,"),
+        (",Paul Meier,", ",Paul Meier,;,Paula Meier,;,Paul Meier Jr,;,Mary P. Meier,"),
+        (",Ann B. Alder,", ",Ann B. Alder,;,Ann C. Alder,"),
+        (",Jan Meier,a@x.org", ",Jan Meier,a@x.org;,Jan Meyer,b@x.org"),
     ],
 )
 def test_other_newcomers_in_a_whole_list_need_no_answer(before, after):
-    assert half_matches(before, after) == []
+    assert not plan_of(after + OTHERS, imported(before + OTHERS), voting={"members"}).needs_answer
 
 
 @pytest.mark.parametrize("is_alone", [True, False])
@@ -230,6 +263,14 @@ def test_other_newcomers_in_a_whole_list_need_no_answer(before, after):
         ("Jürgen Müller", "Juergen Mueller"),
         ("Mary-Jo O'Neil", "Mary Jo O\N{RIGHT SINGLE QUOTATION MARK}Neil"),
         ("Rob Smith", "Dr. Rob Smith"),
+        ("Rob Smith", "Rob J. Smith"),
+        ("Rob Smith", "Robert Smith"),
+        ("Rob Smith", "R. Smith"),
+        ("Rob Smith", "Rob Smtih"),
+        ("Rob Smith", "Rob Smith-Young"),
+        ("Ann B. Lee", "Ann Lee"),
+        ("Ann Lee", "Anne Lee"),
+        ("John Smith", "Jon Smith"),
     ],
 )
 def test_so_does_a_latecomer_whose_name_is_only_typed_differently(before, after, is_alone):
