@@ -188,6 +188,6 @@ def test_tellers_open_each_vote_with_one_click(chromium, run, served, hall):
     assert run(client.end_meeting, hall.name)
     assert run(secret.finish, client, hall.folder, hall.name) == []
     for teller in (tess, tom):
-        teller.sees("The meeting is over")
+        teller.sees("The meeting has ended")
         assert teller.errors == []
         teller.context.close()

@@ -307,7 +307,7 @@ def test_a_found_backup_ends_the_report_and_no_copy_outlives_its_link(chromium: 
     trustee.reads("the code of an earlier step")
 
     trustee.link, relay.is_closed = trustee.link.replace("#", "#new-"), True
-    trustee.visit("The election is over")
+    trustee.visit("This election is over")
     assert trustee.page.evaluate(STORED_KEYS) == 1
     trustee.press("Delete my key", "Your key is deleted")
     assert trustee.page.evaluate(STORED_KEYS) == 0
@@ -330,7 +330,7 @@ def test_the_saved_file_works_from_disk_and_deletes_the_key_at_the_end(
     trustee.page.get_by_label("Your link").fill(link)
     trustee.press("Continue", "Your key is not in this browser")
     trustee.enter_backup(backup_file(election.trustees[1].seed, ELECTION_ID), PASSWORD)
-    trustee.press("Restore my key", "The election is annulled")
+    trustee.press("Restore my key", "This election was annulled")
     trustee.press("Delete my key", "Your key is deleted")
     expect(trustee.page).to_have_url(re.compile("^file:"))
     trustee.link = trustee.page.url

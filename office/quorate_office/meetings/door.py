@@ -81,7 +81,9 @@ def _on_arrival(before: Meeting, names: Mapping[int, str], number: int) -> Itera
         yield Message(f"they also vote for: {held}", code="proxies-count", names=held)
     is_voting = before.current is not None and before.current.state == VoteState.OPEN
     if is_voting and before.entitled and number not in before.entitled.present:
-        yield Message("a vote is open already; they vote from the next one on", code="arrived-late")
+        yield Message(
+            "a vote is open already; they can vote from the next one on", code="arrived-late"
+        )
 
 
 def _on_leaving(before: Meeting, names: Mapping[int, str], number: int) -> Iterator[Message]:

@@ -12,6 +12,7 @@ from quorate_client.errors import LocalError, local_error
 from quorate_common.address import address_problem, format_address
 from quorate_common.messages import Message, message_of
 from quorate_common.system import split_command
+from quorate_counting.display import quoted
 
 MAX_TEXT_CHARS = 500
 MAX_COUNT = 1_000_000
@@ -59,7 +60,7 @@ def parse_email(typed: str) -> str:
         )
     except (email_validator.EmailNotValidError, UnicodeError):
         raise local_error(
-            f"{typed[:80]!r} is not one e-mail address, such as ada@example.org",
+            f"{quoted(typed[:80])} is not an e-mail address such as ann@example.org",
             code="mail-address-invalid",
             address=typed[:80],
         ) from None

@@ -259,7 +259,7 @@ def _delivery(codes: CodeList, target: _Target, done: _SignIn) -> Delivery:
     if isinstance(done.ballot, NoLink):
         return Delivery(refusal=done.ballot)
     if not target.site:
-        problem = "the voting site's address is unknown; enter it in the desk's settings"
+        problem = "enter the address of the voting site in the settings first"
         raise local_error(problem, code="sign-in-no-site")
     return Delivery(target.link(done.ballot))
 

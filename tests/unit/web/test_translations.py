@@ -74,7 +74,7 @@ def test_equal_texts_share_an_entry_unless_they_are_one_word(source: Catalog) ->
     assert not source.get("Choose exactly {max}.", "booth:how.exactly")
     booth = json.loads((BOOTH / "locales/de.json").read_bytes())
     assert "genau {max}" in booth["how.exactly"]
-    assert Wording("de")("repeat.title", title="X") == "Wiederholung: X"
+    assert Wording("de")("repeat.title", title="X").striptags() == "Wiederholung: X"
     assert booth["none"] != read_catalogue("de")["none"].string
 
 

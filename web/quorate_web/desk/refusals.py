@@ -44,12 +44,12 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.NAME_TAKEN: lazy("There is an election of that name already."),
     ActionOutcome.DRAFT_NOT_FOUND: lazy("There is no such draft any more."),
     ActionOutcome.DRAFT_CHANGED: lazy(
-        "Somebody has changed the draft since you saw it. Check it again."
+        "Somebody has changed this since you saw it. Check it again."
     ),
     ActionOutcome.TOO_MANY_DRAFTS: lazy(
         "There are 100 drafts, which is the limit. Announce or discard some."
     ),
-    ActionOutcome.END_TIME_INVALID: lazy("The end is too far away."),
+    ActionOutcome.END_TIME_INVALID: lazy("That time is too far away."),
     ActionOutcome.END_TIME_PASSED: lazy("The end has passed: nobody could vote."),
     ActionOutcome.END_TIME_NOT_LATER: lazy("The end can only be moved to a later time."),
     ActionOutcome.TOO_MANY_EXTENSIONS: lazy("The end was moved as often as is allowed."),
@@ -58,7 +58,7 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.ON_SIGNED_ROLL: lazy("The member list has just changed. Try again."),
     ActionOutcome.TOO_MANY_ELECTIONS: lazy("The limit on the number of elections is reached."),
     ActionOutcome.TOO_MUCH_TEXT: lazy("The limit on the total text of all elections is reached."),
-    ActionOutcome.ROLL_DIFFERS: lazy("The member list has changed meanwhile. Do it again."),
+    ActionOutcome.ROLL_DIFFERS: lazy("The member list has just changed. Try again."),
     ActionOutcome.ACT_REFUSED: lazy("That is against the rules of secret ballots."),
     ActionOutcome.QUESTION_NOT_FOUND: lazy("The election has no such question."),
     ActionOutcome.NOT_A_CANDIDATE: lazy("No candidate on the ballot has this name."),
@@ -103,7 +103,7 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.NOT_ENTITLED: lazy("This member has no ballot in this election."),
     ActionOutcome.TOO_MANY_PAPERS: lazy("There are more papers than marks."),
     ActionOutcome.PAPERS_DIFFER: lazy(
-        "A paper or a mark has changed meanwhile. Check the summary again."
+        "A paper or a mark was added or removed meanwhile. Check the summary again."
     ),
     ActionOutcome.VOTE_INVALID: lazy("These numbers or answers do not fit the vote."),
     ActionOutcome.TOO_MANY_HANDS: lazy("There are more hands than votes present."),
@@ -138,7 +138,8 @@ ROLL_ERRORS: Mapping[PutRollBatchOutcome, Text] = {
     PutRollBatchOutcome.ROLL_FULL: lazy("The member list is full."),
     PutRollBatchOutcome.ROLL_FROZEN: lazy("The member list is frozen for a secret ballot."),
     PutRollBatchOutcome.TOO_MANY_LATECOMERS: lazy(
-        "This election allows no more members to be added."
+        "This election allows no more members to be added. If they must vote, annul it and "
+        "announce it again."
     ),
     PutRollBatchOutcome.ELECTION_OVER: lazy("The election is over."),
     PutRollBatchOutcome.HAS_CAST: lazy(

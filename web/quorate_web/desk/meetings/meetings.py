@@ -186,7 +186,7 @@ def _read_terms(ctx: DeskContext) -> MeetingTerms:
         raise FormError(FieldError("groups", lazy("Choose at least one group.")))
     most = read_number("max_proxies", form_value(filled, "max_proxies").strip() or "0")
     if most > MAX_PROXIES_HELD:
-        error = lazy("Enter a number from 0 to %(most)s.", most=MAX_PROXIES_HELD)
+        error = lazy("Enter a whole number from 0 to %(most)s.", most=MAX_PROXIES_HELD)
         raise FormError(FieldError("max_proxies", error))
     starts_us, codes = 0, form_value(filled, "codes")
     if starts := form_value(filled, "starts"):

@@ -21,7 +21,7 @@ TEXTS = {
     "duplicate": lazy("This appears twice."),
     "list-empty": lazy("Enter at least one."),
     "list-too-long": lazy("There are %(count)s, and at most %(most)s are allowed."),
-    "groups-missing": lazy("Enter who may vote."),
+    "groups-missing": lazy("Choose at least one group."),
     "end-missing": lazy("Enter when voting ends."),
     "opens-after-end": lazy("Voting must open before it ends."),
     "time-out-of-range": lazy("That time is too far away."),

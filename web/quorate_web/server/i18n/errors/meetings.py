@@ -12,7 +12,7 @@ TEXTS = {
         "after the vote. If they did not cast the ballot, note a dispute below."
     ),
     "vote-unknown": lazy("This vote has been deleted."),
-    "vote-not-opened": lazy("This vote has not been opened."),
+    "vote-not-opened": lazy("Voting has not opened yet."),
     "vote-opening": lazy("This vote is not open yet. Wait, or annul it."),
     "vote-open": lazy("This vote is still open. Close it first."),
     "vote-over": lazy("This vote is over. You can repeat it."),

@@ -10,7 +10,7 @@ TEXTS = {
         "vote. Hold an ordinary vote, or start Quorate with a certificate of your own."
     ),
     "no-eligible-voters": lazy(
-        "No member is in the groups that may vote. Import your member list first."
+        "Nobody on the member list is in this election's groups. Add members first."
     ),
     "key-not-held": lazy("The trustees open the ballots of this election."),
     "key-of-meeting": lazy("This is a meeting's vote. Count it on the meeting's page."),
