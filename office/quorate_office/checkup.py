@@ -187,7 +187,7 @@ def _compare_list(found: Checkup, client: Client, letters: CodeList) -> dict[str
         found.notes.append(Message(text, code="check-other-list", file=path))
         return None
     if has_copy and _is_stale(directory):
-        text = f"the copy of the roll for {path} differs from the cluster's roll"
+        text = f"the desk's member list for {path} differs from the one on the servers"
         found.repairable.append(Message(text, code="check-stale", file=path))
     sql = "SELECT login FROM intents WHERE list = ? AND seq IS NOT ?"
     unfinished = store.query(sql, (name, directory.head.seq))

@@ -219,7 +219,7 @@ def end(desk: Desk, club: Club) -> None:
         lambda: "counted, and not published" in club.officer("status", "board"),
         "the nodes have counted",
     )
-    assert "yet to publish" in club.officer("confirm", "board", "--yes", exit_code=3)
+    assert "publish the result first" in club.officer("confirm", "board", "--yes", exit_code=3)
     for _ in range(2):
         assert "published: the result of board" in club.officer("publish", "board")
     for _ in range(2):

@@ -362,8 +362,8 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
             )
         if any(action.error for action in log.actions):
             raise local_error(
-                "the audit log has signatures for a different cluster than this roll's; "
-                "sealed elections need a new cluster",
+                "the audit log has signatures from another installation; secret ballots need a "
+                "new installation",
                 code="audit-log-foreign",
             )
 
@@ -392,7 +392,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         layers = {layer for layer, _ in layers_in(files)}
         if len(layers) != 1:
             raise local_error(
-                "this is not one trustee's opening: it must have one layer", code="opening-invalid"
+                "this file does not hold one trustee's opened ballots", code="opening-invalid"
             )
         [layer] = layers
         answer = await self._upload(

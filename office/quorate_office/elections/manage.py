@@ -152,7 +152,7 @@ def _published(client: Client, name: str) -> SealedElection:
     sealed = client.get_sealed_election(name, e=e)
     _require_counted(sealed)
     if sealed.stage == SealedStage.COUNTED:
-        problem = "it is counted, and an officer has yet to publish it"
+        problem = "publish the result first"
         raise Refused("NOT_PUBLISHED", Message(problem, code="not-published"))
     return sealed
 

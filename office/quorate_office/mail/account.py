@@ -58,7 +58,7 @@ def save_account(  # noqa: PLR0913 - those of `change_settings`, and the rules
         has_secret = password or new.mail.token_command or (keeps and load_password(folder))
         has_login = has_secret or sign_in_of(folder, new.mail)
         if (needs_password or is_hosted) and new.mail.user and not has_login:
-            problem = "is missing; the login needs one"
+            problem = "enter the password"
             raise SettingError("password", Message(problem, code="mail-password-missing"))
         return new
 

@@ -149,7 +149,10 @@ def _check_extended(details: ElectionDetails) -> None:
     election = details.election  # older nodes report no corrections
     is_later = election.end_time.ToMicroseconds() > details.definition.ends_us
     if not (is_later or election.corrections.extensions):
-        problem = f"{election.name}: its end has not moved; `quorate election extend` moves it"
+        problem = (
+            f"the end of {election.name} has not moved; give more time first; "
+            "see `quorate election extend`"
+        )
         raise local_error(problem, code="mail-not-extended", name=election.name)
 
 

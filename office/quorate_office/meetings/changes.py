@@ -121,8 +121,8 @@ def change_meeting(
     check_rules(terms, changed.values())
     if terms.paper and not terms.has_electorate:
         raise local_error(
-            f"{name} has no list of members of its own, which paper ballots need; create a new "
-            "meeting that allows them",
+            f"{name}: this meeting was created without the settings that paper ballots need; "
+            "create a new meeting, and allow paper ballots there",
             code="meeting-paper-impossible",
         )
     done: dict[str, tuple[str, ...]] = {}

@@ -207,7 +207,9 @@ def _is_entered(vote: MeetingVote) -> bool:
 
 
 def _over(vote: MeetingVote) -> MeetingRefused:
-    text = f"{vote.name} is over; to replace its result by a show of hands, annul it first"
+    text = (
+        f"{vote.name}: this vote is over; to replace its result by a show of hands, annul it first"
+    )
     return MeetingRefused(ActionOutcome.VOTE_OPENED, Message(text, code="hands-vote-over"))
 
 

@@ -138,7 +138,9 @@ def opened_vote(meeting: Meeting, which: str = "") -> MeetingVote:
 
 
 def _still_opening(vote: MeetingVote) -> MeetingRefused:
-    because = Message(f"{vote.name} is not open yet; wait, or annul it", code="vote-opening")
+    because = Message(
+        f"{vote.name}: this vote is not open yet; wait, or annul it", code="vote-opening"
+    )
     return MeetingRefused(CastBallotOutcome.ELECTION_NOT_OPEN, because)
 
 
@@ -184,7 +186,7 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
         if actions.await_signatures(client, definition) is SealedStage.ANNOUNCED:
             raise _still_opening(vote)
     elif vote.state != VoteState.OPEN:
-        text = f"{vote.name} is over; `quorate meeting repeat` repeats it"
+        text = f"{vote.name}: this vote is over; you can repeat it; see `quorate meeting repeat`"
         raise MeetingRefused(ActionOutcome.VOTE_OPENED, Message(text, code="vote-over"))
     found = client.get_meeting(meeting)
     vote = find_vote(found, vote.name)
@@ -258,7 +260,7 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
         find_publication(client, first.name) if first.state == VoteState.PUBLISHED else None
     )
     if publication is None:
-        raise local_error(f"{first.name} has no result yet", code="vote-uncounted")
+        raise local_error(f"{first.name}: nothing is counted yet", code="vote-uncounted")
     require_runoff(publication)
     questions = tuple(
         runoff_question(question, result)
@@ -299,7 +301,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
 def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:
     vote = opened_vote(meeting, which)
     if vote.state == VoteState.OPEN:
-        because = Message(f"{vote.name} is open; close it first", code="vote-open")
+        because = Message(f"{vote.name}: this vote is still open; close it first", code="vote-open")
         raise MeetingRefused(ActionOutcome.ELECTION_OPEN, because)
     return vote
 

@@ -151,7 +151,7 @@ class Organisation:
     def mailing(self, ballot: LetterElection | None) -> Mailing:
         """Return the settings of letters or mail for an election. Raises LocalError."""
         if not self.site:
-            problem = "the address of the voting site is not set"
+            problem = "enter the address of the voting site in the settings first"
             raise SettingError("site", Message(problem, code="setting-no-site"))
         site = parse_root_url(self.site, allow_lan=True)
         return Mailing(self.name, self.contact, (site,), self.zone, ballot)

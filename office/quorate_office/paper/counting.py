@@ -178,7 +178,7 @@ def _check_against_marks(poll: Poll, papers: Sequence[Papers]) -> None:
         waiting = {each.member for each in poll.marks if not each.counted}
         for each in papers:
             if each.member not in waiting or each.ballots != 1:
-                problem = "a paper is of a member who is not marked, or who has a paper already"
+                problem = "this member is not marked, or has a paper already"
                 raise Refused("TOO_MANY_PAPERS", Message(problem, code="paper-member"))
             waiting.remove(each.member)
     for line in _lines(poll, papers):

@@ -231,7 +231,10 @@ def unit_of(poll: Poll) -> str | None:
 
 def already_confirmed() -> Refused:
     """Return the refusal of a change that comes after the tellers' confirmation."""
-    problem = "the tellers have confirmed the count; `quorate paper finish` completes it"
+    problem = (
+        "the tellers have confirmed the count, so it cannot change any more; `quorate paper "
+        "finish` completes it"
+    )
     return Refused("ALREADY_CONFIRMED", Message(problem, code="paper-confirmed"))
 
 

@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_common.messages import Message
+from quorate_counting.display import quoted
 from quorate_counting.formats.model import excerpt
 from quorate_counting.formats.table import SPREADSHEET_ERROR, Row, heading_key
 from quorate_office.roll.columns import ACCOUNT, Columns, find_column
@@ -181,7 +182,7 @@ def check_shared(
         if key and (first := owners.setdefault(key, login)) != login and login in lines:
             account = excerpt(accounts[login])
             message = Message(
-                f"{first!r} has the account {account} too; neither can sign in with it",
+                f"{quoted(first)} has the account {account} too; neither can sign in with it",
                 code="account-repeated",
                 account=account,
                 other=first,

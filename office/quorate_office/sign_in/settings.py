@@ -223,4 +223,4 @@ def _is_ca(text: str) -> bool:
 
 
 def _missing(name: str) -> SettingError:
-    return SettingError(name, Message("must be filled in", code="sign-in-setting-missing"))
+    return SettingError(name, Message("fill in this field", code="sign-in-setting-missing"))

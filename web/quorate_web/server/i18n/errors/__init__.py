@@ -13,32 +13,24 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import (
-    chairing,
-    door,
     elections,
-    electorates,
     mail,
     meetings,
     members,
     paper,
     sealed,
-    settings,
     shares,
     store,
 )
 
 EXTRACTED_FILE = Path(__file__).with_name("extracted.json")
 DESK_TEXTS: Mapping[str, Text] = {
-    **door.TEXTS,
-    **chairing.TEXTS,
     **elections.TEXTS,
-    **electorates.TEXTS,
     **mail.TEXTS,
     **meetings.TEXTS,
     **members.TEXTS,
     **paper.TEXTS,
     **sealed.TEXTS,
-    **settings.TEXTS,
     **shares.TEXTS,
     **store.TEXTS,
 }

@@ -6,7 +6,6 @@ TEXTS = {
     # An officer's actions
     "end-passed": lazy("The end has passed: nobody could vote."),
     "reason-invalid": lazy("Enter a reason in one or two sentences. Voters will see it."),
-    "not-published": lazy("Publish the result first."),
     "not-finished": lazy("Voting has not ended yet."),
     "not-a-candidate": lazy("No candidate on the ballot has this name."),
     "question-unknown": lazy("The election has no such question."),
@@ -41,11 +40,9 @@ TEXTS = {
     "quorum-needs-share": lazy(
         "A quorum of both voters and weight needs a share such as 1/2, not a number."
     ),
-    "ratio-invalid": lazy("Enter a ratio of at least 1:1, such as 3:1."),
     "option-foreign": lazy(
         "This counting method does not have this option. Clear it, or choose another method."
     ),
-    "list-sizes": lazy("Enter %(count)s numbers, one for each list."),
     "motion-seats": lazy("A motion elects nobody. Clear this field."),
     "motion-ties": lazy(
         "A tied motion is rejected, unless the chair has a casting vote. Set this back to the "
@@ -66,10 +63,6 @@ TEXTS = {
     "default-option-seats": lazy(
         "A default option is for choosing one proposal. To elect people, offer “None of the "
         "above” instead."
-    ),
-    "statement-too-long": lazy(
-        "This is too long: it has %(size)s bytes, and %(most)s are allowed. Shorten it and link "
-        "to the rest."
     ),
     "trustee-count": lazy("Enter 1 to %(most)s trustees."),
     "duration-invalid": lazy("Enter a duration such as 12h, 1d or 1w (hours, days, weeks), or 0."),
@@ -147,5 +140,21 @@ TEXTS = {
     "weights-ignored": lazy(
         "Members have different weights, and this election ignores them. Edit the draft, and "
         "choose “By weight” or “One vote each”."
+    ),
+    # An election's own list of voters
+    "electorate-refused": lazy(
+        "The list of voters was not changed (%(reason)s). Open “Check and repair” in the settings."
+    ),
+    "no-electorate": lazy(
+        "%(name)s has no list of voters of its own. The member list says who may vote, so change "
+        "that instead."
+    ),
+    "notice-needs-electorate": lazy(
+        "This secret ballot has no list of voters of its own, so it takes no notices. Write to "
+        "the members instead."
+    ),
+    "check-other-electorate": lazy(
+        "A list of voters waits for an announcement that this desk does not have. If that was "
+        "given up, the person who runs the servers can remove it by its id, %(id)s."
     ),
 }

@@ -1,17 +1,14 @@
-"""The wording of errors about mail and letters."""
+"""The wording of errors about mail, letters and their settings."""
 
 from quorate_web.server.i18n import lazy
 
 TEXTS = {
     # The organisation's settings, and mail
     "setting-colour": lazy("Choose a darker colour. White text must be easy to read on it."),
-    "setting-no-site": lazy("Enter the address of the voting site in the settings first."),
+    "mail-not-imap": lazy("Enter the incoming mail server."),
     "mail-no-account": lazy("Set up your mail account first."),
     "mail-no-password": lazy("Enter the password of %(user)s in the mail settings."),
-    "mail-password-missing": lazy("Enter the password."),
-    "mail-not-imap": lazy("Enter the incoming mail server."),
     "mail-no-tls": lazy("%(server)s offers no encryption, so nothing was sent. Try port 465."),
-    "mail-not-extended": lazy("The end of %(name)s has not moved. Give more time first."),
     "mail-reminder-time": lazy("Choose a time between now and the end of voting."),
     "mail-queue-unusable": lazy("The mail queue %(file)s cannot be used: %(reason)s"),
     "renewal-frozen": lazy(
@@ -41,4 +38,9 @@ TEXTS = {
     "letter-voter-late": lazy("added too late to vote in this election"),
     "letter-voter-missing": lazy("not among this election's voters; you can add them"),
     "letter-voter-unlisted": lazy("on the member list, but not on this list"),
+    # Settings
+    "heartbeat-invalid": lazy(
+        "Enter the whole address that the service gave you. It begins with https:// and has no "
+        "user name or password."
+    ),
 }

@@ -13,16 +13,12 @@ TEXTS = {
     ),
     "vote-unknown": lazy("This vote has been deleted."),
     "vote-not-opened": lazy("Voting has not opened yet."),
-    "vote-opening": lazy("This vote is not open yet. Wait, or annul it."),
-    "vote-open": lazy("This vote is still open. Close it first."),
-    "vote-over": lazy("This vote is over. You can repeat it."),
     "vote-without-ballots": lazy("Nobody has voted yet. To stop this vote, annul it."),
     "vote-too-few-ballots": lazy(
         "With fewer than %(least)s ballots, a secret vote cannot be counted. Wait for more, or "
         "annul it."
     ),
     "vote-unfinished": lazy("A vote has no result yet. Finish or annul it first."),
-    "vote-uncounted": lazy("Nothing is counted yet."),
     # Secret votes in a meeting
     "charter-unknown": lazy("This meeting's secret votes need a newer version of Quorate."),
     "meeting-key-missing": lazy(
@@ -33,5 +29,24 @@ TEXTS = {
         "Fewer than %(least)s of those who may vote have the weight %(weights)s, so the result "
         "would show their votes. Choose “Count every ballot”, give everybody one vote, or vote "
         "openly."
+    ),
+    # Shows of hands
+    "hands-time-missing": lazy("The meeting has ended. Enter when the show of hands was held."),
+    "hands-time-outside": lazy("Enter a time during the meeting, and not in the future."),
+    "hands-needs-upgrade": lazy(
+        "To enter it again after the meeting, every server needs version 0.5. Ask your operator."
+    ),
+    "hands-unfit": lazy("In one row, the number of members does not fit their weight. Check both."),
+    "vote-awaits-paper": lazy("A vote waits for its paper ballots. Enter them first, or annul it."),
+    # The door
+    "door-no-code": lazy(
+        "This desk has no valid code of %(name)s. An officer can give them a new one."
+    ),
+    "guest-impossible": lazy(
+        "This meeting has no member list of its own, so only members can hold proxies."
+    ),
+    "guest-is-member": lazy(
+        "%(name)s is a member, so clear the box below. For another person of that name, add "
+        "something that tells them apart."
     ),
 }

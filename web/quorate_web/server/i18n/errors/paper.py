@@ -4,9 +4,6 @@ from quorate_web.server.i18n import lazy
 
 TEXTS = {
     "paper-awaited": lazy("The count waits for the paper ballots. Enter them first."),
-    "paper-confirmed": lazy("The tellers have confirmed the count, so it cannot change any more."),
-    "paper-no-totals": lazy("Totals are not enough for this ballot. Enter the papers one by one."),
-    "paper-member": lazy("This member is not marked, or has a paper already."),
     "paper-typed-at-desk": lazy(
         "Papers have been typed already. Finish the count, or remove them."
     ),

@@ -51,10 +51,6 @@ TEXTS = {
         "Older signatures of %(officers)s cannot be checked here. Ask the operator to put "
         "former-cas.pem into the desk's cluster folder, and to start the desk again."
     ),
-    "audit-log-foreign": lazy(
-        "The audit log has signatures from another installation. Secret ballots need a new "
-        "installation."
-    ),
     "restored-on-hold": lazy(
         "This vote is on hold since the servers were restored. Resume it on the desk's first page."
     ),
@@ -94,5 +90,4 @@ TEXTS = {
     ),
     "setup-unknown": lazy("There is no file %(file)s."),
     "no-outcome": lazy("Nothing is counted yet."),
-    "opening-invalid": lazy("This file does not hold one trustee's opened ballots."),
 }

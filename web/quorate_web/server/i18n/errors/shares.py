@@ -22,7 +22,6 @@ TEXTS = {
         "These hands cannot add up to %(total)s, since those entitled have from %(least)s to "
         "%(most)s each. Enter the sum of what they hold, or tick the members."
     ),
-    "hands-twice": lazy("%(name)s is ticked for two choices. Keep one."),
     # The list's unit
     "weight-unit-partial": lazy(
         "These shares need steps of %(unit)s, unlike those that you have. So your file must have "
@@ -40,9 +39,5 @@ TEXTS = {
     "heads-majority-unweighted": lazy(
         "A majority of both heads and shares needs a vote that is counted by weight. Choose that, "
         "or untick this rule."
-    ),
-    "meeting-paper-impossible": lazy(
-        "This meeting was created without the settings that paper ballots need. Create a new "
-        "meeting, and allow paper ballots there."
     ),
 }

@@ -43,7 +43,6 @@ TEXTS = {
     "check-damaged": lazy(
         "The file %(file)s is damaged. A repair keeps that file, and saves all that can be read."
     ),
-    "check-stale": lazy("The desk's member list for %(file)s differs from the one on the servers."),
     "check-unfinished": lazy("Changes to members in %(file)s that were left unfinished: %(count)s"),
     "lost-mails": lazy(
         "E-mails for %(name)s that had gone out, and now count as not sent: %(count)s. Sending "
