@@ -38,6 +38,7 @@ EVENTS = {
     "own-words": "the list is taken as written",
     "shares": r"shares such as (?!7\n)(?s:.*)the share is taken as written",
     "half-match": "only the number tells",
+    "another-name": "nothing told that",
     "missed-deadline": "nobody counts the",
     "notice": "a notice on ",
     "fresh-codes": r"\nfresh_codes:.*\n +for .*\n(?! +refused)",

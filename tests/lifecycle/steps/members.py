@@ -1,6 +1,6 @@
 """People join, change and leave."""
 
-from contextlib import nullcontext, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from copy import copy
 from functools import partial
 from itertools import product
@@ -210,18 +210,39 @@ def import_list(world, choose):
         for each in joiners + moved * replace:
             admit(world, each)
     catch_up(world, choose)
+    _import_another_name(world, choose.about("another name"))
 
 
 def _answer_half_matches(world, choose, listed, renamed):
     """A script must not guess who is who. The officer then corrects those members by hand."""
     world.say(f"only the number tells who {' and '.join(it.name for it in renamed.values())} is")
+    with _refused_script(world, choose, listed, remove=True):
+        for person, edited in renamed.items():
+            _edit(world, choose, person, edited)
+
+
+def _import_another_name(world, choose):
+    """A whole list has a voter under another name and address, and without their number."""
+    club, groups = world.club, _voting_groups(world)
+    voters = [it for it in club.members if any(each.rights(it) for each in club.occasions)]
+    if voters := [each for each in voters if each.group in groups]:
+        other = copy(person := choose.one("who", voters))
+        other.name, other.email = new_name(choose, club.people), new_address(choose)
+        other.number = ""
+        listed = [other if each is person else each for each in club.members]
+        with _refused_script(world, choose, listed, remove=choose.chance("remove")):
+            world.say(f"nothing told that {other.name} is {person}")
+
+
+@contextmanager
+def _refused_script(world, choose, listed, *, remove):
+    """Import without `--new-people`, and stay at the command line."""
     officer, mishap = world.officer, world.mishap
     world.officer, world.mishap = CommandLine(world), None
-    options = {"remove": True, "replace_codes": False, "are_new": False}
+    options = {"remove": remove, "replace_codes": False, "are_new": False}
     world.attempt(import_people, world, choose, listed, allowed=False, **options)
     world.allowed.pop()
-    for person, edited in renamed.items():
-        _edit(world, choose, person, edited)
+    yield
     world.officer, world.mishap = officer, mishap
 
 
