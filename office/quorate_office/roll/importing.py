@@ -245,7 +245,7 @@ def preview_import(
         undo_corrections=choices.undo_corrections,
         accounts=comparable_accounts(accounts, stored) if stored else None,
         voting=voting,
-        is_whole=choices.remove_absent,
+        is_whole=choices.remove_absent and bool(voting),
         find_leavers=lambda: removed_while_voting(client, () if letters is None else letters),
     )
     if letters is None:
