@@ -20,6 +20,11 @@ def _said_by(link):
     return dict(parse_qsl(f"{parts.query}&{parts.fragment}"))
 
 
+def _notice_of(election, member):
+    """A meeting has one mail about all of a member's papers."""
+    return election.meeting.title if election.meeting else election.id, member.id
+
+
 class Post:
     """`voters` has a browser for every code that ever reached somebody. A restore leaves them."""
 
@@ -60,17 +65,17 @@ class Post:
     def expect_notice(self, election, member, *, allowed):
         """Only those who are marked for paper may get a mail that says so."""
         if allowed:
-            self._marked.add((election.id, member.id))
+            self._marked.add(_notice_of(election, member))
 
     def has_notice(self, election, member):
         """Do what the desk does every ten seconds, and return whether that mail has come."""
         self.deliver()
-        if (election.id, member.id) not in self._notices:
+        if _notice_of(election, member) not in self._notices:
             here = self._world.installation
             mailer = Mailer(here.folder, run_command=command_output)
             follow_up(here.client, here.folder, lambda: mailer)
             self.deliver()
-        return (election.id, member.id) in self._notices
+        return _notice_of(election, member) in self._notices
 
     def _read_notice(self, address, name, title):
         people = self._world.club.people

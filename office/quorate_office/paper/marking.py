@@ -11,11 +11,19 @@ from collections.abc import Collection, Iterable
 from contextlib import suppress
 from datetime import datetime
 from hashlib import sha256
+from itertools import takewhile
 from typing import NamedTuple
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import ActionOutcome, NotFound, QuorateError, Unauthenticated
+from quorate_client import (
+    ActionOutcome,
+    Meeting,
+    MeetingVote,
+    NotFound,
+    QuorateError,
+    Unauthenticated,
+)
 from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
@@ -92,6 +100,28 @@ def everybody(poll: Poll) -> list[Person]:
 def by_members(poll: Poll, members: Collection[int]) -> list[Person]:
     """Return those whose entries have these numbers, by name. Erased ones are left out."""
     return _people(poll, _entries(poll, members))
+
+
+def marked_earlier(poll: Poll, votes: Iterable[MeetingVote]) -> set[int]:
+    """Return the members who had a mark in one of these votes of the poll's meeting, before it."""
+    held = sorted(votes, key=lambda each: each.opened_us)
+    earlier = takewhile(lambda each: each.name != poll.name, held)
+    names = (each.name for each in earlier if each.paper_marks and not each.deleted)
+    return {each.member for name in names for each in poll.client.list_paper_marks(name)}
+
+
+def likely_takers(poll: Poll, meeting: Meeting) -> list[list[Person]]:
+    """Return who had a paper earlier in the meeting and has no mark yet, by who casts the ballot.
+
+    That person must be present, so `meeting` needs its `numbers`. This marks nobody.
+    """
+    holders = {it.member: it.holder for it in poll.entitled.proxies} if poll.entitled else {}
+    by_caster = dict[int, list[Person]]()
+    for each in by_members(poll, marked_earlier(poll, meeting.votes)):
+        caster = holders.get(each.member, each.member)
+        if each.number and each.number not in meeting.on_paper and caster in meeting.present:
+            by_caster.setdefault(caster, []).append(each)
+    return list(by_caster.values())
 
 
 def search(poll: Poll, text: str) -> list[Person]:

@@ -2,13 +2,17 @@
 
 A false mark takes a member's vote, so they must hear of it. A mail is claimed in the store before
 it is sent. If it fails, or its sender dies, it is tried again after RETRY_S.
+
+In a meeting, only a member's first mark gets a mail. Their phone shows the later ones.
 """
 
 import time
+from collections.abc import Iterable, Iterator
 from functools import partial
 
-from quorate_client import LocalError
+from quorate_client import LocalError, VoteState
 from quorate_client.validation import from_microseconds
+from quorate_counting.publishing.sentences import Translate
 from quorate_office.accounts.store import AccountStore
 from quorate_office.i18n import format_time, translations
 from quorate_office.mail import Mailer
@@ -37,22 +41,28 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
     marking.note_marks(poll, wanted - _noted(poll).keys())
     pending = {number: at for number, at in _noted(poll).items() if at is not None}
     due = [number for number in wanted & pending.keys() if pending[number] <= time.time()]
-    members = [marks[number].member for number in due if number in marks]
+    members, meeting = {marks[number].member for number in due if number in marks}, None
+    if members and poll.election.meeting:
+        meeting = poll.client.get_meeting(poll.election.meeting)
+        standing = (it for it in meeting.votes if it.state != VoteState.ANNULLED)
+        members -= marking.marked_earlier(poll, standing)  # an annulled vote's mail may be unsent
     people = {each.member: each for each in marking.by_members(poll, members)}
     organisation = mailer.organisation
+    gettext = translations(organisation.language).gettext
     exposed = marking.exposed_weights(poll, poll.marks) if members else []
     for number in due:
         mail = None
         if number not in marks:
             mail = _to_officer(poll, organisation, number)
         elif (person := people.get(marks[number].member)) and person.email:
-            mail = _to_member(
-                poll,
-                organisation,
-                person,
-                marks[number].at_us,
-                is_exposed=marks[number].weight in exposed,
+            at_us, is_exposed = marks[number].at_us, marks[number].weight in exposed
+            texts = (
+                _in_meeting(gettext, person)
+                if meeting
+                else _in_election(gettext, poll, is_exposed=is_exposed)
             )
+            title = meeting.terms.title if meeting else poll.title
+            mail = _to_member(organisation, one_line(title), person, at_us, texts)
         if not retrying(partial(_claim, poll, number, pending[number])):
             continue
         try:
@@ -91,25 +101,43 @@ def _claim(poll: Poll, number: int, due: float) -> bool:
         return bool(database.execute(sql, values).rowcount)
 
 
-def _to_member(
-    poll: Poll, organisation: Organisation, person: marking.Person, at_us: int, *, is_exposed: bool
-) -> Mail:
-    gettext, title = translations(organisation.language).gettext, one_line(poll.title)
-    values = {"title": title, "name": one_line(person.name), "when": _time(organisation, at_us)}
-    values |= {"holder": one_line(person.holder), "contact": one_line(organisation.contact)}
+def _in_election(gettext: Translate, poll: Poll, *, is_exposed: bool) -> Iterator[str]:
+    yield gettext(
+        "%(name)s, your vote in “%(title)s” is cast on paper. The election officers noted "
+        "that on %(when)s. You can no longer vote online in it."
+    )
     exposed = gettext(
         "So far, too few papers are like yours to hide it. Unless more arrive, the tellers can "
         "tell how you voted."
     )
     if poll.sealed:
         exposed += " " + gettext("If you spoil an answer, so can anybody who checks the count.")
+    if is_exposed:
+        yield exposed
+
+
+def _in_meeting(gettext: Translate, person: marking.Person) -> Iterator[str]:
+    yield gettext(
+        "%(name)s, a paper ballot was handed out for you at “%(title)s” on %(when)s. A paper "
+        "replaces your online ballot in that one vote. You get no e-mail about further papers at "
+        "this meeting, but your link shows them during each vote."
+    )
+    if person.holder:
+        yield gettext("%(holder)s held your proxy at that time.")
+    yield gettext(
+        "If few papers are like yours, the tellers can tell how you voted. If you then spoil an "
+        "answer in a secret vote, so can anybody who checks the count."
+    )
+
+
+def _to_member(
+    organisation: Organisation, title: str, person: marking.Person, at_us: int, facts: Iterable[str]
+) -> Mail:
+    gettext = translations(organisation.language).gettext
+    values = {"title": title, "name": one_line(person.name), "when": _time(organisation, at_us)}
+    values |= {"holder": one_line(person.holder), "contact": one_line(organisation.contact)}
     texts = [
-        gettext(
-            "%(name)s, your vote in “%(title)s” is cast on paper. The election officers noted "
-            "that on %(when)s. You can no longer vote online in it."
-        ),
-        *([gettext("%(holder)s holds your proxy, and votes for you.")] if person.holder else []),
-        *([exposed] if is_exposed else []),
+        *facts,
         gettext("If that is right, there is nothing to do. If not, tell the officers at once."),
         *([gettext("Contact: %(contact)s")] if organisation.contact else []),
     ]

@@ -301,6 +301,12 @@ class Desk(CommandLine):
     # Paper
 
     def mark(self, election, member):
+        if election.meeting:  # the chair's page offers those who had a paper before
+            self._open("/meeting", name=election.meeting.name)
+            offer = {"name": election.name, "member": self._login(member)}
+            if self._forms("/paper/mark", **offer):
+                self._send("/paper/mark", button={"then": "meeting"}, **offer)
+                return
         self._open("/paper", name=election.name, q=member.name)
         self._send("/paper/mark", button={"member": self._login(member)})
 
@@ -324,7 +330,11 @@ class Desk(CommandLine):
             self._open("/paper/count", name=election.name)
             asked = {"share": self._share(election, each.weight)}
             asked["member"] = str(self.world.entry(each.member)["number"])
-            self._send("/paper/add", {"answer0": keys[each.choice]}, if_asked=asked)
+            answer = {"answer0": keys[each.choice]}
+            if 'id="typing"' in self._html:
+                self._send("/paper/add", answer, if_asked=asked)
+            else:
+                self._send("/paper/add", button=answer | asked)
 
     def finish_paper(self, election, papers):
         asked = dict(zip(("teller1", "teller2"), TELLERS, strict=True))

@@ -92,6 +92,11 @@ function setUpTyping(form) {
   });
 }
 
+// The second half of a double click would enter the next paper too, or confirm the count.
+document.addEventListener("click", (event) => {
+  if (event.detail > 1 && event.target instanceof Element && event.target.closest("button")) event.preventDefault();
+});
+
 const [marking, typing] = ["find", "typing"].map((id) => document.getElementById(id));
 if (marking instanceof HTMLFormElement) setUpMarking(marking);
 if (typing instanceof HTMLFormElement) setUpTyping(typing);

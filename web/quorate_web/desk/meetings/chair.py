@@ -31,7 +31,6 @@ from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
 from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
-from quorate_record.meetings import PAPER_S
 from quorate_web.desk.hosting.preflight import preflight_for
 from quorate_web.desk.mail.mail_state import mail_state, site_for
 from quorate_web.desk.meetings.meeting_request import (
@@ -47,13 +46,14 @@ from quorate_web.desk.meetings.meeting_request import (
     with_members,
 )
 from quorate_web.desk.meetings.secret_count import counts_of
-from quorate_web.desk.meetings.voters import read_missing, read_roll_call
+from quorate_web.desk.meetings.voters import read_missing, read_paper_takers, read_roll_call
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.offer import count_attempts, public_link
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
 
 MAX_KEPT_RESULTS = 500
 
@@ -145,7 +145,7 @@ async def chair(ctx: DeskContext) -> Response:
         missing=await read_missing(ctx, meeting),
         needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
         on_screen=_on_screen(ctx, meeting),
-        paper_hours=PAPER_S // 3600,
+        paper_takers=await read_paper_takers(ctx, meeting),
         preflight=preflight,
         public_link=public_link(ctx.desk, meeting.name, terms.groups),
         roll_call=await read_roll_call(ctx, meeting),
@@ -253,8 +253,9 @@ async def close_vote(ctx: DeskContext) -> Response | None:
         warnings = [error_text(each) for each in doubt.messages]
         withholds = all("withhold" in each.code for each in doubt.messages)
         return show(ctx, "close.html", meeting, vote=vote, warnings=warnings, withholds=withholds)
-    counts.start(await read_meeting(ctx))
-    return None
+    counts.start(meeting := await read_meeting(ctx))
+    awaits_paper = meeting.current and meeting.current.awaits_paper
+    return redirect("/paper/count", name=vote.name) if awaits_paper else None
 
 
 @meeting_action("/meeting")

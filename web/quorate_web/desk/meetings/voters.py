@@ -2,19 +2,23 @@
 
 import json
 from collections.abc import Collection, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
-from quorate_client import EntitledSet, Meeting, VoteState
+from quorate_client import Client, EntitledSet, LocalError, Meeting, NotFound, VoteState
 from quorate_counting.answers import Answer
 from quorate_counting.naming import describe_answer
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
 from quorate_office.meetings import turnout, votes
+from quorate_office.paper import Poll, marking
 from quorate_web.desk.meetings.meeting_request import read_names
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import keep_recent
+from quorate_web.server.i18n import Text
+from quorate_web.server.i18n.errors import error_text
 
 MAX_MISSING_NAMES = 200
 
@@ -64,6 +68,31 @@ async def read_missing(ctx: DeskContext, meeting: Meeting) -> Missing | None:
     return Missing(
         _sorted(map(named.__getitem__, members - marked)), _sorted(map(named.__getitem__, marked))
     )
+
+
+class Takers(NamedTuple):
+    """Who may want a paper again, by who casts the ballots, and a warning about their secrecy."""
+
+    groups: Sequence[Sequence[marking.Person]] = ()
+    warning: Text | None = None
+
+
+async def read_paper_takers(ctx: DeskContext, meeting: Meeting) -> Takers:
+    """Return whom the chair can mark with one click in the open vote."""
+    vote = meeting.current
+    if ctx.is_refresh or not (vote and vote.takes_paper and vote.state == VoteState.OPEN):
+        return Takers()
+
+    def read(client: Client) -> Takers:
+        poll = Poll.of(client, ctx.desk.codes(), vote.name)
+        found = marking.likely_takers(poll, client.get_meeting(meeting.name, numbers=True))
+        everybody = [each for people in found for each in people]
+        warning = marking.secrecy_warning(poll, everybody) if poll.sealed else None
+        return Takers(found, error_text(warning) if warning else None)
+
+    with suppress(LocalError, NotFound):  # the chair can do without
+        return await ctx.desk.run(read)
+    return Takers()
 
 
 async def read_roll_call(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, list[Named]]]:

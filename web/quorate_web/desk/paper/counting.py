@@ -26,6 +26,7 @@ from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 T = TypeVar("T")
+MAX_CLICKED_PAPERS = 10
 _TO_REPEAT = (NotDone, Unknown, StoreConflictError)
 _FIELDS = {"paper-tellers": "teller1", "paper-missing": "missing", "paper-compare": "compared"}
 
@@ -61,6 +62,7 @@ async def _show_count(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Re
         done=ctx.query("done"),
         errors=errors,
         filled=ctx.filled,
+        has_buttons=summary and not errors and _suits_buttons(poll, summary),
         names=names,
         offered=[offered(each, poll.withdrawn(each.id)) for each in questions],
         page=paginate(ctx, summary.entries if summary else ()),
@@ -69,6 +71,13 @@ async def _show_count(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Re
         uses_totals="totals" in ctx.filled or bool(ctx.query("totals")),
         waiting=sorted(((each, names.get(each, "")) for each in waiting), key=lambda it: it[1]),
     )
+
+
+def _suits_buttons(poll: Poll, summary: Summary) -> bool:
+    """Return whether a meeting has so few and simple papers that clicking beats typing."""
+    question, *others = poll.definition.questions
+    is_simple = not others and question.kind == "choosing" and question.max == 1
+    return is_simple and bool(poll.election.meeting) and summary.marks <= MAX_CLICKED_PAPERS
 
 
 class _Fields:
@@ -130,8 +139,14 @@ async def add_totals(ctx: DeskContext) -> Response:
 async def _add(
     ctx: DeskContext, read: Callable[[DeskContext, Poll], list[Papers]], first: str
 ) -> Response:
+    def add(poll: Poll) -> bool:
+        """Return whether a meeting's vote has all its papers now."""
+        counting.add(poll, ctx.action_id, read(ctx, poll))
+        return bool(poll.election.meeting) and not counting.summarize(poll).missing
+
     try:
-        await with_poll(ctx, lambda poll: counting.add(poll, ctx.action_id, read(ctx, poll)))
+        if await with_poll(ctx, add):
+            return redirect("/paper/summary", name=poll_name(ctx))
     except FormError as invalid:
         return await _show_count(ctx, invalid.errors)
     except _TO_REPEAT:

@@ -9,13 +9,15 @@ from starlette.responses import Response
 from quorate_client import ActionOutcome, LocalError, NotDone, Unknown
 from quorate_office.paper import Poll, counting, marking
 from quorate_office.paper.marking import Marked, Person
+from quorate_record.meetings import MAX_PROXIES_HELD
+from quorate_web.desk.meetings.meeting_request import back_to
 from quorate_web.desk.meetings.scanner import allow_camera
 from quorate_web.desk.paper.paper_request import poll_name, show, with_poll
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.state import keep_recent
 from quorate_web.server.forms import form_value
-from quorate_web.server.i18n import Text
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
@@ -29,7 +31,7 @@ class Answer(NamedTuple):
     problem: Text | None = None
 
 
-class _Answers(dict[str, Answer]):
+class _Answers(dict[str, list[Answer]]):
     """Those that no page has shown yet. Each is shown once, so a reload allows no second paper."""
 
 
@@ -42,9 +44,7 @@ async def page(ctx: DeskContext) -> Response:
     """Show the search, the members who match it, and the answer to the last mark."""
     wanted = ctx.query("q").strip()[:MAX_SEARCH_CHARS]
 
-    answer = ctx.own.of(_Answers).get(ctx.query("answer"))
-    done = answer.marked if answer else None
-    just_marked = [done.person] if done and done.outcome == ActionOutcome.DONE else []
+    just_marked = _marked_in(ctx.own.of(_Answers).get(ctx.query("answer"), []))
 
     def read(poll: Poll) -> tuple[Poll, list[Person], dict[int, int], bool, str | None]:
         found = marking.search(poll, wanted) if wanted and poll.is_marking else []
@@ -61,7 +61,7 @@ async def page(ctx: DeskContext) -> Response:
         ctx,
         "mark.html",
         poll,
-        answer=ctx.own.of(_Answers).pop(ctx.query("answer"), None),
+        answers=ctx.own.of(_Answers).pop(ctx.query("answer"), []),
         found=found[: marking.MAX_FOUND],
         has_more=len(found) > marking.MAX_FOUND,
         marked=marked,
@@ -78,44 +78,59 @@ async def find(ctx: DeskContext) -> Response:
     text = form_value(ctx.filled, "q").strip()[:MAX_SEARCH_CHARS]
     if not marking.is_scanned(text):
         return redirect("/paper", name=poll_name(ctx), q=text)
-    return await _mark(ctx, lambda poll: marking.scanned(poll, text))
+    return await _mark(ctx, lambda poll: [marking.scanned(poll, text)])
 
 
 @offline_page
 async def mark(ctx: DeskContext) -> Response:
-    """Mark the member whose button was pressed."""
-    return await _mark(ctx, lambda poll: marking.by_login(poll, form_value(ctx.filled, "member")))
+    """Mark the member whose button was pressed. On the chair's page, it has their proxies too."""
+    logins = list(dict.fromkeys(ctx.filled.get("member", [""])))[: 1 + MAX_PROXIES_HELD]
+    return await _mark(ctx, lambda poll: [marking.by_login(poll, each) for each in logins])
 
 
-async def _mark(ctx: DeskContext, identify: Callable[[Poll], Person]) -> Response:
+def _marked_in(answers: list[Answer]) -> list[Person]:
+    return [it.person for it, _ in answers if it and it.outcome == ActionOutcome.DONE]
+
+
+async def _mark(ctx: DeskContext, identify: Callable[[Poll], list[Person]]) -> Response:
     name, attempts, people = poll_name(ctx), ctx.own.of(_OpenAttempts), list[Person]()
-    form_id = form_value(ctx.filled, "id") or secrets.token_hex()
+    form_id, answers = form_value(ctx.filled, "id") or secrets.token_hex(), list[Answer]()
 
-    def work(poll: Poll) -> Marked:
-        people.append(person := identify(poll))
-        key = f"{name}\0{person.login}"
-        attempt = attempts.get(key, form_id.encode())
+    def work(poll: Poll) -> Poll:
+        people.extend(identify(poll))
+        keys = {each: f"{name}\0{each.login}" for each in people}
+        own = {key: attempts.get(key, form_id.encode()) for key in keys.values()}
         try:
-            marked = marking.mark(poll, person, attempt=attempt)
-        except (NotDone, Unknown):
-            keep_recent(attempts, key, attempt)
+            for person, key in keys.items():
+                answers.append(Answer(marking.mark(poll, person, attempt=own[key])))
+                attempts.pop(key, None)
+        except (NotDone, Unknown):  # no answer is shown, so all attempts stay open
+            for key, attempt in own.items():
+                keep_recent(attempts, key, attempt)
             raise
-        attempts.pop(key, None)
-        return marked
+        return poll
 
     def unknown() -> Response:
-        login = people[0].login if people else form_value(ctx.filled, "member")
-        again = {"id": [form_id], "member": [login], "name": [name]} if login else {}
-        person = people[0].name if people else ""
+        logins = [each.login for each in people] or ctx.filled.get("member")
+        again = {"id": [form_id], "member": logins, "name": [name]} if logins else {}
+        person = ", ".join(each.name for each in people)
         return ctx.render_desk("paper/unknown.html", 503, again=again, name=name, person=person)
 
     try:
         if ctx.is_unreachable:
             return unknown()
-        answer = Answer(await with_poll(ctx, work))
+        poll = await with_poll(ctx, work)
+        if form_value(ctx.filled, "then") == "meeting" and _marked_in(answers) == people:
+            return _back_to_chair(ctx, poll, people)
     except (NotDone, Unknown):
         return unknown()
     except LocalError as error:
-        answer = Answer(None, describe_error(error))
-    keep_recent(ctx.own.of(_Answers), key := secrets.token_urlsafe(9), answer)
+        answers.append(Answer(None, describe_error(error)))
+    keep_recent(ctx.own.of(_Answers), key := secrets.token_urlsafe(9), answers)
     return redirect("/paper", name=name, answer=key)
+
+
+def _back_to_chair(ctx: DeskContext, poll: Poll, people: list[Person]) -> Response:
+    names = (it.name + f" ({poll.unit.format(it.weight)})" * poll.uses_weights for it in people)
+    texts = [lazy("Hand out one paper for %(name)s", name=each) for each in names]
+    return back_to(ctx, "/meeting", "good", texts, name=poll.election.meeting)
