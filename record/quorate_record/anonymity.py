@@ -81,12 +81,14 @@ def list_weights(weights: Sequence[int], unit: str, most: int | None = _MAX_SHOW
     return ", ".join(shown) + (", ..." if len(weights) > len(shown) else "")
 
 
-def ordinary_weights_warning(people: Mapping[int, int], unit: str) -> Message | None:
+def ordinary_weights_warning(
+    people: Mapping[int, int], unit: str, least: int = MIN_HOLDERS
+) -> Message | None:
     """Return a warning if the totals of a weighted ordinary ballot could reveal a vote."""
-    if not (rare := list_weights(rare_weights(people, MIN_HOLDERS), unit)):
+    if not (rare := list_weights(rare_weights(people, least), unit)):
         return None
-    text = f"fewer than {MIN_HOLDERS} voters share a weight ({rare}): the result may unmask them"
-    return Message(text, code="weight-identifies", least=MIN_HOLDERS, weights=rare)
+    text = f"fewer than {least} voters share a weight ({rare}): the result may unmask them"
+    return Message(text, code="weight-identifies", least=least, weights=rare)
 
 
 def secret_weights_warning(people: Mapping[int, int], unit: str, min_class: int) -> Message | None:

@@ -128,3 +128,13 @@ def test_few_papers_and_the_online_voter_of_their_weight_are_named(run, desk, cl
     totals = "--total No=1@5 --total spoilt=1@5 --missing 1"
     said = run(f"paper enter hall-1 {totals} --teller Tom --teller Una --yes")
     assert "a spoilt answer marks a paper" in said
+
+
+def test_only_the_first_ordinary_votes_form_warns_of_a_rare_weight(run, desk):
+    rare = "voters share a weight"
+    meet(run, "common", "members")
+    assert rare not in desk.open("/meeting/vote?name=common")
+    meet(run, "once", "owners")
+    assert f"3 {rare} (2, 3, 7)" in desk.open("/meeting/vote?name=once")
+    assert rare not in desk.press("Save", {"q0.text": "Sell?"})
+    assert rare not in desk.follow("Add a motion")

@@ -9,6 +9,7 @@ Rule 4: terms with a rule need data format 6, and version 0.3 cannot read them. 
         if an officer chooses it, or the drafts cannot say it.
 """
 
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 
@@ -20,8 +21,11 @@ from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import QuestionError, check_weighting
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import is_unopened
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.units import check_rules
+from quorate_record.anonymity import ordinary_weights_warning
 from quorate_record.formats.definition import needs_weights
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
 
 WITHHOLDS = (
@@ -34,6 +38,24 @@ def secrecy_risk(warnings: Iterable[str]) -> str:
     """Return the code of the nodes' warning that a vote by heads would cure, or ""."""
     codes = (each.code for each in warnings if isinstance(each, Message))
     return next((code for code in codes if code.startswith("secrecy-")), "")
+
+
+def totals_warning(directory: Directory, meeting: Meeting, vote: str = "") -> Message | None:
+    """Return a warning that an ordinary vote by weight would reveal the votes of a rare weight.
+
+    Only a meeting's first such vote gets it. `vote` is the name of the one in question.
+    """
+    others = (it.draft for it in meeting.votes if it.name != vote)
+    if not has_weights(meeting) or any(_publishes_weights(meeting, each) for each in others):
+        return None
+    people = Counter[int]()
+    for (group, weight), members in directory.count_signed().items():
+        people[weight] += members * (group in meeting.terms.groups)
+    return ordinary_weights_warning(+people, meeting.terms.weight_unit, MIN_BALLOTS)
+
+
+def _publishes_weights(meeting: Meeting, draft: VoteDraft) -> bool:
+    return not (draft.secret or draft.roll_call) and draft.definition(meeting.terms, 0).uses_weights
 
 
 def can_store_rule(client: Client) -> bool:

@@ -17,7 +17,7 @@ from quorate_office.meetings.meeting_key import (
 )
 from quorate_office.sealed.election_key import ElectionKey, unlock_file
 from quorate_office.sealed.passphrase import suggest_passphrase
-from quorate_record.formats.meeting_vote import MAX_TELLERS, MIN_BALLOTS
+from quorate_record.formats.meeting_vote import MAX_TELLERS
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections.key_backup import (
@@ -67,7 +67,6 @@ async def secret_votes(ctx: DeskContext) -> Response:
         charter=charter_of(terms) if terms.charter else None,
         has_backup=has_backup,
         is_finished=is_over and await ctx.desk.run(lambda it: secret.is_finished(it, meeting)),
-        least=MIN_BALLOTS,
         most=MAX_TELLERS,
         needs_key=needs_key,
         refusal=refusal,

@@ -54,9 +54,12 @@ from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 
+USUAL_METHODS = ("plurality", "irv", "scottish-stv")
 _CHANGED = lazy(
     "Somebody has changed this vote since you began. If you save again, yours takes its place."
 )
+_IN_FORM = {"weight-identifies", "secrecy-rare-weights"}
+"""The nodes' warnings that the form gives while the officer can still choose."""
 _SECRET_ROLL_CALL = lazy("A vote cannot be both secret and a roll call. Untick one of them.")
 
 
@@ -66,13 +69,13 @@ async def form(ctx: DeskContext) -> Response:
     meeting = await read_meeting(ctx)
     if not ctx.query("vote"):
         is_election = ctx.query("kind") == "election"
-        return _show(ctx, meeting, _new_fields(meeting, is_election=is_election))
+        return await _show(ctx, meeting, _new_fields(meeting, is_election=is_election))
     vote = find_vote(meeting, ctx.query("vote"))
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
     names = await read_names(ctx, meeting, vote.draft.excluded)
     by_heads = {"weighted": ["no"], "small": [""]} if ctx.query("by") == "heads" else {}
-    return _show(ctx, meeting, {**_fields_of(meeting, vote, names.values()), **by_heads})
+    return await _show(ctx, meeting, {**_fields_of(meeting, vote, names.values()), **by_heads})
 
 
 def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
@@ -105,12 +108,14 @@ def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> 
     return with_questions({name: [value] for name, value in fields.items()}, questions)
 
 
-def _show(
+async def _show(
     ctx: DeskContext,
     meeting: Meeting,
     filled: FormFields,
     errors: Sequence[FieldError] = (),
 ) -> Response:
+    vote = form_value(filled, "vote")
+    warning = await ctx.desk.members(lambda it: weighting.totals_warning(it, meeting, vote))
     return show(
         ctx,
         "vote.html",
@@ -123,6 +128,8 @@ def _show(
         methods=METHOD_NAMES,
         questions=questions_in(filled),
         rule=weighting.rule_of(meeting),
+        totals_warning=warning and error_text(warning),
+        usual_methods=USUAL_METHODS,
     )
 
 
@@ -130,17 +137,19 @@ def _show(
 async def save(ctx: DeskContext) -> Response:
     """Save a vote, and open it if the officer asks. A refused form keeps what was typed."""
     meeting, filled = await read_meeting(ctx), ctx.filled
+    if ctx.query("options"):
+        return await _show(ctx, meeting, filled)
     old = meeting.vote(form_value(filled, "vote"))
     try:
         draft = _read_weighting(filled, meeting, await _read_draft(ctx, meeting, old))
         put = await _put(ctx, meeting, draft, old)
     except FormError as invalid:
-        return _show(ctx, meeting, filled, invalid.errors)
+        return await _show(ctx, meeting, filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
+        text = refusal_text(error)
         if old and getattr(error, "outcome", None) is ActionOutcome.DRAFT_CHANGED:
-            filled = {**filled, "replaces": [old.draft.digest.hex()]}
-            return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
-        return _show(ctx, meeting, filled, [FieldError("save", refusal_text(error))])
+            filled, text = {**filled, "replaces": [old.draft.digest.hex()]}, _CHANGED
+        return await _show(ctx, meeting, filled, [FieldError("save", text)])
     opens, risk = form_value(filled, "do") == "open", weighting.secrecy_risk(put.warnings)
     is_chosen = opens and risk == "secrecy-rare-weights"  # "Count every ballot" has said so
     if risk and not is_chosen:
@@ -162,7 +171,7 @@ async def save(ctx: DeskContext) -> Response:
         except (MeetingRefused, LocalError) as error:
             texts = [lazy("The vote is saved, but not open"), *refusal_texts(error)]
             return back_to(ctx, "/meeting", "bad", texts)
-    return after_saving(ctx, put.warnings)
+    return after_saving(ctx, [it for it in put.warnings if getattr(it, "code", "") not in _IN_FORM])
 
 
 async def _put(

@@ -112,6 +112,7 @@ async def _form(
         errors=errors,
         filled=filled,
         groups=dict.fromkeys(groups_in(filled), 0) | sizes,
+        has_weights=await ctx.desk.members(lambda it: it.counts(sizes).is_weighted),
         meeting=meeting,
         notice=None,
         zone=ctx.zone,

@@ -32,12 +32,10 @@ class Named(NamedTuple):
 
 
 class Missing(NamedTuple):
-    """The ballots that are not in. If more than `limit` are missing, only that is set."""
+    """The ballots that are not in."""
 
     online: Sequence[Named] = ()
     on_paper: Sequence[Named] = ()
-    is_hidden: bool = False
-    limit: int = 0
 
 
 class _NotVoted(dict[str, tuple[int, set[int]]]):
@@ -50,9 +48,9 @@ async def read_missing(ctx: DeskContext, meeting: Meeting) -> Missing | None:
     if vote is None or vote.presence is None or vote.state != VoteState.OPEN:
         return None
     if not turnout.shows_voters(meeting, vote):
-        return Missing(is_hidden=True)
+        return Missing()
     if vote.presence.voting.voters - vote.ballots - vote.paper_marks > MAX_MISSING_NAMES:
-        return Missing(limit=MAX_MISSING_NAMES)
+        return Missing()
     now = await ctx.client.get_meeting(meeting.name, numbers=True)
     if (entitled := now.entitled) is None:
         return Missing()

@@ -1,0 +1,188 @@
+"""The chair's page on a laptop: what a paper voter costs, and where the next step is."""
+
+import re
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import expect
+
+from quorate_client import Client
+from quorate_office.jobs.paper import follow_up
+from quorate_office.mail import Mailer
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
+from support import paper_club as club
+from support import programs
+from support.cluster import LocalCluster, eventually
+from support.electorates import codes_of
+from support.mail_server import MailServer, text_of
+from support.pages.accessibility import barriers
+from support.pages.officer import open_desk
+from support.pages.window import Window
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+PHONES = ["Cyn", "Dee", "Eli", "Fay", "Gus"]
+WEIGHTS = dict.fromkeys(["Ada", *PHONES], 2) | {"Ben": 5}
+MOTION = '[[questions]]\ntext = "Renew the roof?"\nmethod = "motion"\n'
+SECRET = f'{MOTION}secret = true\nsmall = "accept"\n'
+
+
+def at_cluster(work):
+    """Playwright has an event loop in this thread."""
+
+    def run():
+        with Client("cluster") as client:
+            return work(client)
+
+    with ThreadPoolExecutor(1) as thread:
+        return thread.submit(run).result()
+
+
+def meeting(*words):
+    done = programs.run("quorate", "meeting", *words)
+    assert done.returncode == 0, done.stderr
+
+
+def cast(choices):
+    def work(client):
+        vote, codes = client.get_meeting("agm").current, codes_of(client, club.HERE, "agm")
+        for name, choice in choices.items():
+            by, file = client.voter_by_code(code=codes[name]), Path(vote.name + name)
+            if vote.sealed:
+                client.seal_vote(client.get_sealed_election(vote.name), [[choice]], file, by=by)
+                assert client.cast_sealed(file).is_cast
+            else:
+                assert client.cast_vote(vote.name, [[choice]], by=by)
+
+    at_cluster(work)
+
+
+class Chair(Window):
+    def begin(self, questions):
+        terms = 'name = "agm"\ntitle = "Spring"\ngroups = ["members"]\ncodes = "election"\n'
+        terms += "weighted = true\npaper = true\nmax_proxies = 1\n"
+        Path("agm.toml").write_text(terms + questions)
+        meeting("create", "agm.toml")
+        meeting("begin", "agm")
+        meeting("check-in", "agm", "Ada", *PHONES)
+        return self.open("/meeting?name=agm")
+
+    def click(self, *buttons):
+        for each in buttons:
+            self.press(f"main :is(a, button):visible:has-text('{each}')")
+
+    def open_vote(self):
+        self.click("Open the vote")
+        cast(dict.fromkeys(PHONES, 0))
+
+    def mark(self, name):
+        self.click("Hand out a paper ballot")
+        self.page.fill("#q", name)
+        self.click("Search", "Mark for paper", "Back to the meeting")
+
+    def sees(self, outcome):
+        expect(self.page.locator("#current .verdict")).to_contain_text(outcome, timeout=30_000)
+
+
+@pytest.fixture
+def server():
+    with MailServer() as running:
+        yield running
+
+
+@pytest.fixture
+def chair(tmp_path, monkeypatch, chromium, server):
+    monkeypatch.chdir(tmp_path)
+    with LocalCluster(tmp_path / "cluster", nodes=1):
+        rows = (f"{name},members,{name.lower()}@example.org,{it}\n" for name, it in WEIGHTS.items())
+        club.import_club("name,group,email,weight\n" + "".join(rows))
+        account = MailAccount(server.url, sender="vote@example.org")
+        Organisation("Club", site="https://vote.example.org", mail=account).save(tmp_path)
+        with open_desk(tmp_path) as link:
+            here, _, secret = link.partition("/#")
+            window = Chair(chromium, here, viewport={"width": 1366, "height": 640})
+            window.open("/").fill("#secret", secret)
+            window.press("#door button")
+            yield window
+            window.context.close()
+
+
+def test_a_paper_costs_four_clicks_from_the_second_vote_on_and_one_mail(chair, server):
+    page = chair.begin(MOTION * 2 + SECRET + MOTION * 2 + SECRET + MOTION)
+    offers = page.locator("form[action='/paper/mark'] button")
+    chair.open_vote()
+    chair.mark("Ada")
+    chair.click("Close the vote")
+    assert not barriers(page, "a button for each answer")
+    chair.click("No")
+    page.fill("#teller1", "Tia")
+    page.fill("#teller2", "Tom")
+    page.check("[name=sure]")
+    chair.click("Confirm and finish")
+    chair.sees("10 yes, 2 no")
+
+    for _ in ("ordinary", "secret"):
+        chair.open_vote()
+        chair.click("Mark for paper: Ada", "Close the vote", "No", "Confirm and finish")
+        chair.sees("10 yes, 2 no")
+
+    chair.open_vote()  # her phone works again, and then she gets no paper
+    cast({"Ada": 0})
+    chair.click("Mark for paper: Ada")
+    expect(page.locator("#answer")).to_contain_text("No paper: has voted online")
+    chair.click("Back to the meeting", "Close the vote")
+    chair.sees("12 yes, 0 no")
+
+    meeting("proxy", "agm", "Ben", "--to", "Ada")
+    chair.open_vote()
+    chair.mark("Ben")
+    chair.click("Mark for paper: Ada", "Close the vote", "Yes", "No", "Confirm and finish")
+    chair.sees("12 yes, 5 no")
+    chair.open_vote()
+    chair.click("Mark for paper: Ada, Ben (proxy: Ada)")
+    expect(page.locator("#notice")).to_contain_text("one paper for Ben (5)")
+    expect(offers).to_have_count(0)
+    chair.click("Close the vote", "No", "Yes", "Confirm and finish")
+    chair.sees("15 yes, 2 no")
+
+    chair.open_vote()
+    meeting("check-out", "agm", "Ada")
+    page.reload()
+    expect(offers).to_have_count(0)
+
+    at_cluster(lambda client: follow_up(client, club.HERE, lambda: Mailer(club.HERE)))
+    eventually(lambda: server.to("ada@example.org") and server.to("ben@example.org"), "both mails")
+    [own], [represented] = server.to("ada@example.org"), server.to("ben@example.org")
+    assert own["Subject"] == "Ada votes on paper: Spring"
+    assert "Ada held your proxy" in text_of(represented)
+
+
+def test_the_next_step_is_on_the_screen_and_votes_keep_their_numbers(chair):
+    election = f'[[questions]]\ntext = "Chair?"\nchoices = {[*WEIGHTS]}\nmethod = "plurality"\n'
+    long = MOTION.replace("Renew the roof?", "Renew the roof? " * 60)
+    page = chair.begin(f'{election}majority.at_least = "2/3"\n{long}{MOTION * 18}')
+    chair.click("Open the vote")
+    cast(dict(zip(PHONES, (0, 0, 1, 1, 2), strict=True)))
+    chair.click("Close the vote")
+    chair.sees("run-off")
+    for step in ("Open the run-off", "Open the vote"):
+        expect(page.get_by_role("button", name=step)).to_be_in_viewport(ratio=1)
+    assert not barriers(page, "a result beside the next vote")
+    chair.click("Open the run-off")
+    cast(dict.fromkeys(PHONES, 0))
+    chair.click("Close the vote")
+    chair.sees("Ada")
+    chair.click("Show the agenda", "Add a motion")
+    page.fill("[name='q0.text']", "Only the gutter?")
+    chair.click("Save")
+    expect(page.locator("#upcoming")).to_contain_text("Vote 1b")
+
+    numbers = ["1", "1a", "1b", *map(str, range(2, 21))]
+    for path in ("/meeting", "/meeting/projector"):
+        assert (
+            re.findall(r'data-number="(\w+)"', chair.open(f"{path}?name=agm").content()) == numbers
+        )
+    headings = chair.open("/meeting/minutes?name=agm").locator("h3[id^=vote-]").all_inner_texts()
+    assert [each.partition(".")[0] for each in headings] == numbers
