@@ -89,7 +89,7 @@ def test_a_meeting_forgives_mistakes_and_stays_among_members(  # noqa: PLR0915 -
 
     club.create("Last year", weighted="yes")
     club.create("AGM", weighted="yes", max_proxies="1", officers_see_voters="yes")
-    assert "a code for this meeting only" in desk.text
+    assert club.site.office(lambda client: client.get_meeting("agm")).terms.codes == "election"
     desk.open("/meeting/proxies?name=agm")
     desk.press("Save the proxy", {"member": "Eve", "holder": "Ada"})
     desk.open(CHAIR)

@@ -255,7 +255,7 @@ def test_a_guest_has_only_the_ballots_of_their_proxies(club: Club, window: Windo
 
     page, club.codes["Gus"] = window.page, club.office(invite)
     club.link(page, "Gus")
-    expect(page.locator(".panel")).to_contain_text("to vote for the members whom you represent")
+    expect(page.locator("#meeting")).to_contain_text("You are here as a proxy holder")
     press(page, "Check in")
     expect(page.locator("#meeting")).to_contain_text("You are checked in")
     vote = club.open_secret("Sell the boat?")

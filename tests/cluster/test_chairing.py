@@ -241,7 +241,7 @@ def test_the_chair_shows_a_motion_and_sees_who_is_missing_and_who_voted_how(owne
     assert "Cyd" not in owners.projector()
     desk.press("Close the vote")
     assert "Yes (1) Eve (proxy: Ada) No (1) Bob Did not vote (3)" in owners.chair("Adopted")
-    desk.press("Put on the screen: Mend")
+    desk.press("Put on the screen")
     desk.press("Take off the screen")
     assert "Agenda" in owners.projector()
     desk.press("Put the result on the screen")
@@ -259,8 +259,8 @@ def test_a_vote_with_only_marks_closes_and_waits_for_its_papers(owners):
     assert client.mark_paper(vote, owners.letter("Cyd").number)
     assert "0 of 5 ballots are in · 1 on paper" in owners.chair()
     assert "Eve (proxy: Ada) Voting on paper Cyd" in desk.text
-    assert "Enter the paper ballots" in desk.press("Close the vote")
-    assert "Open the vote" not in desk.text
+    assert "Paper 1 of 1" in desk.press("Close the vote")
+    assert "Open the vote" not in owners.chair()
     assert "Paper 1 of 1" in owners.follow("Enter the paper ballots")
     assert "The paper ballots are being counted." in owners.projector()
     assert owners.run("close --json")["outcome"] == "AWAITS_PAPER"
@@ -285,7 +285,7 @@ def test_a_secret_vote_is_counted_by_itself_once_its_papers_are_finished(owners)
     owners.run("add 'Dismiss the manager?' --secret --one-vote-each")
     owners.chair()
     desk.press("Allow paper")
-    assert "does not let officers see who has voted" in desk.press("Open the vote")
+    assert "Not voted yet" not in desk.press("Open the vote")
     vote = owners.meeting.current.name
     for member in ("Ada", "Bob"):
         key, file = client.voter_by_code(code=owners.letter(member).code), Path(f"{member}.ballot")
@@ -294,7 +294,34 @@ def test_a_secret_vote_is_counted_by_itself_once_its_papers_are_finished(owners)
     assert main(["paper", "mark", vote, "Cyd"]) == 0
     assert "Only 2 voted online" in desk.press("Close the vote")
     assert "would not be counted" not in desk.text
-    assert "Enter the paper ballots" in desk.press("Close the vote anyway")
+    assert "Paper 1 of 1" in desk.press("Close the vote anyway")
     tellers = ["--teller", "Tom", "--teller", "Una"]
     assert main(["paper", "enter", vote, "--total", "No=1", *tellers, "--yes"]) == 0
     owners.chair("Adopted: 2 yes, 1 no")
+
+
+def test_a_paper_voter_is_offered_again_when_an_annulled_vote_is_repeated(owners):
+    desk = owners.desk
+    owners.run("add 'Mend the roof?'")
+    owners.chair()
+    desk.press("Allow paper")
+    assert "Mark for paper" not in desk.press("Open the vote")
+    assert main(["paper", "mark", owners.meeting.current.name, "Cyd"]) == 0
+    desk.press("Annul vote 1", {"reason": "Too early", "sure": "yes"})
+    assert "Vote 1a" in desk.press("Repeat this vote")
+    assert not owners.meeting.current.paper_marks
+    assert "Hand out one paper for Cyd" in desk.press("Mark for paper: Cyd", times=2)
+    assert owners.meeting.current.paper_marks == 1
+
+
+def test_the_switch_offers_all_ways_to_count_and_keeps_what_is_typed(owners):
+    desk = owners.desk
+    owners.chair()
+    desk.follow("Add an election")
+    [form] = [each for each in desk.page.forms if each.action == "/meeting/vote"]
+    assert len(form.offered["q0.method"]) <= 4
+    typed = form.filled({"q0.text": "Who shall chair?", "q0.choices": "Ann\nBo"})
+    page = desk.browser.post("/meeting/vote?options=all", data=typed).text
+    desk.open("/meetings?options=usual")
+    assert ("Who shall chair?" in page, 'value="schulze"' in page) == (True, True)
+    assert not owners.meeting.votes

@@ -120,7 +120,7 @@ def test_proxies_and_the_door_decide_the_quorum(desk, client, letters) -> None:
     hall = Hall(client, letters, "spring")
     hall.arrive(*range(3, 17))
     link = personal_link("https://vote.example.org", own := hall.letter(NAMES[0]))
-    assert "They also vote for: Member 30, Member 31." in desk.press("Search", {"q": link})
+    assert "They also vote for: Member 30, Member 31" in desk.press("Search", {"q": link})
     assert own.code not in desk.url + desk.text
     assert "checked in already" in desk.press("Search", {"q": link})
     assert "no member of the meeting" in desk.press("Search", {"q": door_code(7)})

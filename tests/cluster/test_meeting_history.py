@@ -152,7 +152,7 @@ def test_an_annulled_show_of_hands_is_entered_again_after_the_end(hall):
     assert hall.run("hands 1 --for 750 --against 250 --yes --json")["outcome"] == "UNCHANGED"
     assert hall.states() == [VoteState.ANNULLED, VoteState.ANNULLED, VoteState.PUBLISHED]
     minutes = hall.page("/minutes")
-    for text in ("Swapped", "by weight: Yes 250, No 750, Abstain 0.", "It replaces vote 2"):
+    for text in ("Swapped", "by weight: Yes 250, No 750, Abstain 0.", "It replaces vote 1a"):
         assert text in minutes
     hall.run("audit")
 

@@ -46,12 +46,13 @@ def test_the_chair_is_told_the_deadline_and_missing_it_leaves_no_decision(cluste
         voter = client.voter_by_code(code=CodeList(Path("letters.csv"))[BEN].code)
         client.cast_vote("agm-1", [[0]], by=voter)
         officer.type("paper", "mark", "agm-1", GUS)
-        assert "within 24 hours after you close the vote" in her.open("/meeting?name=agm")
         said = officer.type("meeting", "close", "agm")
         deadline = client.get_election("agm-1").paper.deadline.ToDatetime(UTC)
         assert f"Enter the papers by {format_time(deadline)}" in said
         page = her.open("/meeting?name=agm")
         assert f"{deadline.day} {deadline:%B %Y}" in page.partition("paper ballots until")[2]
+        page = her.follow("Enter the paper ballots")
+        assert f"{deadline.day} {deadline:%B %Y}" in page.partition("Finish before")[2]
     cluster.stop("n1")
     cluster.start("n1", prefix=("faketime", "-f", "+25h"))
     cluster.wait_ready()

@@ -157,3 +157,19 @@ def test_latecomers_and_later_files_are_read_in_the_lists_scale(tmp_path, monkey
         assert "4 as before" in imported(halves.removesuffix("Eli;1\n"))
         roll("edit", "Eli", "--weight", "2")
         assert weights() == [1, 2, 3, 1, 2]
+
+
+def test_an_owner_is_found_by_the_number_of_each_flat(tmp_path):
+    user, rows = User(tmp_path), "Name;Member number;E-mail;Weight\nAnn;W1;a@example.org;3\n"
+    rows += "Ben;W70;b@example.org;4\n"
+    with LocalCluster(tmp_path / "cluster", nodes=1):
+        for flats in (rows, rows + "Ann;W7;a@example.org;2\n"):  # she buys a second one
+            (tmp_path / "owners.csv").write_text(flats)
+            user.run("roll", "import", "owners.csv", "--sum-weights", "--codes", "letters.csv")
+        (tmp_path / "agm.toml").write_text(f'name = "agm"\n{RULES}')
+        user.run("meeting", "create", "agm.toml")
+        user.run("meeting", "begin", "agm")
+        assert "Ann" in user.run("meeting", "check-in", "agm", "W7").stdout
+        with officer_at_desk(tmp_path) as desk:
+            for page in ("/meeting/door?name=agm&", "/roll?"):
+                assert all("W1 + W7" in desk.open(f"{page}q={flat}") for flat in ("W1", "W7"))

@@ -158,7 +158,7 @@ def test_a_form_does_not_count_for_a_vote_that_was_reworded(
 def test_a_stream_follows_the_door_the_proxies_and_the_vote(council: Council) -> None:
     meeting = Assembly(council, self_check_in=False)
     holder, away, excluded = (council.someone() for _ in range(3))
-    assert "Check in at the door" in meeting.enter(holder).text
+    assert "Check in and out at the door" in meeting.enter(holder).text
     with Stream(meeting, holder) as stream:
         assert f"door-code?number={meeting.number(holder)}" in stream.next("view")["html"]
         assert stream.post("/meeting/attendance", present=1)["outcome"] == "AT_DOOR_ONLY"

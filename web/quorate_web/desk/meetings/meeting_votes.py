@@ -23,6 +23,7 @@ from quorate_record.meetings import VoteDraft
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
     METHOD_NAMES,
+    USUAL_METHODS,
     questions_in,
     read_questions,
     read_rare_weights,
@@ -54,7 +55,6 @@ from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 
-USUAL_METHODS = ("plurality", "irv", "scottish-stv")
 _CHANGED = lazy(
     "Somebody has changed this vote since you began. If you save again, yours takes its place."
 )

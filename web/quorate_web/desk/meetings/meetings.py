@@ -115,8 +115,16 @@ async def _form(
         has_weights=await ctx.desk.members(lambda it: it.counts(sizes).is_weighted),
         meeting=meeting,
         notice=None,
+        uses_lasting=meeting is None and await _uses_lasting_codes(ctx),
         zone=ctx.zone,
     )
+
+
+async def _uses_lasting_codes(ctx: DeskContext) -> bool:
+    async for each in ctx.client.list_meetings():
+        if (await ctx.client.get_meeting(each.name)).terms.codes != ELECTION_CODES:
+            return True
+    return False
 
 
 async def _auditors_links(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, str]]:
@@ -133,6 +141,8 @@ async def _auditors_links(ctx: DeskContext, meeting: Meeting) -> list[tuple[str,
 async def save(ctx: DeskContext) -> Response:
     """Create a meeting, or change its settings."""
     meeting = await read_meeting(ctx) if meeting_name(ctx) else None
+    if ctx.query("options"):
+        return await _form(ctx, meeting, ctx.filled)
     try:
         terms = _read_terms(ctx)
         return await (_change(ctx, meeting, terms) if meeting else _create(ctx, terms))
