@@ -32,7 +32,8 @@ def describe_corrections(
     `describe_dispute` compares the disputed ballots with the margin.
     """
     made = publication.corrections
-    sentences = list(_counts(made, publication.definition, gettext))
+    sentences = [*_restore(made, gettext, format_time)]
+    sentences += _counts(made, publication.definition, gettext)
     sentences += _times(publication, gettext, format_time)
     for text, at_us in made.notices:
         sentence = gettext("Notice on the ballot: “{text}”")
@@ -81,10 +82,9 @@ def _disputes(made: Corrections, gettext: Translate) -> Iterator[str]:
         yield (one if marks == 1 else several).format(marks)
 
 
-def _times(
-    publication: Publication, gettext: Translate, format_time: FormatTime | None
+def _restore(
+    made: Corrections, gettext: Translate, format_time: FormatTime | None
 ) -> Iterator[str]:
-    made, announced_us = publication.corrections, publication.definition.ends_us
     if made.restored_to_us and format_time:
         yield gettext(
             "The servers were restored to the state of {}. Later ballots count only if they were "
@@ -95,6 +95,12 @@ def _times(
             "The servers were restored to an earlier state. Ballots that this lost count only if "
             "they were cast again."
         )
+
+
+def _times(
+    publication: Publication, gettext: Translate, format_time: FormatTime | None
+) -> Iterator[str]:
+    made, announced_us = publication.corrections, publication.definition.ends_us
     if made.extensions_us and format_time:
         ends = (announced_us, *made.extensions_us)
         for before, after in pairwise(map(format_time, ends)):

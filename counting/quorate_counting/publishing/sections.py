@@ -4,6 +4,7 @@ The voting site, the desk, the exported page and the certificate all draw these 
 `templates/result_macros.html`, which hold no words of their own.
 """
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
@@ -23,7 +24,7 @@ from quorate_counting.publishing.sentences import (
 )
 from quorate_counting.publishing.tables import Table, wide_tables
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import Verdict, quorum_reasons, verdict
+from quorate_counting.publishing.verdict import Verdict, caveats, quorum_reasons, verdict
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 
@@ -34,7 +35,7 @@ class Section:
 
     Attributes:
         tone: "decided", "rejected" or "open". It only colours what the verdict says.
-        turnout: the election's turnout, which follows the verdict if there is one question.
+        turnout: the election's turnout.
         method: the counting method and the seats.
         ballots: the valid, blank and void votes.
         final_ties: the ties that decided a seat, or stand.
@@ -43,11 +44,14 @@ class Section:
         labels: the headings, by key.
         description: the ballot's text below the question, which may be a motion's wording.
         dispute: whether disputed ballots could have changed the outcome, if there are any.
-        corrections: the election's corrections, which follow its turnout.
+        corrections: the election's corrections.
         figures: the totals in one line.
         heads: the second chart of a motion that needs two majorities.
         quorum: those of the verdict's reasons that are about the quorum.
         set_aside: the blank, void and withheld votes, as far as there are any.
+        caveats: the topics beside the outcome on the result's page. A sole question has all there.
+        details: the other topics of its verdict and its ties.
+        common: the caveats and details that several questions all have, which the page says once.
     """
 
     text: str
@@ -70,13 +74,19 @@ class Section:
     heads: Chart | None = None
     quorum: Sequence[str] = ()
     set_aside: Sequence[str] = ()
+    caveats: Sequence[str] = ()
+    details: Sequence[str] = ()
+    common: Sequence[str] = ()
 
 
 def sections(
     publication: Publication, gettext: Translate = untranslated, name: Translate = isolated
 ) -> list[Section]:
     """Return a section for each question. `name` formats a choice for use in a sentence."""
-    return [_section(publication, *counted, gettext, name) for counted in publication.counted]
+    made = [_section(publication, *counted, gettext, name) for counted in publication.counted]
+    topics = Counter(topic for each in made for topic in (*each.caveats, *each.details))
+    common = [topic for topic, count in topics.items() if count == len(made) > 1]
+    return [replace(each, common=common) for each in made]
 
 
 def wording(  # noqa: PLR0913 - the last three are optional
@@ -118,11 +128,23 @@ def _section(
         ballots = gettext("{}; by heads: {}").format(ballots, by_heads.ballots())
         heads = replace(totals_chart(by_heads), title=gettext("Votes by heads"))
     chart = totals_chart(words)
+    if result.papers and (paper := publication.paper):  # the verdict has those that are lacking
+        publication = replace(publication, paper=replace(paper, marks=paper.ballots, uncounted=0))
+    said, quorum = verdict(words), list(quorum_reasons(words))
+    dispute = describe_dispute(publication, question, result, gettext)
+    ties = (words.tie(tie) for tie in final if not words.is_in_outcome(tie))
+    whole = [*said.explanation, *said.reasons, *ties]
+    standing = [words.tie(tie) for tie in final if not tie.chosen]
+    beside = [standing, *caveats(words)] if publication.results[1:] else [whole]
+    rest = [each for each in whole if not any(each in topic for topic in beside)]
+    below = [each for each in rest if each not in quorum], [each for each in rest if each in quorum]
     return Section(
         text=question.text,
         description=question.description,
-        verdict=verdict(words),
-        dispute=describe_dispute(publication, question, result, gettext),
+        verdict=said,
+        caveats=[" ".join(topic) for topic in (*beside, [dispute]) if any(topic)],
+        details=[" ".join(topic) for topic in below if topic],
+        dispute=dispute,
         corrections=describe_corrections(publication, gettext, name=name),
         tone=_tone(question, result),
         turnout=describe_turnout(publication, gettext),
@@ -130,7 +152,7 @@ def _section(
         ballots=ballots,
         chart=chart if result.pairs else replace(chart, title=words.measured(chart.title)),
         heads=heads,
-        quorum=list(quorum_reasons(words)),
+        quorum=quorum,
         set_aside=words.set_aside(),
         figures=describe_figures(words),
         rounds=round_charts(words) if result.rounds[1:] else (),
@@ -147,6 +169,7 @@ def _section(
         labels={
             "choice": gettext("Choice"),
             "corrections": gettext("Changes after the announcement"),
+            "count": gettext("The votes in detail"),
             "gained": gettext("Votes gained"),
             "lost": gettext("Votes passed on"),
             "rounds": gettext("How the count went"),

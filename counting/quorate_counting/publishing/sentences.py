@@ -274,10 +274,7 @@ class CountWording:
     def _last_tie_break(self) -> str:
         """Return the clause on ties that the lot or the ballot's order broke, and no voter."""
         gettext = self.gettext
-        ties = [
-            tie for tie in self.result.ties if tie.by in _COMMON_TIE_BREAKS and self._matters(tie)
-        ]
-        if not ties or self.result.decision in _NOTHING_DECIDED:
+        if not (ties := self._ties_in_outcome()):
             return ""
         clause = gettext("; {by} decided a tie between {names}")
         if ties[1:]:
@@ -286,6 +283,16 @@ class CountWording:
             clause = gettext("; {by} decided a tie")
         by = gettext(_COMMON_TIE_BREAKS[ties[0].by])
         return clause.format(by=by, count=len(ties), names=self.join(ties[0].among))
+
+    def _ties_in_outcome(self) -> list[Tie]:
+        ties = () if self.result.decision in _NOTHING_DECIDED else self.result.ties
+        return [tie for tie in ties if tie.by in _COMMON_TIE_BREAKS and self._matters(tie)]
+
+    def is_in_outcome(self, tie: Tie) -> bool:
+        """Return whether `outcome` says all about a tie: who was tied, what broke it, who won."""
+        is_named = tie.step == "elect" and len(tie.among) <= _MAX_TIED_IN_HEADLINE
+        is_named &= not self.question.counting_method.lists
+        return is_named and self._ties_in_outcome() == [tie]
 
     def _matters(self, tie: Tie) -> bool:
         """Return False for a tie that only ordered the exclusion of losers without any vote."""

@@ -70,6 +70,14 @@ def announcement(words: CountWording) -> str:
     return " ".join((verdict(words).headline, *more))
 
 
+def caveats(words: CountWording) -> list[list[str]]:
+    """Return the reasons that a reader of the headline must not miss, grouped by topic."""
+    reasons = verdict(words).reasons
+    quorum = quorum_reasons(words) if words.result.decision == "no-quorum" else ()
+    topics = (topic(words) for topic in (_weighting, _missed, _motion_tie, _doubts, _withdrawals))
+    return [[each for each in topic if each in reasons] for topic in (quorum, *topics)]
+
+
 def outcome_json(
     question: Question, result: Result, words: CountWording | None = None
 ) -> dict[str, object]:

@@ -66,7 +66,7 @@ def test_a_page_runs_nothing_and_loads_nothing_whatever_names_hold(published: Pu
     assert "url(" not in text
     assert "@import" not in text
     assert published.digest in text
-    assert text.count("<h2 ") == len(METHODS)
+    assert text.count("<h2 ") == 2 * len(METHODS)  # above the outcome, and above the votes
 
 
 def test_a_sheet_has_all_columns_in_each_row_and_no_formula(published: Publication) -> None:

@@ -92,6 +92,18 @@ def test_the_verdict_is_the_same_in_every_form(example):
         assert json.loads(write_json(publication))["outcomes"][0]["sentence"] == str(said)
 
 
+@pytest.mark.parametrize("example", EXAMPLES)
+def test_a_page_of_several_questions_has_each_sentence_once(example):
+    other = EXAMPLES["star" if example == "schulze" else "schulze"]
+    said, text = verdict(wording(example)), text_of(write_page(published(EXAMPLES[example], other)))
+    assert all(text.count(each) == 1 for each in (*said.explanation, *said.reasons))
+
+
+def test_a_quorum_that_all_questions_miss_follows_their_outcomes_once():
+    text = text_of(write_page(published(*[EXAMPLES["no quorum"]] * 2)))
+    assert text.count("The quorum was") == text.count("nothing is decided. The quorum was") == 1
+
+
 def test_a_casting_vote_is_in_the_outcome_and_not_in_the_committed_result():
     publication = published(EXAMPLES["tied"], casting_votes={"q0": True})
     document = json.loads(write_json(publication))
