@@ -46,7 +46,8 @@ def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Par
             wording("weight.shares" if ballot.weight_unit else "weight.plain"),
         )
     command, key_file = _command(*_vote_command(ballot)), _command("--key", "FILE.pem")
-    typed = wording("typed.text", command=command, code=_command("--code"), key_file=key_file)
+    code, login = _command("--code"), _command("--as", "NAME")
+    typed = wording("typed.text", command=command, code=code, key_file=key_file, login=login)
     yield Paragraph(wording("typed.title"), typed)
     yield Paragraph(wording("roll.title"), wording("roll.text"))
 
@@ -85,7 +86,7 @@ def _command(*words: str) -> Markup:
 
 
 def _vote_command(ballot: LetterElection | None) -> list[str]:
-    words = ["--as", "NAME", "--code"]
+    words = ["--code"]
     if ballot is None:
         return ["quorate", "election", "mine", *words]
     # The fingerprint is to be copied from the invitation, since this page might be a false one.

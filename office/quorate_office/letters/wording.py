@@ -17,6 +17,7 @@ from babel.numbers import format_decimal, get_decimal_symbol
 from babel.units import format_unit
 from markupsafe import Markup, escape
 
+from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import visible
 from quorate_counting.publishing import markup
 from quorate_counting.shares import WeightUnit
@@ -39,10 +40,7 @@ TEXTS: Mapping[str, str] = {
     "letter.scan_several": (
         "Scan the QR code with your phone. Or open one of these addresses, and enter your code:"
     ),
-    "letter.compare": (
-        "To check that the voting page is the right one, compare it with this. If it differs, do "
-        "not vote, and contact us."
-    ),
+    "letter.compare": "If the voting page shows other details, do not vote, and tell us:",
     "letter.own_keys": (
         "You have made keys of your own, so you get no code, and any earlier code is no longer "
         "valid. Vote with your key file, as “What you should know” explains."
@@ -60,7 +58,7 @@ TEXTS: Mapping[str, str] = {
     "letter.scan_label": "QR code with your voting link",
     "letter.weight": "Your weight",
     "letter.share": "Your share",
-    "letter.paper": "You can also vote on paper: ask us for a paper ballot.",
+    "letter.paper": "To vote on paper, ask us.",
     "letter.login": "Login name",
     "meeting.subject": "Invitation: {title}",
     "meeting.text": "You are invited to “{title}”.",
@@ -197,9 +195,9 @@ TEXTS: Mapping[str, str] = {
     "mail.results.text": "The votes in “{title}” are counted. Thank you to all who took part.",
     "mail.results.open": "See the full result",
     "mail.vote": "Open your ballot",
-    "mail.typed": "If the link does not work, open {page} and enter your code.",
+    "mail.typed": "If the link fails, enter the code at {page}",
     "mail.servers": "If the site does not respond, enter your code at one of these:",
-    "mail.keep": "The link and the code are yours alone. Please do not forward this e-mail.",
+    "mail.keep": "Do not forward this e-mail: its link is yours alone.",
     "mail.sample_name": "Sample Member",
     "mail.test.subject": "[Test] {subject}",
     "mail.test.title": "Your mail account works",
@@ -344,8 +342,8 @@ TEXTS: Mapping[str, str] = {
     ),
     "typed.title": "Without the page.",
     "typed.text": (
-        "On a computer with Quorate, type this, with your login name for NAME: {command} With keys "
-        "of your own, replace the word {code} by {key_file}"
+        "On a computer with Quorate, type this: {command} If your invitation has a login name, add "
+        "{login}. With keys of your own, replace the word {code} by {key_file}"
     ),
 }
 
@@ -452,7 +450,8 @@ class Wording:
                 facts.append(("letter.share", self.share(letter.weight, ballot.weight_unit)))
         elif ballot is not None and ballot.weighted and letter.weight != 1:
             facts.append(("letter.weight", str(self.number(letter.weight))))
-        facts.append(("letter.login", visible(letter.name)))
+        if not (letter.code and ballot is not None and ballot.codes == ELECTION_CODES):
+            facts.append(("letter.login", visible(letter.name)))
         return [*advice, *(f"{self.plain(key)}: {value}" for key, value in facts)]
 
     def number(self, amount: int) -> Markup:

@@ -101,7 +101,8 @@ def test_the_small_print_says_what_this_election_is_like() -> None:
     told = small_print_of(LetterElection.of_sealed(SEALED))
     assert "We created it, so we know it" in told
     assert "Voters with weight 3: 2." in told
-    assert "--as NAME --code --fingerprint FINGERPRINT" in told
+    assert "login name, add --as NAME" in told
+    assert "--code --fingerprint FINGERPRINT" in told
     assert "--key FILE.pem" in told
     assert "tess, tom and tina, in this order. Any 2 of them" in told
     assert "You have 1 day to check before opening starts" in told
