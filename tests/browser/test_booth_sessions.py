@@ -104,7 +104,7 @@ def test_a_second_link_in_the_same_tab_starts_afresh(club, browser, tmp_path, st
     shows_nothing_of(tab, mia)
     for reached in steps(tab, tmp_path / "tom", "Ben Bold"):
         if reached != "login":
-            tab.sees(f"You are {tom['name']}")
+            expect(tab.page.locator(".who")).to_contain_text(tom["name"])
     his = BallotFile.read((tmp_path / "tom").read_bytes())
     assert (his.number, his.answers) == (int(tom["number"]), ([1],))
 
@@ -169,7 +169,7 @@ def test_two_tabs_take_turns_and_keep_their_links_fingerprint_through_reloads(
         assert "Ann Archer" not in tab.page.content()
         tab.press(f"Switch to {letter['name']}")
         tab.sees("Ann Archer")
-        tab.sees(f"You are {letter['name']}")
+        expect(tab.page.locator(".who")).to_contain_text(letter["name"])
         assert "Your number:" not in tab.page.inner_text("main")  # nothing is left to compare
         tab.choose("Ann Archer")
         tab.press("Cast my ballot")
@@ -209,6 +209,7 @@ def test_a_reload_does_not_bring_back_a_login_that_has_ended(club, browser, tmp_
 
 def add_person(club, browser, letter):
     plain = plain_login(club, browser, letter)
+    plain.click(".who summary")
     plain.get_by_role("button", name="Add another person").click()
     plain.wait_for_url("**/?adding=1")
     plain.close()
@@ -290,6 +291,7 @@ def test_one_login_serves_the_plain_pages_and_the_booth(club, browser):
     tab = Visitor(browser, club.site)
     tab.follow_personal_link(**mia)
     tab.sees("Ann Archer")
+    tab.unfold("Help")
     tab.page.get_by_role("link", name="My elections").click()
     tab.page.locator(".cards .button").click()
     tab.sees("Ann Archer")
@@ -321,7 +323,7 @@ def test_a_name_that_looks_the_same_is_accepted(club, browser):
     mia = club.letter()
     tab = Visitor(browser, club.site, **(mia | {"name": mia["name"].replace(" ", "\u200e ")}))
     tab.press("Go to my ballot")
-    tab.sees(f"You are {mia['name']}")
+    expect(tab.page.locator(".who")).to_contain_text(mia["name"])
 
 
 def test_a_personal_link_or_the_code_alone_leads_to_the_ballot(club, browser):
@@ -333,14 +335,14 @@ def test_a_personal_link_or_the_code_alone_leads_to_the_ballot(club, browser):
     page = browser.new_page()
     for address in (link, link.replace("#", "%23")):
         page.goto(address)
-        expect(page.locator("body")).to_contain_text("You are Mia Corrected")
+        expect(page.locator(".who")).to_contain_text("Mia Corrected")
         expect(page.locator("main")).to_contain_text("Ann Archer")
         assert page.url == f"{club.site}/booth/"
     page.goto(link.partition("#")[0])
     expect(page.locator("main")).to_contain_text("This link did not log you in")
     page.fill("#field-code", leo["code"])
     page.keyboard.press("Enter")
-    expect(page.locator("body")).to_contain_text(f"You are {leo['name']}")
+    expect(page.locator(".who")).to_contain_text(leo["name"])
 
 
 def test_voters_at_every_step_go_on_when_their_web_server_dies(club, chromium, tmp_path):

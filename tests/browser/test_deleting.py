@@ -78,6 +78,7 @@ def test_the_booth_says_deleted_and_the_web_server_drops_its_record(chromium, cl
 
     delete(desk, "chair")
     eventually(lambda: not cached.exists(), "the web server removes its copy")
+    voter.unfold("Receipt")
     voter.press("Check again")
     voter.sees(DELETED)
     voter.follow_personal_link(**letter)

@@ -76,7 +76,7 @@ def vote(
     with page.expect_download() as saved:
         page.click("text=Save the receipt")
     assert election in saved.value.path().read_text()
-    window.press(".who button")
+    window.press(".who > button")
     expect(page.locator("#entrance")).to_be_visible()
 
 

@@ -270,6 +270,7 @@ def test_one_browser_votes_in_two_elections_by_their_links(club, window):
         sees_plain_words(page, "<b>Annika</b> is misspelt", f"notice {name}")
 
     vote(second)
+    second.get_by_text("Receipt", exact=True).click()
     sees_plain_words(second, "Your ballot is safely stored", "cast")
     second.get_by_text("What this browser keeps").click()
     with second.expect_download() as saved:
@@ -278,6 +279,7 @@ def test_one_browser_votes_in_two_elections_by_their_links(club, window):
     assert to_base64(file.read_token) == club.token(SECRET)
     assert file.number == club.letter(SECRET, "ada").number
 
+    second.get_by_text("Help", exact=True).click()
     second.get_by_role("link", name="My elections").click()  # replaces the first tab's login
     sees(second, "Your code is for one election")
     assert "theft" not in second.content()
@@ -307,7 +309,7 @@ def test_no_other_code_reaches_a_ballot(club, window):
         sees(page, "It may have been replaced")
         type_code(page, club.letter(name, "bob").code)
         vote(page)
-        sees(page, "That is all")
+        expect(page.locator(".success")).to_contain_text(re.compile("is (cast|counted)"))
         window.context.clear_cookies()
 
     page.goto(
@@ -402,7 +404,7 @@ def test_members_and_invited_auditors_read_the_result_and_strangers_do_not(club,
     auditor = Window(chromium, club.site)
     page = auditor.open(f"/certificate?name={SECRET}#t={club.token(SECRET)}")
     page.get_by_role("link", name="Back to the result").click()
-    page.get_by_text("For careful voters").click()
+    page.get_by_text("Download and check").click()
     with page.expect_download() as saved:
         page.get_by_role("link", name="Download the record").click()
     assert to_base64(club.e).encode() in Path(saved.value.path()).read_bytes()

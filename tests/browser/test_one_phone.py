@@ -91,7 +91,7 @@ class Club:
 
     def link(self, page: Page, member: str) -> None:
         page.goto(f"{self.site.site_urls[0]}/?link=1&meeting={self.name}#code={self.codes[member]}")
-        expect(page.locator(".who")).to_contain_text(f"You are {member}")
+        expect(page.locator(".who")).to_contain_text(member)
         page.wait_for_selector("#meeting[data-state]")
 
 
@@ -114,6 +114,8 @@ def press(page: Page, button: str) -> None:
 
 
 def add_person(page: Page) -> None:
+    if "shared" not in page.get_attribute(".who", "class"):
+        page.click(".who summary")
     press(page, "Add another person")
     expect(page.locator("main")).to_contain_text("The other person can now open their link")
 
@@ -362,7 +364,7 @@ def test_a_link_ends_the_other_logins_unless_the_person_was_added(
 
     def arrive(voter: str, start: str, more: str = "") -> list[str]:
         page = window.open(f"{start}?link=1&next={name}#code={codes[voter]}{more}")
-        expect(page.locator(".who")).to_contain_text(f"You are {voter}")
+        expect(page.locator(".who")).to_contain_text(voter)
         return page.get_by_role("button", name="Switch to").all_inner_texts()
 
     assert arrive("Mia", "/") == []

@@ -47,7 +47,7 @@ def test_a_name_that_looks_the_same_logs_in_with_the_right_code_only(
 ) -> None:
     for typed, enrolled in TYPED_AND_ENROLLED:
         voter = Visitor(site.site_urls[1], typed, site.codes[enrolled])
-        assert f"You are {enrolled}" in voter.log_in().text
+        assert f"{enrolled} Add another person" in voter.log_in().text
         page = window.open("/")
         window.log_in(voter)
         expect(page.locator(".who bdi")).to_have_text(enrolled)
@@ -144,7 +144,8 @@ def test_the_time_left_is_true_and_cast_is_withdrawn_at_the_end(
     window.log_in(site.someone())
     notice, cast = page.locator("#deadline"), page.get_by_role("button", name="Cast my ballot")
     expect(notice).to_have_text("Voting ends in less than 10 minutes.")
-    assert "Take your time" not in page.inner_text("main")
+    ballot = window.context.new_page()
+    ballot.goto(page.url)
     page.check("text=Ben")
     window.press("text=Check my ballot")
 
@@ -166,7 +167,7 @@ def test_the_time_left_is_true_and_cast_is_withdrawn_at_the_end(
     page.clock.fast_forward("00:31")
     expect(cast).to_be_visible()
     expect(notice).to_be_hidden()
-    expect(page.locator("#ends time")).to_have_attribute(
+    expect(ballot.locator("#ends time")).to_have_attribute(
         "datetime", later.isoformat(timespec="seconds")
     )
 

@@ -60,7 +60,7 @@ def test_an_ordinary_ballot_needs_no_second_login_and_leaves_none_behind(
     assert not window.context.cookies(f"https://desk.{DOMAIN}")
     assert not any(each.url == f"{site.site_urls[1]}/cast" for each in window.sent)
 
-    window.press(".who button")
+    window.press(".who > button")
     again = window.context.new_page()
     for url in site.site_urls:
         again.goto(f"{url}/elections")

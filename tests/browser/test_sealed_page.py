@@ -47,12 +47,13 @@ TRANSLATABLE = """() => [...document.querySelectorAll("main *")]
   .join(" ")"""
 NOTICES = """async () => {
   await (await import("/booth/ui/i18n.js")).loadCatalogues();
-  const { secrecyNotice, weightNotice } = await import("/booth/ui/notices.js");
+  const { caveats, riskNotice, weightNotice } = await import("/booth/ui/notices.js");
   const common = { classes: [{ weight: 4, holders: 9 }], questions: [{ weighted: false }] };
   return [
     { ...common, trustees: [{ name: "A" }, { name: "B" }, { name: "C" }] },
     { ...common, trustees: [{ name: "Olga" }], key_holder: "officer" },
-  ].map((each) => weightNotice(each, 4).textContent + secrecyNotice(each).textContent);
+  ].map((each) => [weightNotice(each, 4), riskNotice(each, [4]), caveats(each)])
+    .map((notices) => notices.map((each) => each?.textContent).join(" "));
 }"""
 KEEP = """async ([code, file]) => {
   const { fromHex } = await import("/booth/formats/bytes.js");
@@ -180,16 +181,18 @@ def test_without_a_link_the_ballot_offers_to_compare_the_election_with_the_lette
     ada.page.reload()
     ada.fill(name="ada", code=f" {ADA['code'].lower()} ")
     ada.press("Go to my ballot")
-    notice = ada.page.locator("details", has_text="Compare this with your e-mail or letter")
+    ada.unfold("What you should know")
+    notice = ada.page.locator(".aside", has_text="Compare this with your e-mail or letter")
     notice.get_by_text("For careful voters").click()
     expect(notice).to_contain_text(f"{E.replace('-', ' ')} Your number: 5")
-    ada.sees("Your ballot counts 3 times, as do those of 2 voters in all.")
+    ada.sees("Your ballot counts 3 times.")
+    ada.sees("Your weight is rare")
 
 
 def test_the_notices_follow_the_definition(ada: Visitor) -> None:
     ada.sees("who are you?")
     plain, officer = ada.page.evaluate(NOTICES)
-    assert "Every ballot counts once" in plain
+    assert "but 2 trustees together could read your vote" in plain
     assert "counts 4 times" not in plain
     assert "2 of them together could see" in plain
     assert "The election officer holds the key" in officer
@@ -306,7 +309,9 @@ def test_the_same_ballot_is_sent_again_from_its_file_on_another_day(
 
 def type_slip(visitor: Visitor, slip: str) -> None:
     """Type what is on paper: in small letters, with blanks, an O for each 0."""
-    visitor.page.locator(".aside summary").last.click()
+    visitor.sees("Use the backup code")
+    for summary in visitor.page.locator("details:has-text('backup code') > summary").all():
+        summary.click()
     visitor.press("Use the backup code")
     visitor.fill(backup=f" {slip.lower().replace('0', 'o')} ")
     visitor.press("Go on")
@@ -396,6 +401,7 @@ def test_a_ballot_that_is_not_in_the_record_gives_evidence_against_those_who_sig
     vote(ada)  # it isn't the one that the record has
     ada.sees("safely stored: 3 servers have confirmed it")
     publish(nodes, record_pb2.SEALED_STAGE_OPENING)
+    ada.unfold("Receipt")
     ada.press("Check again")
     ada.sees("Your ballot is not among those that were cast.")
     ada.sees("Their own signatures show that it was n2, n3.")
@@ -537,7 +543,7 @@ def test_a_translator_is_kept_from_names_and_codes(ada: Visitor) -> None:
     seen = ada.page.evaluate(TRANSLATABLE)
     ada.choose("Red")
     seen += ada.page.evaluate(TRANSLATABLE)
-    assert "You are" in seen
+    assert "Log out" in seen
     assert [name for name in names if re.search(rf"\b{name}\b", seen)] == []
 
 
@@ -567,6 +573,7 @@ def steps(
     visitor.sees("safely stored: 3 servers have confirmed it")
     yield "cast", visitor
     publish(nodes, record_pb2.SEALED_STAGE_OPENING)
+    visitor.unfold("Receipt")
     visitor.press("Check again")
     visitor.sees("Your ballot is not among those that were cast.")
     yield "not counted", visitor

@@ -109,7 +109,7 @@ def test_back_and_reload_bring_nothing_back_after_a_log_out(
     window.press("text=Cast my ballot")
     window.log_in(mia)
     window.press("text=Cast my ballot")
-    window.press(".who button")
+    window.press(".who > button")
     if next_user == "another voter":
         window.log_in(tom)
     seen = 0
@@ -131,7 +131,7 @@ def test_an_old_tab_is_emptied_when_it_comes_into_view(
     expect(old_tab.locator(".answer")).to_be_visible()
     window.page = window.context.new_page()
     window.open("/elections")
-    window.press(".who button")
+    window.press(".who > button")
     old_tab.evaluate("dispatchEvent(new Event('focus'))")  # headless tabs never lose the focus
     expect(old_tab.locator("#entrance")).to_be_visible()
     window.context.close()

@@ -66,7 +66,8 @@ def vote(chromium, council, election, number):
     name, code = list(council.codes.items())[number - 1]
     voter = Visitor(chromium, council.site_urls[0], name=name, code=code, number=str(number), e=e)
     voter.press("Go to my ballot")
-    voter.sees("the election officer holds the key")
+    voter.sees("The election officer holds the key")
+    voter.unfold("What you should know")
     text = voter.page.inner_text("main")
     voter.choose("Ann")
     voter.press("Cast my ballot")

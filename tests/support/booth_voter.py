@@ -49,6 +49,11 @@ class Visitor:
         """Press a button by what it says."""
         self.page.get_by_role("button", name=button, exact=True).click()
 
+    def unfold(self, summary: str) -> None:
+        """Open a folded part of the page, unless it is open."""
+        found = self.page.locator("summary", has_text=summary)
+        found.evaluate("(each) => each.parentElement.open = true")
+
     def fill(self, **fields: str) -> None:
         """Type into fields by their names."""
         for name, value in fields.items():
@@ -74,8 +79,8 @@ class Visitor:
 
     def save_ballot(self, file: Path) -> Path:
         """Save the ballot file, which is folded away if the browser keeps the ballot."""
-        button = self.page.get_by_text("Save my ballot file")
-        button.evaluate("(each) => each.closest('details')?.setAttribute('open', '')")
+        self.sees("Save my ballot file")
+        self.page.locator("main details").evaluate_all("all => all.map(each => each.open = true)")
         return self.save("Save my ballot file", file)
 
     def stored(self) -> dict[str, str]:

@@ -55,7 +55,7 @@ def test_every_kind_of_question_is_answered_shown_once_more_and_counted(council:
 def test_a_blank_too_many_in_a_name_keeps_nobody_out(council: Council) -> None:
     voter = council.someone()
     name, voter.name = voter.name, voter.name.replace(" ", " \u00a0")
-    assert f"You are {name}" in voter.log_in().text
+    assert f"{name} Add another person" in voter.log_in().text
 
 
 def test_a_button_pressed_twice_casts_one_ballot_and_gives_the_first_answer(

@@ -203,7 +203,7 @@ def test_a_copy_has_the_same_ballot_with_a_free_name_and_new_dates(desk, cluster
 def test_the_preview_shows_an_unfinished_ballot_and_stores_nothing(desk, cluster):
     form = {"title": "<i>", "q0.choices": "<b>\nBen\nCyn", "q0.seats": "2", "q1.choices": "a\na"}
     paper = desk.post("/draft/preview", data=form).text
-    for words in ("&lt;i&gt;", "&lt;b&gt;", "There are 2 seats.", "This appears twice."):
+    for words in ("&lt;i&gt;", "&lt;b&gt;", "Choose up to 2.", "This appears twice."):
         assert words in paper
     assert not cluster.drafts
 

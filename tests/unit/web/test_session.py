@@ -69,7 +69,7 @@ def test_a_page_has_nothing_of_the_voter_before(browser: TestClient, her_ballot:
     browser.post("/logout")
     browser.post("/login", data=TOM | {"name": "<b>{}"})
     page = browser.get("/ballot?name=Board").text
-    assert 'You are <bdi translate="no">&lt;b&gt;{}</bdi>' in page
+    assert '<summary><bdi translate="no">&lt;b&gt;{}</bdi>' in page
     assert not [each for each in ("Mia", hers, *her_ballot["owner"]) if each in page]
 
 

@@ -62,10 +62,10 @@ def test_a_new_language_starts_as_english_and_is_listed_in_the_booth(source: Cat
     assert "eo" not in LANGUAGES, "this test needs a language without a catalogue"
     esperanto = updated_catalogue("eo", source)
     assert ids(esperanto) == ids(source)
-    esperanto.get("Need help?").string = "Ĉu helpi?"
+    esperanto.get("Log out").string = "Elsaluti"
     generated = booth_files({"eo": esperanto})
     texts = json.loads(generated[BOOTH / "locales/eo.json"])
-    assert texts == booth_texts() | {"help": "Ĉu helpi?"}
+    assert texts == booth_texts() | {"who.log-out": "Elsaluti"}
     assert '"eo": "Esperanto"' in generated[BOOTH / "ui/i18n.js"]
 
 

@@ -9,10 +9,10 @@
 
 import { addServers, getSite, watchFailures } from "./api/http.js";
 import { checkBrowser } from "./crypto/onion.js";
-import { errorBox, paragraph, title } from "./ui/components.js";
+import { errorBox, fold, paragraph, title } from "./ui/components.js";
 import { make, verbatim } from "./ui/dom.js";
 import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, setLanguage, translate } from "./ui/i18n.js";
-import { retranslateSteps, showStep } from "./ui/navigation.js";
+import { isVoting, retranslateSteps, showStep } from "./ui/navigation.js";
 import { setHelp } from "./ui/notices.js";
 import { endLoginsForLink, startSession } from "./ui/session.js";
 import { openMyElections, showLogin } from "./views/login.js";
@@ -71,16 +71,14 @@ function renderFrame() {
     ...(picture ? [picture] : []),
     verbatim("bdi", organisation || "Quorate"),
   );
-  /** @type {HTMLElement} */ (document.querySelector(".skip")).textContent = translate("skip");
   const pages = make(
     "nav",
     { "aria-label": translate("pages") },
     make("a", { href: "/elections", onclick: openMyElections }, localized("pages.elections")),
     make("a", { href: "/about" }, localized("pages.about")),
   );
-  const help =
-    contact &&
-    make("p", {}, make("strong", {}, localized("help")), " ", verbatim("span", contact));
+  const help = fold("help", contact && verbatim("p", contact), pages);
+  help.open = !isVoting();
   const links = entrances.flatMap((/** @type {string} */ each, /** @type {number} */ at) => [
     at ? ", " : " ",
     make("a", { href: `${each}/booth/`, translate: "no" }, each.replace("https://", "")),
@@ -100,9 +98,8 @@ function renderFrame() {
     ),
   );
   element("help").replaceChildren(
-    ...(help ? [help] : []),
     ...(entrances.length > 1 ? [servers] : []),
-    pages,
+    help,
     make("p", { class: "languages" }, languages),
   );
 }

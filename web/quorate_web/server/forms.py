@@ -62,7 +62,9 @@ def lay_out(
 
 
 def instructions(question: Question, withdrawn: Collection[int] = ()) -> Iterator[Text]:
-    """Yield the sentences that explain how to answer a question."""
+    """Yield the sentences that explain how to answer a question. A motion needs none."""
+    if question.counting_method.is_motion:
+        return
     yield from _seats(question, len(question.candidates) - len(withdrawn))
     if question.kind == "choosing":
         yield from _choosing_instructions(question)
@@ -70,8 +72,12 @@ def instructions(question: Question, withdrawn: Collection[int] = ()) -> Iterato
         yield from _ranking_instructions(question, len(question.choices) - len(withdrawn))
     else:
         yield from _scoring_instructions(question, len(question.choices) - len(withdrawn))
-    if _offers_blank(question):
+    if _offers_blank(question) and not _is_up_to(question):
         yield lazy("You may leave this question blank.")
+
+
+def _is_up_to(question: Question) -> bool:
+    return question.kind == "choosing" and question.min == 1
 
 
 def _offers_blank(question: Question) -> bool:
@@ -88,7 +94,8 @@ def _seats(question: Question, candidates: int) -> Iterator[Text]:
     if question.counting_method.lists:
         yield lazy("The lists share %(seats)s seats in proportion to their votes.", seats=seats)
         return
-    yield lazy("There are %(seats)s seats.", seats=seats)
+    if not _is_up_to(question) or question.max != seats:
+        yield lazy("There are %(seats)s seats.", seats=seats)
     if candidates < seats:
         yield lazy("There are fewer candidates, so not every seat will be filled.")
 
@@ -102,7 +109,7 @@ def _choosing_instructions(question: Question) -> Iterator[Text]:
     elif question.min == question.max:
         yield lazy("Choose exactly %(max)s.", **bounds)
     elif question.min == 1:
-        yield lazy("Choose as many as you like, up to %(max)s.", **bounds)
+        yield lazy("Choose up to %(max)s.", **bounds)
     else:
         yield lazy("Choose %(min)s to %(max)s.", **bounds)
 

@@ -27,6 +27,7 @@ async function ask() {
 
 function showEnd({ left_ms, ends, open_until }) {
   const sentence = document.getElementById("ends");
+  if (!sentence) return; // only the ballot states the end
   const time = sentence.querySelector("time");
   sentence.hidden = left_ms <= 0;
   if (ends && time) time.dateTime = ends;
@@ -51,8 +52,6 @@ function show() {
   if (text !== said) notice.textContent = said = text;
   notice.hidden = left > SOON_MS;
   notice.setAttribute("aria-live", minutes <= 1 ? "polite" : "off");
-  const calm = document.getElementById("no-hurry");
-  if (calm) calm.hidden = left <= SOON_MS;
   // If the ballot may have been sent, the button stays: it finds out whether the ballot counts.
   const cast = document.querySelector("#cast:not([data-sent]) button");
   if (cast) cast.hidden = cast.disabled = left <= 0;

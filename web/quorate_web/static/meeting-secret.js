@@ -14,7 +14,7 @@ import { openSecretVote } from "/booth/meeting/secret_vote.js";
 import { grouped, make, saveFile } from "/booth/ui/dom.js";
 import { errorMessage, loadCatalogues, localized, setLanguage, translate } from "/booth/ui/i18n.js";
 import { prose } from "/booth/ui/markdown.js";
-import { paperNotice, rareWeightNotice, secrecyNotice, weightNotice } from "/booth/ui/notices.js";
+import { caveats, riskNotice, weightNotice } from "/booth/ui/notices.js";
 import { deriveLookup, readCode } from "/booth/voter/codes.js";
 
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
@@ -45,21 +45,20 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       const cards = new FormData(form).getAll("card").map(Number);
       const isForAll = cards.length > 1;
       const orders = await ordersOf(definition, member.code);
-      const weight = ballotWeights(definition.meeting).get(cards[0] || member.number);
+      const weights = ballotWeights(definition.meeting);
+      const weight = weights.get(cards[0] || member.number);
       if (!weight) return texts.notEntitled;
       if (form.isConnected) showWording(definition);
       const notices = [
         !fingerprint && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
         !isForAll && weightNotice(definition, weight),
-        rareWeightNotice(definition),
-        paperNotice(definition),
-        definition.officers_see_voters && make("p", { class: "hint" }, localized("about.who-voted")),
+        riskNotice(definition, cards.map((card) => weights.get(card || member.number))),
       ];
       const codeField = !member.code && document.getElementById("code-field").content.cloneNode(true);
       const parts = [...notices, fieldsets(definition, orders, isForAll ? "all-" : `b${cards[0]}-`, texts.yourAnswer), codeField];
       form.querySelector(".questions").replaceWith(make("div", {}, parts));
       form.querySelector(":scope > button").hidden = false;
-      form.append(secrecyNotice(definition));
+      form.append(caveats(definition));
       return "";
     } catch (error) {
       return problem(error);

@@ -38,20 +38,22 @@ export function questionFieldset(defined, number, count, { order, withdrawn, fil
       make("span", { dir: "auto" }, count > 1 ? `${number + 1}. ${question.text}` : question.text),
     ),
     question.description && prose(question.description),
-    rules(question, weightUnit),
     make("p", { class: "hint", id: `how-${number}` }, how),
     withdrawn.length > 0 && withdrawals(question, withdrawn, restore),
     CONTROLS[kindOf(question)](question, `q${number}`, rows),
+    rules(question, weightUnit),
   );
 }
 
-/** Return the rules. If there are many, all but the first are folded. @param {Question} question @param {string} weightUnit */
+/** Return the rules, folded unless they set a hurdle of their own. @param {Question} question @param {string} weightUnit */
 function rules(question, weightUnit) {
   const count = describeRules(question).length;
   const some = (/** @type {number} */ from, to = count) =>
     live(() => describeRules(question, weightUnit).slice(from, to).join(" "));
-  if (count <= 2 || question.heads_majority) return count > 0 && make("p", { class: "rules" }, some(0));
-  return make("details", { class: "rules" }, make("summary", {}, some(0, 1)), make("p", {}, some(1)));
+  const hasHurdle = question.majority || question.none_of_the_above || question.default_option || question.threshold;
+  if (question.heads_majority || (hasHurdle && count <= 2)) return make("p", { class: "rules" }, some(0));
+  const summary = make("summary", {}, hasHurdle ? some(0, 1) : live(() => _("Rules")));
+  return count > 0 && make("details", { class: "rules" }, summary, make("p", {}, some(hasHurdle ? 1 : 0)));
 }
 
 /** @param {Question} question @param {number[]} withdrawn @param {() => void} restore */
@@ -78,17 +80,19 @@ const offersBlank = (question) =>
 
 /** Yield the sentences that explain how to answer. @param {Question} question @param {number} withdrawn */
 function* instructions(question, withdrawn) {
-  const { seats = 1 } = question;
+  const { min, max, seats = 1 } = question;
+  const isUpTo = kindOf(question) === "choosing" && min === 1;
+  if (isMotion(question)) return;
   if (seats > 1 && hasLists(question)) {
     yield _("The lists share %(seats)s seats in proportion to their votes.", { seats });
   } else if (seats > 1) {
-    yield _("There are %(seats)s seats.", { seats });
+    if (!isUpTo || max !== seats) yield _("There are %(seats)s seats.", { seats });
     if (candidatesOf(question).length - withdrawn < seats) {
       yield _("There are fewer candidates, so not every seat will be filled.");
     }
   }
   yield* INSTRUCTIONS[kindOf(question)](question, question.choices.length - withdrawn);
-  if (offersBlank(question)) yield translate("how.blank");
+  if (offersBlank(question) && !isUpTo) yield translate("how.blank");
 }
 
 /** @type {Record<string, (question: Question, choices: number) => Iterable<string>>} */

@@ -3,7 +3,7 @@
 
 import { Unavailable } from "../api/http.js";
 import { make } from "./dom.js";
-import { _, errorMessage, live, localized, onLanguageChange, translate } from "./i18n.js";
+import { errorMessage, live, localized, translate } from "./i18n.js";
 
 /** @param {string} key @param {import("./i18n.js").Values} [values] */
 export const title = (key, values) => make("h1", {}, localized(key, values));
@@ -13,13 +13,6 @@ export const paragraph = (key, values) => make("p", {}, localized(key, values));
 
 /** @param {string} key @param {import("./i18n.js").Values} [values] */
 export const hint = (key, values) => make("p", { class: "hint" }, localized(key, values));
-
-/** Return the three steps of voting, as the plain pages show them. @param {number} current from 0 */
-export function stepIndicator(current) {
-  const names = [() => _("Choose"), () => _("Review"), () => _("Done")];
-  const items = names.map((name, at) => make("li", { "aria-current": at === current && "step" }, live(name)));
-  return onLanguageChange(make("ol", { class: "steps" }, items), (list) => list.setAttribute("aria-label", _("Steps of voting")));
-}
 
 /** Return the green box that says that all is done. @param {Node[]} content */
 export function successBox(...content) {

@@ -51,15 +51,16 @@ export class Deadline {
   /**
    * Return a notice of the time left that keeps itself true.
    *
-   * @param {HTMLElement[]} controls these lead on to casting, and are hidden after the end
+   * @param {HTMLElement} control it leads on to casting, and is hidden after the end
+   * @param {{isUrgentOnly?: boolean}} [options] `isUrgentOnly`: an earlier step has stated the end
    */
-  notice(...controls) {
+  notice(control, { isUrgentOnly = false } = {}) {
     const notice = make("p", { role: "status" });
     let parsed = "";
     const minutesLeft = () => this.#leftMs / MINUTE_MS;
     const update = () => {
-      for (const control of controls) control.hidden = this.isOver;
-      const sentences = this.#sentences();
+      control.hidden = this.isOver;
+      const sentences = isUrgentOnly && !this.isOver && minutesLeft() >= WARNING_MINUTES ? [] : this.#sentences();
       if (JSON.stringify(sentences) === parsed) return; // else it is read aloud again
       parsed = JSON.stringify(sentences);
       notice.className = this.isOver ? "problem" : minutesLeft() < WARNING_MINUTES ? "" : "hint";

@@ -156,6 +156,7 @@ export function retranslate(root) {
 /** @param {string | number | Date} value */
 function written(value) {
   if (typeof value === "number") return new Intl.NumberFormat(language).format(value);
-  if (!(value instanceof Date)) return String(value ?? "");
+  // Not `instanceof`: where something has wrapped the page's `Date`, a worker's dates fail that test.
+  if (!value || typeof value === "string") return String(value ?? "");
   return formatTime(value, language, _("EEEE, d MMMM yyyy"));
 }

@@ -63,6 +63,9 @@ export function closeSteps() {
   document.title = "Quorate";
 }
 
+/** Return whether the step is the ballot, its review or its receipt. These fold the footer's help. */
+export const isVoting = () => Boolean(main().querySelector(".question, .tick, .success ~ details"));
+
 /** Warn before the page is closed, or no longer. @param {boolean} warns */
 export const warnOnLeave = (warns) => void (isUnsent = warns);
 
@@ -88,6 +91,7 @@ addEventListener("beforeunload", (event) => {
 function show(step) {
   current = step;
   main().replaceChildren(...banner, steps[step]);
+  document.querySelector("footer details")?.toggleAttribute("open", !isVoting());
   name();
   const first = main().querySelector("h1");
   first?.setAttribute("tabindex", "-1");

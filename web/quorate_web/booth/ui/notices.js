@@ -3,14 +3,15 @@
 
 import { formatWeight } from "../formats/definition.js";
 import { needsWeights } from "../formats/questions.js";
-import { fold, paragraph } from "./components.js";
+import { fold, hint, paragraph } from "./components.js";
 import { grouped, make, verbatim } from "./dom.js";
-import { _, currentLanguage, decimalMark, live, localized, onLanguageChange, translate, withName } from "./i18n.js";
+import { _, currentLanguage, decimalMark, live, localized, onLanguageChange, withName } from "./i18n.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 /** @typedef {import("../api/login.js").Voter} Voter */
 
 const MAX_HEADING_CHARS = 120;
+const FEW_HOLDERS = 10;
 
 /** Return what an election is called. A meeting's vote has only a short name, so its question stands in. @param {Definition} definition */
 export function headingOf({ meeting, questions, title }) {
@@ -40,10 +41,10 @@ let help = { contact: "", portal: "", provider: "" };
 export const setHelp = ({ contact = "", portal = "", sign_in = "" }) => void (help = { contact, portal, provider: sign_in });
 
 /** Say what the sign-in provider could do; null if there is none. */
-export function signInNotice() {
+function signInNotice() {
   const words = (/** @type {{name: string}} */ values) =>
     _("Members can sign in with %(name)s. The people who run that service see who signs in, and could vote in a member's place.", values);
-  return help.provider ? make("p", { class: "hint sign-in-notice" }, withName(words, () => help.provider)) : null;
+  return help.provider ? make("li", { class: "sign-in-notice" }, withName(words, () => help.provider)) : null;
 }
 
 /** Return the way to a new link, for a voter without a working code. */
@@ -58,63 +59,66 @@ export function newLink() {
 /** Return whom to tell about a mark for paper that is wrong. */
 export const paperHelp = () => (help.contact ? paragraph("paper.wrong-contact", { contact: help.contact }) : paragraph("paper.wrong"));
 
-/** Say that paper ballots hide nobody from the tellers; null if there are none. @param {Definition} definition */
-export const paperNotice = ({ paper }) => (paper ? make("p", { class: "hint" }, localized("about.paper")) : null);
+/** Return whether at most two voters have a weight, or a small minority. @param {Definition} definition @param {number} weight */
+function isRare({ classes }, weight) {
+  const holders = classes.find((each) => each.weight === weight)?.holders ?? 1;
+  const others = classes.reduce((sum, each) => sum + each.holders, -holders);
+  return holders === 1 || (others > 0 && holders === 2) || (holders < FEW_HOLDERS && holders <= others);
+}
+
+/** Return who holds the keys, and how many of them could read a vote. @param {Definition} definition */
+const keyHolders = ({ meeting, trustees }) => ({
+  names: trustees.map(({ name }) => name).join(", "),
+  readers: meeting ? trustees.length : Math.floor(trustees.length / 2) + 1, // tellers have no key shares
+});
 
 /**
- * Return who could read a vote. The first line names them, and the rest is folded.
+ * Return the greatest risk to this voter's secrecy, in one sentence. A rare weight comes first: it
+ * exposes a vote to every reader of the result.
  *
  * @param {Definition} definition
+ * @param {number[]} weights of the ballots that the voter casts
  */
-export function secrecyNotice(definition) {
-  const { classes, key_holder, min_cast, small, trustees, wait_board, wait_last } = definition;
-  const names = trustees.map(({ name }) => name).join(", ");
-  const readers = definition.meeting ? trustees.length : Math.floor(trustees.length / 2) + 1; // tellers have no key shares
-  const isAlone = trustees.length === 1;
-  const title = key_holder ? "about.title-officer" : "about.title-one";
-  const item = (/** @type {string} */ key, values = {}) => make("li", {}, localized(key, values));
-  return make(
-    "details",
-    { class: "note" },
-    make("summary", {}, isAlone ? localized(title, { names }) : localized("about.title", { all: trustees.length })),
-    make(
-      "ul",
-      {},
-      isAlone ? item(key_holder ? "about.officer" : "about.trustee", { names }) : item("about.trustees", { names, readers }),
-      item("about.server"),
-      small === "withhold" && min_cast > 1 && item(classes.length > 1 ? "about.withheld" : "about.withheld-all", { least: min_cast }),
-      !key_holder && !wait_board && !wait_last && item("about.at-once"),
-    ),
-  );
-}
-
-/** Warn that the only ballot of a weight is opened too; null if it is not. @param {Definition} definition */
-export function rareWeightNotice({ classes, min_cast, questions, small }) {
-  const isExposed = classes.length > 1 ? small === "accept" || min_cast === 1 : small === "accept" && needsWeights(questions);
-  return isExposed ? make("p", { class: "note" }, localized("about.readable")) : null;
+export function riskNotice(definition, weights) {
+  let key = definition.key_holder ? "risk.officer" : definition.trustees.length === 1 ? "risk.trustee" : "risk.trustees";
+  if (weights.some((weight) => isRare(definition, weight))) key = definition.weight_unit ? "risk.share" : "risk.weight";
+  return make("p", { class: "risk" }, localized(key, keyHolders(definition)));
 }
 
 /**
- * Say how often a ballot counts; null if all ballots count once. Unless the election is by heads, a
- * weight is published even if no question uses it.
+ * Return all caveats of the signed definition, folded.
+ *
+ * @param {Definition} definition
+ * @param {Node[]} more
+ */
+export function caveats(definition, ...more) {
+  const { classes, key_holder, min_cast, questions, small, trustees, wait_board, wait_last } = definition;
+  const opensAll = classes.length > 1 ? small === "accept" || min_cast === 1 : small === "accept" && needsWeights(questions);
+  const keys = [
+    trustees.length > 1 ? "about.trustees" : key_holder ? "about.officer" : "about.trustee",
+    "about.server",
+    definition.officers_see_voters && "about.who-voted",
+    definition.paper && "about.paper",
+    classes.length > 1 && "about.published",
+    opensAll && "about.readable",
+    small === "withhold" && min_cast > 1 && (classes.length > 1 ? "about.withheld" : "about.withheld-all"),
+    !key_holder && !wait_board && !wait_last && "about.at-once",
+    definition.close_by_hand && !definition.meeting && "about.early",
+  ];
+  const items = keys.map((key) => key && make("li", {}, localized(key, { ...keyHolders(definition), least: min_cast })));
+  return Object.assign(fold("about.title", make("ul", {}, items, signInNotice()), more), { className: "caveats" });
+}
+
+/**
+ * Say how often a ballot counts; null if all ballots count once.
  *
  * @param {Definition} definition
  * @param {number} weight
  */
 export function weightNotice(definition, weight) {
   const { classes, questions, weight_unit } = definition;
-  const holders = classes.find((each) => each.weight === weight)?.holders ?? 1;
-  if (weight === 1 && classes.length === 1 && holders > 1) return null;
   const weighted = questions.filter((question) => question.weighted !== false).length;
-  const attributes = { class: holders > 1 ? "hint" : "flaw" };
-  if (weight_unit) {
-    const key = weighted ? (weighted < questions.length ? "about.share-some" : "about.share") : "about.share-unweighted";
-    const words = live(() => translate(key, { share: formatWeight(definition, weight, decimalMark()) }));
-    return make("p", attributes, words, " ", holders > 1 ? localized("about.share-holders", { holders }) : localized("about.share-alone"));
-  }
-  if (weight > 1 && !weighted) {
-    return make("p", attributes, localized("about.unweighted", { weight }), " ", holders === 1 && localized("about.unweighted-alone"));
-  }
-  const key = weight > 1 && weighted < questions.length ? "about.weight-some" : "about.weight";
-  return make("p", attributes, localized(key, { count: weight }), " ", localized(holders > 1 ? "about.shared" : "about.alone", { holders }));
+  if (!weighted || (weight === 1 && classes.length === 1)) return null;
+  if (!weight_unit) return hint(weight > 1 && weighted < questions.length ? "about.weight-some" : "about.weight", { count: weight });
+  return make("p", { class: "hint" }, live(() => _("Your share is %(share)s.", { share: formatWeight(definition, weight, decimalMark()) })));
 }

@@ -15,7 +15,7 @@
 
 import { endPlainLogin, getSite, switchPlainLogin } from "../api/http.js";
 import { boothLogins, forgetInTab, forgetLogins, hasSeveralVoters, isAdding, otherTabs, rememberInTab, setAdding, treatDeviceAsShared } from "../voter/remembered_code.js";
-import { make } from "./dom.js";
+import { make, verbatim } from "./dom.js";
 import { _, live, localized } from "./i18n.js";
 import { closeSteps, startSteps } from "./navigation.js";
 
@@ -131,8 +131,9 @@ export function identify({ name, displayName = name, number }, others = [], isRe
   const who = make(
     "div",
     { class: others.length ? "who shared" : "who" },
-    make("span", {}, displayName ? localized("who.name", { name: displayName }) : localized("who.number", { number: String(number) })),
-    others.length === 0 && add,
+    displayName && !others.length
+      ? make("details", {}, make("summary", {}, verbatim("bdi", displayName)), add)
+      : make("span", {}, displayName ? localized("who.name", { name: displayName }) : localized("who.number", { number: String(number) })),
     make("button", { type: "button", class: "plain", onclick: logOut }, localized(others.length ? "who.log-out-all" : "who.log-out")),
   );
   startSteps(make("div", { class: "banner" }, who, others.length > 0 && switches(others, add)));

@@ -6,12 +6,11 @@ import { readVote } from "../form/answers.js";
 import { withdrawnFrom } from "../form/offer.js";
 import { questionFieldset } from "../form/question.js";
 import { ballotWeight } from "../formats/definition.js";
-import { hint, stepIndicator } from "../ui/components.js";
 import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { prose } from "../ui/markdown.js";
 import { showStep, warnOnLeave } from "../ui/navigation.js";
-import { comparison, headingOf, paperNotice, rareWeightNotice, secrecyNotice, signInNotice, weightNotice } from "../ui/notices.js";
+import { caveats, comparison, headingOf, riskNotice, weightNotice } from "../ui/notices.js";
 import { backupOptions } from "./restore.js";
 import { showReview } from "./review.js";
 
@@ -54,25 +53,18 @@ export function showBallot(visit, orders) {
       },
     },
     questions.map((_, number) => fieldset(number)),
-    hint("fill.not-cast"),
     make("button", { type: "submit" }, localized("fill.go")),
   );
+  const weight = ballotWeight(definition, voter);
   showStep(
-    stepIndicator(0),
     verbatim("h1", headingOf(definition)),
     deadline.notice(form),
-    definition.close_by_hand && hint("about.early"),
+    weightNotice(definition, weight),
+    riskNotice(definition, [weight]),
+    caveats(definition, comparison(definition, voter), backupOptions("fill.begun", visit)),
     deadline.officersNotices(),
-    weightNotice(definition, ballotWeight(definition, voter)),
-    rareWeightNotice(definition),
-    paperNotice(definition),
-    secrecyNotice(definition),
-    definition.officers_see_voters && hint("about.who-voted"),
-    signInNotice(),
     definition.description && prose(definition.description),
     form,
-    comparison(definition, voter),
-    backupOptions("fill.begun", visit),
   );
 }
 

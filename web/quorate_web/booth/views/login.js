@@ -72,7 +72,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
     field("code", { ...CODE_FIELD, value: isRemembered ? "" : code, required: !isRemembered, oninput: forgetLink }),
     field("name", { value: name, dir: "auto", maxlength: 256, autocomplete: "off" }),
     fold(
-      "enter.more",
+      "careful",
       field("number", { value: number, maxlength: 40, inputmode: "numeric", autocomplete: "off" }),
       field("e", { ...CODE_FIELD, value: e }),
     ),

@@ -2,11 +2,10 @@
 /** The second step: the voter reviews the ballot, and casts it with one button. */
 
 import { voteSummary } from "../form/summary.js";
-import { button, buttonRow, hint, stepIndicator, title } from "../ui/components.js";
-import { make, verbatim } from "../ui/dom.js";
+import { button, buttonRow, hint, title } from "../ui/components.js";
+import { make } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
-import { headingOf } from "../ui/notices.js";
 import { makeBallot } from "../voter/ballot_file.js";
 import { treatDeviceAsShared } from "../voter/remembered_code.js";
 import { castBallot } from "./cast.js";
@@ -24,21 +23,19 @@ export function showReview(visit, vote) {
     type: "checkbox",
     name: "shared",
     "aria-describedby": "storage",
-    onchange: () => storage.replaceChildren(localized(shared.checked ? "review.shared-how" : "review.kept")),
+    onchange: () => storage.replaceChildren(shared.checked ? localized("review.shared-how") : ""),
   });
-  const storage = Object.assign(hint("review.kept"), { id: "storage" });
+  const storage = make("p", { class: "hint", id: "storage", "aria-live": "polite" });
   const cast = button("review.cast", () => sealAndCast(visit, vote, shared.checked));
   showStep(
-    stepIndicator(1),
     title("review.title"),
-    verbatim("p", headingOf(definition), { class: "lead" }),
-    deadline.notice(cast),
+    deadline.notice(cast, { isUrgentOnly: true }),
     deadline.officersNotices(),
     voteSummary(definition.questions, vote, deadline.withdrawn),
     make("label", { class: "tick" }, shared, localized("review.shared")),
     storage,
-    buttonRow(cast, button("review.change", () => history.back(), "plain")),
     hint("review.final"),
+    buttonRow(cast, button("review.change", () => history.back(), "plain")),
   );
 }
 

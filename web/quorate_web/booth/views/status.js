@@ -12,7 +12,7 @@ import { checkRecord } from "../audit/record.js";
 import { runInWorker } from "../audit/worker_client.js";
 import { CodedError } from "../errors.js";
 import { toBase64 } from "../formats/bytes.js";
-import { button, buttonRow, fold, hint, paragraph, stepIndicator, successBox, title } from "../ui/components.js";
+import { button, buttonRow, fold, hint, paragraph, successBox, title } from "../ui/components.js";
 import { make, verbatim } from "../ui/dom.js";
 import { saveBallot } from "../ui/downloads.js";
 import { keyFor, keyForReason, localized, translate } from "../ui/i18n.js";
@@ -50,21 +50,24 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
   const isCast = ballot && ballot.signers.length >= definition.majority;
   /** @type {HTMLElement} */
   let heading = title(ballot ? "watch.title" : "cast.closed");
-  if (isFresh) heading = successBox(title("done.title"), paragraph("done.all"));
+  if (isFresh) heading = successBox(title("done.title"), paragraph(store ? "done.later" : "done.not-kept"));
   else if (isCast || hasVoted) heading = title("voted.title");
   else if (isOnPaper) heading = title("paper.title");
   const monitor = new Monitor({ ...subject, isVoteHidden: isVoteHidden() }, () => heading.replaceWith(title("watch.title")));
+  const details = [
+    isCast && hint("done.signed", { count: ballot.signers.length }),
+    hasVoted && hint("voted.once"),
+    monitor.element,
+    ballot && store && (isVoteHidden() ? hint("who.hidden") : storageOptions(ballot, store)),
+  ];
   showFinalStep(
-    isFresh && stepIndicator(2),
     heading,
     verbatim("p", headingOf(definition), { class: "lead" }),
     notice,
+    monitor.resultLink,
     isOnPaper && [paragraph("paper.only"), paperHelp()],
-    isCast && hint("done.signed", { count: ballot.signers.length }),
-    hasVoted && hint("voted.once"),
-    ballot && isFresh && !store && [paragraph("done.not-kept"), buttonRow(button("done.save", () => saveBallot(ballot)))],
-    monitor.element,
-    ballot && store && (isVoteHidden() ? hint("who.hidden") : storageOptions(ballot, store)),
+    ballot && isFresh && !store && buttonRow(button("done.save", () => saveBallot(ballot))),
+    ...(isFresh ? [fold("done.receipt", ...details)] : details),
     ...extras,
   );
   monitor.run();
@@ -89,7 +92,7 @@ class Monitor {
   #stage = make("p", { role: "status" });
   #progress = make("progress", { max: 1, value: 0, hidden: true, "aria-labelledby": "status" });
   #verdict = make("div", { "aria-live": "polite" });
-  #resultLink = make("a", { class: "button", hidden: true }, localized("watch.result"));
+  resultLink = make("a", { class: "button", hidden: true }, localized("watch.result"));
   #checkedRecord = "";
   #isFinished = false;
   /** @type {Promise<void>} */
@@ -99,7 +102,7 @@ class Monitor {
   constructor(subject, onAlarm) {
     this.#onAlarm = onAlarm;
     this.#subject = subject;
-    this.#resultLink.href = resultAddress(subject.definition);
+    this.resultLink.href = resultAddress(subject.definition);
     this.#heading.append(localized(subject.ballot || subject.hasVoted || subject.isOnPaper ? "watch.fate" : "watch.nobody"));
     this.element = make(
       "section",
@@ -108,7 +111,7 @@ class Monitor {
       this.#stage,
       this.#progress,
       this.#verdict,
-      buttonRow(this.#resultLink, button("watch.now", () => this.#refresh(), "plain")),
+      buttonRow(button("watch.now", () => this.#refresh(), "plain")),
     );
   }
 
@@ -134,6 +137,7 @@ class Monitor {
       if (this.element.isConnected) showDeleted(this.#subject.definition.title, headingOf(this.#subject.definition));
       return;
     }
+    if (status.stage !== "OPEN") this.element.closest("details")?.setAttribute("open", "");
     if (status.paper_until) {
       this.#isFinished = true; // that can take weeks; the button still asks
       this.#showStage("stage.paper", { until: new Date(status.paper_until) });
@@ -147,7 +151,7 @@ class Monitor {
       until: new Date(status.complaints_until),
       reason: status.annulled_because,
     });
-    this.#resultLink.hidden = !HAS_RESULT.has(status.stage);
+    this.resultLink.hidden = !HAS_RESULT.has(status.stage);
     if (!HAS_RECORD.has(status.stage) || status.record === this.#checkedRecord) return;
     const verdict = await this.#check();
     this.#checkedRecord = status.record;

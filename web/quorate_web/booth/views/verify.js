@@ -12,7 +12,7 @@ import { formatWeight } from "../formats/definition.js";
 import { needsWeights } from "../formats/questions.js";
 import { button, buttonRow, hint, paragraph, successBox, title } from "../ui/components.js";
 import { grouped, make, saveFile, verbatim } from "../ui/dom.js";
-import { _, currentLanguage, keyFor, live, localized, translate } from "../ui/i18n.js";
+import { _, currentLanguage, keyFor, live, localized, translate, withName } from "../ui/i18n.js";
 import { showFinalStep, showStep } from "../ui/navigation.js";
 import { fingerprintOf, headingOf } from "../ui/notices.js";
 import { readTokenOf } from "../voter/read_token.js";
@@ -165,11 +165,11 @@ function findingsBox(definition, findings) {
  */
 function resultSection({ assessments, castingVotes, definition, doubts }, result, at) {
   const [question, assessment] = [definition.questions[at], assessments[at]];
-  const [{ counts = [], heads, seats }, { undecided }] = [result, assessment];
+  const [{ counts = [], heads, seats, withdrawn = [] }, { undecided }] = [result, assessment];
   const unit = question.weighted === false ? {} : definition;
   const votes = question.weighted === false ? doubts.withheld.voters : doubts.withheld.weight;
   const winners = undecided ? [] : winnersOf(question, result);
-  const rows = question.choices.map((_, choice) =>
+  const rows = question.choices.map((_name, choice) =>
     make(
       "tr",
       {},
@@ -179,8 +179,9 @@ function resultSection({ assessments, castingVotes, definition, doubts }, result
         verbatim("bdi", live(() => choiceName(question, choice))),
         " ",
         winners.includes(choice) && make("span", { class: "mark" }, seats ? localized("verify.seats", { count: seats[choice] }) : localized("verify.wins")),
+        withdrawn.includes(choice) && make("span", { class: "mark" }, live(() => _("withdrawn"))),
       ),
-      counts.length > 0 && make("td", { class: "figure" }, live(() => share(unit, counts[choice]))),
+      counts.length > 0 && make("td", { class: "figure" }, !withdrawn.includes(choice) && live(() => share(unit, counts[choice]))),
       Boolean(heads) && make("td", { class: "figure" }, String(heads.counts[choice])),
     ),
   );
@@ -192,6 +193,9 @@ function resultSection({ assessments, castingVotes, definition, doubts }, result
     undecided === "withheld" && headline(() => _("No decision: withheld ballots could change the outcome.")),
     undecided === "uncounted" && headline(() => _("No decision: uncounted paper ballots could change the outcome.")),
     undecided ? castingVotes.includes(question.id) && paragraph("verify.casting-vote-void") : decisionLines(result),
+    withdrawn.map((/** @type {number} */ choice) =>
+      make("p", {}, withName(({ name }) => _("{} withdrew, and is left out of the count.", name), () => question.choices[choice])),
+    ),
     votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay unopened.", share(unit, votes)))),
     doubts.papers.voters > 0n && make("p", {}, live(() => paperSentences(doubts, assessment).join(" "))),
     doubts.disputed.voters > 0n && make("p", {}, live(() => disputeSentence(assessment))),
