@@ -14,7 +14,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import Client, Unauthenticated
 from quorate_counting.definition import Definition
-from quorate_office.elections import practice
+from quorate_office.elections import drafting, practice
 from quorate_office.mail import Mailer, State
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.microsoft_account import save_cloud
@@ -102,7 +102,11 @@ def test_the_invitation_to_a_meeting(folder, client, server):
         assert "1 letter is ready" in desk.post("/letters", data=about | paper).text
 
 
-def test_inviting_is_done_once_the_letters_are_opened(folder, server, election):
+def test_inviting_is_done_once_the_letters_are_opened(folder, client, server, election):
+    definition = replace(client.get_election_details(election).definition, codes="election")
+    client.put_draft(election := "with-own-codes", definition)
+    seen = client.get_draft(election).definition_hash
+    assert drafting.announce(client, election, seen, codes=CodeList(folder / "letters.csv"))
     about, page = {"election": election}, f"/election?name={election}"
     change(folder, mail=MailAccount())
     with browser_at_desk(folder) as desk:

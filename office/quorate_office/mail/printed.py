@@ -4,6 +4,7 @@ The members' roll numbers are kept among the election's words, under kinds that 
 are shared, backed up and forgotten with its mail, and an earlier release passes over them.
 """
 
+import json
 from collections.abc import Collection
 from pathlib import Path
 from typing import NamedTuple
@@ -22,16 +23,18 @@ _UNREACHED = """SELECT number FROM mail_deliveries d CROSS JOIN members m ON m.l
 
 
 class Printed(NamedTuple):
-    """Letters for an election, by roll number. `identity` is as in `identity_of`."""
+    """Letters for an election, by login id. `identity` is as in `identity_of`."""
 
     election: str
     identity: str
-    numbers: Collection[int]
+    logins: Collection[str]
 
     def save(self, folder: Path) -> None:
         """Add them to those that were printed before. Raises LocalError."""
         with Store(folder, create=True) as store, store.transaction() as database:
-            numbers = sorted(_read(store, self.election, self.identity).union(self.numbers))
+            sql = "SELECT number FROM json_each(?) CROSS JOIN members ON login = value"
+            new = {number for (number,) in store.query(sql, (json.dumps([*self.logins]),))}
+            numbers = sorted(new | _read(store, self.election, self.identity))
             for at in range(0, len(numbers), _PER_ROW):
                 text = " ".join(map(str, numbers[at : at + _PER_ROW]))
                 row = self.election, f"printed-{at}", self.identity, text

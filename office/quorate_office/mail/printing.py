@@ -191,7 +191,7 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
     printed = None
     if client is not None and name and isinstance(order.election, str):
         identity = identity_of(election_or_meeting(client, name))
-        printed = Printed(name, identity, [each.number for each in found.letters])
+        printed = Printed(name, identity, [each.name for each in found.letters])
     return Letters(order, mailing, found, is_verified, weight_unit(codes).text, printed)
 
 

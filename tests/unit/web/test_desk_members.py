@@ -81,6 +81,7 @@ def test_the_link_that_refreshes_an_import_keeps_its_plan(desk, monkeypatch):
     plan = desk.post("/roll/look", files={"file": ("members.csv", "name,group\nAda,members\n")})
     filled, may_end = form(plan, "/roll/begin"), Event()
     run = importing.apply_import
+    monkeypatch.setattr("quorate_web.desk.members.roll_import._CLUB_SIZE", 0)
     monkeypatch.setattr(importing, "apply_import", lambda *a, **k: may_end.wait() and run(*a, **k))
     try:
         page = desk.post("/roll/begin", data=filled).text
@@ -384,7 +385,7 @@ def test_accounts_are_imported_corrected_and_exported(desk):
         return desk.post("/voter/save", data=filled | {"account": account})
 
     plan = look()
-    assert "Line 3:</strong> Ada Ash has the account 'ADA' too" in text(plan)
+    assert "Line 3:</strong> “Ada Ash” has the account 'ADA' too" in text(plan)
     apply(desk, plan)
     assert form(save("bob"), "/voter/save")["account"] == ["bob"]
     assert "Ada Ash has this account already" in text(save("@Ada"))

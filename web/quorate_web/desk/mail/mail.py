@@ -142,7 +142,7 @@ async def _show(
     status = 422 if errors else 200
     if plan is not None and (is_new or editing):
         is_first_step = kind == Kind.INVITATION and not (editing or _parameter(ctx, "kind"))
-        if is_first_step and plan.to_send and not topic.has_account:
+        if is_first_step and plan.to_send and not topic.has_account and ctx.may("/settings/mail"):
             return redirect("/settings/mail", election=election.name, language=ctx.chosen)
         words = await asyncio.to_thread(mailer.words, election.name, kind)
         return ctx.render_desk(
