@@ -252,10 +252,12 @@ def test_one_browser_votes_in_two_elections_by_their_links(club, window):
     first, second = window.page, window.context.new_page()
     first.clock.install()
     first.goto(club.link(PLAIN, "ada"))
+    first.click(".caveats > summary")
     sees(first, "The election officers can see who has voted")
     first.get_by_role("radio", name="Benedikt").check()
     first.wait_for_function("() => document.querySelector('img.photo').naturalWidth > 0")
     second.goto(club.link(SECRET, "ada"))
+    second.click(".caveats > summary")
     sees(second, "The election officers can see who has voted")
     second.wait_for_function("() => document.querySelector('img.photo')?.naturalWidth > 0")
 
@@ -349,6 +351,7 @@ def test_the_booth_takes_its_token_to_another_web_server(club, window):
     sees(page, "Who shall replace Xaver?")
     page.route(f"{club.site}/sealed/**", lambda route: route.fulfill(status=429))
     vote(page)
+    page.get_by_text("Receipt", exact=True).click()
     sees(page, "Voting goes on until")
 
 
@@ -380,7 +383,7 @@ def test_members_and_invited_auditors_read_the_result_and_strangers_do_not(club,
     window.open("/about")
     page.goto(link)
     sees_plain_words(page, "Your vote was counted", "counted")
-    sees(page, "Your code was only for this election")
+    sees(page, "Your code is for one election")
     fetched = [each for each in window.sent if "/sealed/record" in each.url]
     assert fetched
     for request in fetched:

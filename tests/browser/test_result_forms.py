@@ -105,6 +105,8 @@ def page(request, chromium, publication):
 
 def test_every_figure_is_in_sight_and_on_paper(page, publication, pictures, request):
     form = request.node.callspec.id
+    folds = page.locator(".count")
+    folds.evaluate_all("all => all.map(each => each.open = true)")
     for shape, size in (("phone", PHONE), ("desktop", DESKTOP)):
         page.set_viewport_size(size)
         save_picture(page, f"{shape}/result {form}")
@@ -118,6 +120,7 @@ def test_every_figure_is_in_sight_and_on_paper(page, publication, pictures, requ
     assert [name for name in NAMES if name in translatable] == []
     if shutil.which("pdftotext") is None:
         pytest.skip("needs pdftotext: Debian's package poppler-utils")
+    folds.evaluate_all("all => all.map(each => each.open = false)")  # paper has them all the same
     printed = pictures / f"result {form}.pdf"
     page.pdf(path=printed, format="A4", margin=dict.fromkeys(("left", "right"), "15mm"))
     command = ["pdftotext", "-layout", printed, "-"]

@@ -475,8 +475,8 @@ def test_the_time_left_follows_the_clusters_clock_and_cast_is_not_offered_after_
     ada.choose("Red")
     cast = ada.page.get_by_role("button", name="Cast my ballot")
     for seconds, words, offered in (
-        (55, "less than a minute left", 1),
-        (-1, "It is too late", 0),
+        (55, "ends in less than a minute", 1),
+        (-1, "Voting has ended", 0),
         (330, "You have 5 minutes left", 1),  # an officer has extended it
     ):
         end_in(nodes, seconds)

@@ -70,7 +70,7 @@ function errorOf(question, answer) {
     kind === "scoring" &&
     answer.some((score) => !(Number.isInteger(score) && score >= -1 && score <= maxScoreOf(question)))
   ) {
-    return { code: "answer-score", details: { best: maxScoreOf(question) } };
+    return { code: "answer-score", details: { most: maxScoreOf(question) } };
   }
   const shared =
     kind === "ranking" && !sharesRanks(question) && answer.find((rank) => rank.length > 1);

@@ -140,7 +140,7 @@ class Monitor {
     if (status.stage !== "OPEN") this.element.closest("details")?.setAttribute("open", "");
     if (status.paper_until) {
       this.#isFinished = true; // that can take weeks; the button still asks
-      this.#showStage("stage.paper", { until: new Date(status.paper_until) });
+      this.#showStage("stage.paper", { when: new Date(status.paper_until) });
       return;
     }
     if (status.stage === "ANNULLED") this.#heading.replaceChildren(localized("cast.annulled"));

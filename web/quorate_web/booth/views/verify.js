@@ -51,7 +51,7 @@ export function showVerification(e, readToken) {
       start.hidden = false;
     }
   });
-  showStep(title("verify.title"), hint("verify.how"), make("section", {}, step, bar, start));
+  showStep(title("verify.title"), make("section", {}, step, bar, start));
   start.click();
 }
 
