@@ -237,7 +237,7 @@ def test_programs_get_the_names_and_notes_with_whole_weights(owners):
     [
         ("--vote-note Amended", 2, "write the vote and its note"),
         ("--vote-note 77=Amended", 6, "no vote '77'"),
-        (f"--secretary Else --chair {'x' * 201}", 6, "at most 200"),
+        (f"--secretary Else --chair {'x' * 201}", 6, "shorten it to 200"),
         ("--chair 'Ada\u202e'", 6, "hidden"),
     ],
 )

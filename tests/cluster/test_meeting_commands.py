@@ -113,7 +113,7 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
     assert "close it first" in run("meeting repeat agm 1", 3)
     assert "1 to 500 are allowed" in run("meeting annul agm 1 --reason ' ' --yes", 2)
     assert "Adopted: 2 yes, 1 no" in run("meeting close agm")
-    assert "agm-1 is over" in run("meeting open agm 1", 3)
+    assert "agm-1: this vote is over" in run("meeting open agm 1", 3)
 
     assert "16 of 40 members present, 2 represented" in run("meeting check-out agm 'Member 03'")
     assert "17 of 40 members present, 1 represented" in run("meeting check-in agm 'Member 22'")

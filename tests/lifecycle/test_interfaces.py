@@ -48,7 +48,7 @@ REASONS = {
     "no ballot": ("NO PAPER: .* has no ballot", "Has no ballot in this vote"),
     "still open": ("online voting, which is still open", "Online voting is not over"),
     "few online": ("[Oo]nly 1 voted online",) * 2,
-    "too many papers": ("makes 2 papers of 1 for 1 marks", "make 2 papers of 1 for 1 marks"),
+    "too many papers": ("makes 2 papers of 1 for 1 marks",) * 2,
     "paper missing": ("arks without a paper: 1",) * 2,
     "paper is over": ("no more paper ballots are taken", "The paper ballots are finished"),
     "awaits paper": ("waits for (its )?paper ballots",) * 2,

@@ -41,14 +41,14 @@ def test_a_paper_is_typed_as_it_looks(question, text, answer):
 @pytest.mark.parametrize(
     ("question", "text", "problem"),
     [
-        (asking("plurality"), "", "no answer"),
-        (asking("plurality"), ",", "no answer"),
+        (asking("plurality"), "", "type the answer"),
+        (asking("plurality"), ",", "type the answer"),
         (asking("plurality"), "12", "from 1 to 3"),
         (asking("plurality"), "0", "from 1 to 3"),
         (asking("plurality"), "1 2", "only one"),
         (asking("approval"), "1 1", "twice"),
         (asking("plurality", blank=False), "-", "cannot be left blank"),
-        (asking("irv"), "1 2", "needs 3 entries"),
+        (asking("irv"), "1 2", "type 3 entries"),
         (asking("irv"), "1 1 -", "same number"),
         (asking("irv"), "1 3 -", "skips"),
         (asking("score"), "6 0 0", "from 0 to 5"),

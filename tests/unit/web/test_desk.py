@@ -354,7 +354,7 @@ WRONG = {
     "sealed": ("", "Choose how secret the ballots must be."),
     "title": ("x" * 1001, "Title: This is too long: it has 1001 bytes, and 1000 are allowed."),
     "name": ("x" * 257, "Short name: This is too long: it has 257 bytes, and 256 are allowed."),
-    "groups": ("", "Groups that may vote: Enter who may vote."),
+    "groups": ("", "Groups that may vote: Choose at least one group."),
     "opens": ("2031-01-01T00:00", "Opens: Voting must open before it ends."),
     "ends": ("2029-01-01T00:00", "Ends: The end has passed: nobody could vote."),
     "q0.text": (" ", "Question 1, Wording: Fill in this field."),

@@ -30,7 +30,7 @@ def test_members_are_added_found_and_counted(terminal: Terminal) -> None:
     assert "--namesake" in roll(terminal, "add", "zoe lee", exit_code=6)
     again = ("add", "Zoë Lee", "--namesake", "--member-number", "M-7", "--group", "board")
     assert "login id Zoë Lee (2)" in roll(terminal, *again)
-    assert "on the roll already" in roll(terminal, *again, exit_code=6)
+    assert "already a member" in roll(terminal, *again, exit_code=6)
     assert "1 of 2, 1 in members" in roll(terminal, "list", "EXAMPLE.org zoe")
     listed = json.loads(roll(terminal, "list", "--json"))
     assert listed["groups"] == {"board": 1, "members": 1}
