@@ -104,7 +104,7 @@ def test_a_damaged_bundle_log_is_refused(tmp_path, content):
 def test_checking_a_roll_stops_after_many_mistakes():
     rows = [Row(1, ["name", "weight"]), *(Row(n, ["Ada", "x"]) for n in range(2, 20_000))]
     findings = find_entries(rows, Path("roll.csv")).findings
-    assert findings[0].text.startswith("stopped after 10,000 errors")
+    assert findings[0].text.startswith("the check stopped after 10,000 errors")
     assert len(findings) == 10_001
 
 
