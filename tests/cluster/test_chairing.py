@@ -300,14 +300,17 @@ def test_a_secret_vote_is_counted_by_itself_once_its_papers_are_finished(owners)
     owners.chair("Adopted: 2 yes, 1 no")
 
 
-def test_a_paper_voter_is_offered_again_when_an_annulled_vote_is_repeated(owners):
+def test_a_paper_voter_is_offered_in_the_next_vote_and_marked_only_on_request(owners):
     desk = owners.desk
     owners.run("add 'Mend the roof?'")
     owners.chair()
     desk.press("Allow paper")
     assert "Mark for paper" not in desk.press("Open the vote")
     assert main(["paper", "mark", owners.meeting.current.name, "Cyd"]) == 0
-    desk.press("Annul vote 1", {"reason": "Too early", "sure": "yes"})
+    desk.press("Close the vote")
+    desk.press("No", times=2)
+    desk.press("Confirm and finish", {"teller1": "Tom", "teller2": "Una", "sure": "yes"})
+    owners.chair("Rejected")
     assert "Vote 1a" in desk.press("Repeat this vote")
     assert not owners.meeting.current.paper_marks
     assert "Hand out one paper for Cyd" in desk.press("Mark for paper: Cyd", times=2)

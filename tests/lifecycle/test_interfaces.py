@@ -12,6 +12,7 @@ from datetime import timedelta
 import pytest
 
 from lifecycle.choices import Choices
+from lifecycle.installation import until
 from lifecycle.model import GROUPS, GUESTS, MOTION, PAPER_DAYS, Election, Meeting, Paper, Person
 from lifecycle.officers.command_line import CommandLine
 from lifecycle.officers.desk import Desk
@@ -262,6 +263,21 @@ def paper(scene):
     bring_to_result(scene.world, CHOOSE, election)
 
 
+def _on_paper_again(scene, vote, member):
+    officer, papers = scene.officer, [Paper(member, "Yes", member.weight)]
+    scene.does(officer.open_vote, vote)
+    scene.club.elections.append(vote)
+    scene.mark(vote, [member])
+    assert type(officer) is not Desk or "Hand out one paper for" in scene.world.shown[-1]
+    scene.is_refused("is marked", officer.mark, vote, member)
+    scene.does(officer.close_vote, vote)
+    vote.end_voting(scene.world.now)
+    scene.does(officer.count_papers, vote, papers, as_totals=False)
+    vote.finish_paper(papers)
+    scene.check()
+    until(lambda: scene.world.post.has_notice(vote, member), "the meeting's mail about paper")
+
+
 def hands_and_guests(scene):
     world, officer, (ada, bert, *present, _) = scene.world, scene.officer, scene.people
     scene.club.has_electorates = scene.club.has_offline_votes = True
@@ -296,6 +312,7 @@ def hands_and_guests(scene):
     scene.does(officer.count_papers, named, papers := [Paper(ada, "No", 1)], as_totals=False)
     named.finish_paper(papers)
     scene.check()
+    _on_paper_again(scene, scene.add_vote(scene.draft("again", "plain", **terms)), ada)
 
     scene.does(officer.open_vote, shown)
     scene.club.elections.append(shown)

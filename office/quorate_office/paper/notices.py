@@ -10,7 +10,7 @@ import time
 from collections.abc import Iterable, Iterator
 from functools import partial
 
-from quorate_client import LocalError, VoteState
+from quorate_client import LocalError
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.accounts.store import AccountStore
@@ -44,8 +44,7 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
     members, meeting = {marks[number].member for number in due if number in marks}, None
     if members and poll.election.meeting:
         meeting = poll.client.get_meeting(poll.election.meeting)
-        standing = (it for it in meeting.votes if it.state != VoteState.ANNULLED)
-        members -= marking.marked_earlier(poll, standing)  # an annulled vote's mail may be unsent
+        members -= marking.marked_earlier(poll, meeting.votes)
     people = {each.member: each for each in marking.by_members(poll, members)}
     organisation = mailer.organisation
     gettext = translations(organisation.language).gettext
