@@ -385,7 +385,7 @@ def test_accounts_are_imported_corrected_and_exported(desk):
         return desk.post("/voter/save", data=filled | {"account": account})
 
     plan = look()
-    assert "Line 3:</strong> “Ada Ash” has the account “ADA” too" in text(plan)
+    assert "Line 3:</strong> Ada Ash has the account 'ADA' too" in text(plan)
     apply(desk, plan)
     assert form(save("bob"), "/voter/save")["account"] == ["bob"]
     assert "Ada Ash has this account already" in text(save("@Ada"))

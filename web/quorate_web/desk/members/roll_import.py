@@ -229,7 +229,9 @@ async def _ask_for_columns(
         return _ask_for_file(ctx, FieldError("file", describe_error(error)))
     counts = await ctx.desk.members(lambda members: members.counts())
     groups = [group for group in counts.by_group if group != practice.GROUP]
-    filled = file.proposal(ctx.desk, groups) | ({"keep": []} if "chosen" in file.filled else {})
+    filled = file.proposal(ctx.desk, groups)
+    if "chosen" in file.filled:
+        filled["keep"].clear()  # a form lacks its unticked boxes
     filled |= {name: list(values) for name, values in file.filled.items() if values}
     has_group = form_value(filled, "group") or form_value(filled, "column-group")
     if may_skip and has_group and form_value(filled, "column-name") and not last.missing:
