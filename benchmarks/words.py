@@ -6,7 +6,7 @@ A club of 25 runs `quorate start`, and holds a secret board election with a moti
 paper. With `--quorate`, the program of another installation does, from version 0.4 on.
 
 A screen is a page load. Its words are the whole page's `innerText` as the person leaves it: with
-the menu, previews and the options of lists, and without closed folds. A click is a link, a button,
+the menu and previews, and without closed folds and unchosen options. A click is a link, a button,
 a box, a fold or a file's choice. Typing is none.
 """
 
@@ -59,7 +59,9 @@ class Reader:
         """Count the words of the screen, once it is complete."""
         self.page.wait_for_selector("[data-running]", state="detached")
         text = self.page.inner_text("body")
-        self.screens.append((urlsplit(self.page.url).path, count_words(text)))
+        unchosen = self.page.locator("select:visible option:not(:checked)").all_text_contents()
+        words = count_words(text) - count_words(" ".join(unchosen))
+        self.screens.append((urlsplit(self.page.url).path, words))
         if self.pictures:
             name = f"{self.title.split()[0].lower()}-{len(self.screens):02}"
             (self.pictures / f"{name}.txt").write_text(text)
@@ -106,7 +108,7 @@ def import_list(officer: Reader, numbers: range) -> None:
     officer.clicks += 1
     officer.page.set_input_files("#file", {"name": "a.csv", "mimeType": "", "buffer": content})
     officer.go("form:has(#file) button")
-    officer.if_asked("[name=strike]")
+    officer.if_asked("[name=strike], [name=absent][value=remove]")
     if not officer.sees("form[action='/roll/begin']"):
         officer.go("#columns button")
     officer.if_asked("[name=sure]")
@@ -188,7 +190,7 @@ def publish(officer: Reader, passphrase: str) -> None:
     officer.go("form[action='/paper/finish'] button")
     officer.type({"passphrase": passphrase})
     officer.go("form[action='/secret/open'] button")
-    officer.go(".next a[href^='/mail']")
+    officer.go("a:has-text('Tell the members')")
     officer.if_asked("[name=sure]")
     officer.go("button[value=send]")
 
