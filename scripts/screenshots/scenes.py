@@ -64,7 +64,7 @@ def _open_ordinary(desk: Window) -> str:
     desk.page.check("[name=sealed][value=no]")
     desk.press("#election .save button")
     _confirm(desk, "/draft/announce")
-    desk.press("a.back")
+    desk.press("#opened")
     return _name_on(desk.page)
 
 

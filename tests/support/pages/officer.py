@@ -220,7 +220,7 @@ def _correcting(window: Window, name: str, council: Council) -> Iterator[str]:
     window.press("#election .save button")
     page.check("form[action='/draft/announce'] [name=sure]")
     window.press("form[action='/draft/announce'] button")
-    window.press("a.back")
+    window.press("#opened")
     election = page.url
     window.open("/voter/new")
     page.fill("#display_name", f"Late for {name}")

@@ -46,7 +46,7 @@ def open_draft(window, backup):
     expect(page.get_by_role("alert")).to_contain_text("not the passphrase")
     announce(words)
     if "/mail" in page.url:  # unless the servers are still signing
-        window.press("a.back")
+        window.press("#opened")
     expect(page.locator("#next-step")).to_have_text("Invite the members", timeout=NODES_MS)
     return words
 

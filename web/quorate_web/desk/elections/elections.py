@@ -77,7 +77,7 @@ async def _show(
 ) -> Response:
     found = await read_status(ctx, name)
     if ctx.query("then") == found.next_step == "invite" and not ctx.desk.sign_in_with:
-        return redirect("/mail", election=name, opened="yes")
+        return redirect("/mail", election=name, opened=found.state)
     now, publication, turnout = found.details, found.publication, found.details.election.turnout
     samples = (
         await asyncio.to_thread(history, ctx.desk.folder, now) if found.state == "OPEN" else []

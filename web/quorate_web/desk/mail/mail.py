@@ -143,7 +143,8 @@ async def _show(
     if plan is not None and (is_new or editing):
         is_first_step = kind == Kind.INVITATION and not (editing or _parameter(ctx, "kind"))
         if is_first_step and plan.to_send and not topic.has_account and ctx.may("/settings/mail"):
-            return redirect("/settings/mail", election=election.name, language=ctx.chosen)
+            asked = {"opened": ctx.query("opened"), "language": ctx.chosen}
+            return redirect("/settings/mail", election=election.name, **asked)
         words = await asyncio.to_thread(mailer.words, election.name, kind)
         return ctx.render_desk(
             "mail/write.html", status, plan=plan, tested=tested, words=words, **variables

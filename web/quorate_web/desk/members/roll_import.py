@@ -36,6 +36,7 @@ from quorate_office.roll.inspection import (
 )
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_office.roll.shares.reading import UNCLEAR
+from quorate_office.sealed.election_files import unannounced_elections
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import sender_of
@@ -461,6 +462,7 @@ async def progress(ctx: DeskContext) -> Response:
         latecomers=late,
         messages=messages,
         most=MAX_SHOWN,
+        setups=unannounced_elections(ctx.desk.folder, {each.name for each in listed}),
         renewed=job.outcome.renewed if job.outcome else (),
         work=job,
     )
