@@ -52,7 +52,7 @@ async function addQuestion(button) {
   updatePreview();
 }
 
-for (const button of form.querySelectorAll(".add button")) {
+for (const button of form.querySelectorAll(".add [name=do]")) {
   button.addEventListener("click", (event) => {
     event.preventDefault();
     addQuestion(button);
