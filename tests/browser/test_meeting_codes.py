@@ -151,7 +151,7 @@ def test_a_meeting_forgives_mistakes_and_stays_among_members(  # noqa: PLR0915 -
     assert not barriers(ada, "meeting-own-codes", "phone")
     assert "0 of 5 ballots are in" in desk.press("Repeat this vote")  # Flo for Dan
     cast(flo, "Yes")
-    desk.press("Annul vote 3", {"reason": "Enough.", "sure": "yes"})
+    desk.press("Annul vote 2a", {"reason": "Enough.", "sure": "yes"})
     desk.press("End the meeting", {"sure": "yes"})
 
     minutes = desk.open("/meeting/minutes?name=agm")

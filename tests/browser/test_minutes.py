@@ -238,7 +238,7 @@ def test_programs_get_the_names_and_notes_with_whole_weights(owners):
         ("--vote-note Amended", 2, "write the vote and its note"),
         ("--vote-note 77=Amended", 6, "no vote '77'"),
         (f"--secretary Else --chair {'x' * 201}", 6, "shorten it to 200"),
-        ("--chair 'Ada\u202e'", 6, "hidden"),
+        ("--chair 'Ada\u202e'", 6, "invisible"),
     ],
 )
 def test_a_refused_note_changes_nothing(owners, options, status, words):
