@@ -174,6 +174,9 @@ def test_a_late_entry_names_what_has_changed_since(hall):
         "Gil was",
     ):
         assert text in said
+    line = f"hands 1 --for 350 --held {datetime.now(UTC).isoformat()}"
+    assert main(["roll", "remove", "Gil"]) == 0
+    assert "Gil was removed" in hall.run(line, 2)
 
 
 def test_totals_that_no_longer_fit_are_refused_with_the_cause(hall):

@@ -70,7 +70,7 @@ def _touched(
     then, _ = replay_weights(terms, (each for each in batches if each["seq"] in known))
     now, _ = replay_weights(terms, batches)
     later = (act for each in batches if each["seq"] not in known for act in each["acts"])
-    numbers = {act["number"] for act in later if act["act"] in {"add", "change", "remove"}}
+    numbers = {act["number"] for act in later if act["act"] in {"add", "change", "strike"}}
     members = numbers & (then.keys() | now.keys())
     return {each: (then.get(each, 0), now.get(each, 0)) for each in sorted(members)}
 
