@@ -37,23 +37,25 @@ _MENTION = re.compile(
 # Headings, as `heading_key` writes them.
 _SHOULD_BE_YES = re.compile(
     r"(?:is|has|dues|fees?|subs(?:cription)?|membership|beitrag)?(?:paid(?:up)?|active|current|eligible|member|voting|canvote"
-    r"|(?:in)?goodstanding|membershipenabled|bezahlt|aktiv|stimmberechtigt)[0-9]*"
+    r"|voting(?:rights?|member)|(?:eligible|entitled|right)tovote|mayvote|(?:in)?goodstanding"
+    r"|membershipenabled|bezahlt|aktiv|(?:stimm|wahl)(?:berechtigt|recht))[0-9]*"
 )
 _SHOULD_BE_NO = re.compile(
     r"(?:is|date)?(?:deceased|lapsed|expired|archived|suspended|resigned|left|cancell?ed)(?:on|date)?"
     r"|dateofdeath|verstorben(?:am)?|sterbedatum|ausgetreten(?:am)?"
 )
 _END_DATE = re.compile(
-    r"(?:membership)?(?:expir(?:es|y|ation)|end|renewaldue|(?:valid|paid)(?:until|through|to))"
+    r"(?:membership)?(?:expir(?:es|y|ation)|end(?:ed|s)?|renewaldue|(?:valid|paid)(?:until|through|to))"
     r"(?:date|on)?|austritt(?:sdatum)?|gültigbis"
 )
 _LEFT_HEADING = re.compile(
     r"(?:is|has|date(?:of)?)?(?:deceased|dead|died|death|resigned|resignation|left|leaving|exit"
     r"|expelled|lapsed|inactive|former(?:member)?)(?:on|date)?|(?:sterbe|todes)(?:datum|tag)"
-    r"|(?:verstorben|gestorben|ausgetreten|ausgeschieden|ausgeschlossen|austritt|inaktiv|ehemalig)"
+    r"|(?:verstorben|gestorben|ausgetreten|ausgeschieden|ausgeschlossen|austritt|ehemalig)"
     r"(?:am|zum|seit|sdatum)?"
 )
-_ACTIVE_HEADING = re.compile("(?:is)?(?:active(?:member)?|(?:current)?member)|aktiv|mitglied")
+_ACTIVE_HEADING = re.compile("(?:is)?(?:active(?:member)?|(?:current)?member)|mitglied")
+"""Not "aktiv": the passive members of German clubs usually vote."""
 _STATUS_HEADING = re.compile(
     r"(?:current|members?(?:hip)?|mitglied(?:s|er|schafts?)?)?(?:status|state|standing|type?|kind"
     r"|category|kategorie|class|level|art|group|gruppe|notes?|remarks?|comments?|active|aktiv"
@@ -61,6 +63,7 @@ _STATUS_HEADING = re.compile(
 )
 _OF_SOMETHING_ELSE = re.compile(
     "spouse|partner|parent|father|mother|board|committee|office|vorstand|^amt|eltern|vater|mutter"
+    "|wife|husband|ehefrau|ehemann|^role|treasurer|secretary|chair"
 )
 _WHEN = (
     r"(?:[\W\d]|\b(?:on|in|since|as of|am|im|zum|seit|per|member|mitglied"
@@ -76,7 +79,7 @@ _LEFT = re.compile(
 """A cell that says it of the member. "Resigned as treasurer" and "wife died" do not."""
 _LEFT_STATUS = re.compile(
     r"(?:membership )?(?:left|former|inactive|not active|lapsed|expired|cancell?ed|terminated|ended"
-    r"|removed|withdrawn|archived|quit|dead|rip|inaktiv|ehemalig(?:e[rs]?)?|ausgeschieden|austritt"
+    r"|removed|withdrawn|archived|quit|dead|rip|ehemalig(?:es)?|ausgeschieden|austritt"
     rf"|beendet|tot){_WHEN}"
 )
 """Under another heading, these may describe a flat or a newsletter."""
@@ -85,6 +88,26 @@ _DEAD_NAME = re.compile(rf"(?!.*(?:estate|heirs|erben|nachlass)).*(?:†|[-,(] ?
 _ISO_DATE = re.compile(r"([0-9]{4})[-/]([0-9]{2})[-/]([0-9]{2})(?![0-9])")
 _LOCAL_DATE = re.compile(r"([0-9]{1,2})([-./])([0-9]{1,2})\2([0-9]{4})\b")
 _DATED = re.compile(r"\b(?:19(?!00)|20)[0-9]{2}\b|\b0?[1-9][0-9]?[./][0-9]{1,2}[./][0-9]{2}\b")
+_MONTHS = [
+    f"{name}|0?{number}(?=[./])"
+    for number, name in enumerate(
+        (
+            "jan",
+            "feb",
+            "m[aä]r",
+            "apr",
+            "ma[iy]",
+            "jun",
+            "jul",
+            "aug",
+            "sep",
+            "o[ck]t",
+            "nov",
+            "de[cz]",
+        ),
+        1,
+    )
+]
 _MAX_VALUES_SHOWN = 8
 
 
@@ -247,9 +270,11 @@ def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[
             (is_flag and (cell in _YES or _DATED.search(cell)))
             or (is_active and cell in _NO)
             or (is_status and _LEFT_STATUS.fullmatch(cell))
-            or (is_own and _LEFT.fullmatch(cell))
+            or (is_own and _LEFT.fullmatch(cell) and not _OF_SOMETHING_ELSE.search(cell))
         )
-        return bool(is_marked) and not (_is_ahead(cell, today) or _RETURNED.search(cell))
+        if not is_marked or _RETURNED.search(cell):
+            return False
+        return bool(re.search(_DEAD, f"{heading} {cell}")) or not _is_ahead(cell, today)
 
     return _DEAD_NAME.fullmatch if is_name else has_left
 
@@ -257,7 +282,10 @@ def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[
 def _is_ahead(cell: str, today: date) -> bool:
     """Return whether a cell may name a day that is not over."""
     cell = re.sub(r"\b([0-9]{1,2}[./][0-9]{1,2}[./])([0-4][0-9])\b", r"\g<1>20\2", cell)
-    days = _readings(re.sub("^[^0-9]+", "", cell))
+    days = [day for at in re.finditer(r"\b[0-9]", cell) for day in _readings(cell[at.start() :])]
+    months = "|".join(_MONTHS[today.month - 1 :])
+    if not days and re.search(rf"\b(?:{months})[a-z]*\W+(?:[0-9]+\W+)?{today.year}", cell):
+        return True
     years = map(int, re.findall(r"\b[0-9]{4}\b", cell))
     return any(day >= today for day in days) or any(year > today.year for year in years)
 

@@ -152,7 +152,9 @@ def inspect_member_list(
         or has_weights
         or any(is_guess(name, header.text(places)) for name, places in fields.items())
         or unclear_addresses(header, rows, fields)
+        or any(2 * sum(v.rows for v in it.values if v.has_left) > len(rows) for it in columns)
     )
+    has_weights |= any(v.spellings[0].isdecimal() for it in columns for v in it.values)
     return ListOverview(table.sheet, sheets, len(rows), columns, titles, not is_unsure, has_weights)
 
 

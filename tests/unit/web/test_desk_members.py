@@ -217,10 +217,17 @@ def test_next_years_import_has_the_same_choices_and_asks_who_drops_out(
 
 
 def test_former_members_are_named_and_left_out_until_they_are_taken_in(desk):
-    plan = upload(desk, "Name,Status\nAl,Active\nBo,Deceased\nCy,Resigned\n")
-    assert re.search(r"Bo \(Status: Deceased\).*Cy \(Status: Resigned\).*Import 1 m", text(plan))
-    assert form(desk.get("/roll/columns"), "/roll/look")["keep"] == ["1.0"]
-    assert "Import 3 members" in desk.post("/roll/look", data=form(plan, "/roll/look")).text
+    plan = upload(desk, "Name,Status\nAl,Active\nBo,Deceased\nCy,Resigned\nDi,Active\n")
+    assert re.search(r"Bo \(Status: Deceased\).*Cy \(Status: Resigned\).*Import 2 m", text(plan))
+    chosen = form(desk.get("/roll/columns"), "/roll/look")
+    assert chosen["keep"] == ["1.0"]
+    assert "Import 3 m" in desk.post("/roll/look", data=chosen | {"keep": ["1.0", "1.2"]}).text
+
+
+def test_columns_that_may_decide_a_vote_are_not_skipped_in_silence(desk):
+    plan = text(upload(desk, "Name,Plots,Voting rights\nAl,1,yes\nBo,1,yes\nCy,3,no\n"))
+    assert re.search(r"Not used:.*Plots.* \(1, 3\).*Voting rights.* \(yes, no\)", plan)
+    assert "Line 4:" in plan
 
 
 @pytest.mark.parametrize(

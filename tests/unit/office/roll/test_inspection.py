@@ -1,11 +1,13 @@
 """The overview of a member list, from which an officer chooses columns and filters."""
 
+from datetime import date
 from pathlib import Path
 
 import pytest
 
 from quorate_client import LocalError
 from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.eligibility import former_test
 from quorate_office.roll.inspection import inspect_member_list
 from support.workbooks import xlsx
 
@@ -78,13 +80,15 @@ def test_a_row_that_is_fuller_than_unknown_headings_does_not_replace_them() -> N
             "Active|Unpaid|Suspended|",
         ),
         ("Status", "Expelled (fees)|Ex-member|Lapsed|Resigned - moved away", "Former president"),
-        ("Mitgliedsstatus", "verstorben|ausgetreten zum 31.12.2019|inaktiv", "passiv|gekündigt"),
+        ("Mitgliedsstatus", "verstorben|ausgetreten zum 31.12.2019", "passiv|gekündigt|inaktiv"),
         ("Notes", "died 3 March 2020|† 2020", "wife died|resigned as chair|resigned 1.1.2999"),
         ("Deceased", "yes|x|2020-03-01|1.3.20", "no|-||n/a|0000-00-00"),
         ("Austritt", "|".join(f"{day}.01.2020" for day in range(1, 30)), "|31.12.2999"),
         ("Status", "Deceased", "|".join(f"Grade {each}" for each in range(20))),
         ("Notes", "Resigned", "Resigned 2010 - rejoined 2015"),
         ("Active", "no", "yes|"),
+        ("Aktiv", "", "ja|nein"),
+        ("Notes", "Resigned", "Resigned (as treasurer)|Deceased: husband"),
         ("Flat", "", "left|right"),
         ("Newsletter", "", "cancelled|inactive|active"),
         ("Spouse", "", "deceased|Jo"),
@@ -101,3 +105,15 @@ def test_only_those_who_have_plainly_left_are_proposed_to_be_left_out(title, gon
     unfiltered = read_member_list(data, Path(), ListOptions())
     assert not unfiltered.left_out
     assert {it.line for it in unfiltered.findings if "--where" in it.text} >= found.reasons.keys()
+
+
+def test_a_member_who_leaves_later_this_year_has_not_left():
+    has_left = former_test("Resigned", date(2026, 6, 1))
+    later = ("31 dec 2026", "dezember 2026", "dec 31, 2026", "12/2026", "1.3.2026, from 31.12.2026")
+    assert not any(map(has_left, later))
+    assert all(map(has_left, ("31 dec 2025", "12 march 2026", "3/2026", "12.3.2026")))
+
+
+def test_a_proposal_to_leave_out_most_rows_needs_the_officers_word():
+    assert not inspect_member_list(b"Name,Left\nAda,1987\nBob,1990\nCy,\n", PATH).is_plain
+    assert inspect_member_list(b"Name,Left\nAda,1987\nBob,\nCy,\n", PATH).is_plain

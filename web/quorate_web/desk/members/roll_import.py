@@ -271,9 +271,6 @@ async def preview_import(ctx: DeskContext) -> Response:
     filled = file.filled = {**file.filled, **ctx.filled} if "answers" in ctx.filled else ctx.filled
     if "chosen" in filled and not form_value(filled, "column-name"):
         return await _ask_for_columns(ctx, file, _NO_NAMES)
-    if "everybody" in ctx.filled and "chosen" in filled:
-        overview, _ = await asyncio.to_thread(file.inspect, ctx.desk)
-        file.filled = {**filled, "keep": _values_except(overview, ())}
     return await _preview(ctx, file)
 
 
@@ -331,7 +328,7 @@ async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview
         remarks=[error_text(each.text) for each in found if each.code in _ROUTINE],
         asks_removal=asks_removal,
         frozen_until=frozen,
-        is_chosen="chosen" in file.filled,
+        columns=file.inspect(ctx.desk)[0].columns if "chosen" in file.filled else (),
         key=key,
         most=MAX_SHOWN,
         preview=preview,
