@@ -74,7 +74,10 @@ def caveats(words: CountWording) -> list[list[str]]:
     """Return the reasons that a reader of the headline must not miss, grouped by topic."""
     reasons = verdict(words).reasons
     quorum = quorum_reasons(words) if words.result.decision == "no-quorum" else ()
-    topics = (topic(words) for topic in (_weighting, _missed, _motion_tie, _doubts, _withdrawals))
+    said = [_weighting, _missed, _motion_tie, _doubts, _withdrawals]
+    if words.result.decision not in {"adopted", "elected"}:  # as in "Rejected: 30 yes, 20 no"
+        said[1:1] = [_majority, _vacancies] if words.question.majority else [_vacancies]
+    topics = (topic(words) for topic in said)
     return [[each for each in topic if each in reasons] for topic in (quorum, *topics)]
 
 

@@ -22,7 +22,7 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import announcement, verdict
+from quorate_counting.publishing.verdict import announcement, caveats, verdict
 from quorate_office.i18n import translations
 from quorate_office.publishing import write_certificate
 from support.results import EXAMPLES, counted, published
@@ -97,6 +97,17 @@ def test_a_page_of_several_questions_has_each_sentence_once(example):
     other = EXAMPLES["star" if example == "schulze" else "schulze"]
     said, text = verdict(wording(example)), text_of(write_page(published(EXAMPLES[example], other)))
     assert all(text.count(each) == 1 for each in (*said.explanation, *said.reasons))
+
+
+def test_a_missed_majority_stands_beside_its_outcome():
+    missed = [
+        each
+        for each in map(wording, EXAMPLES)
+        if each.question.majority and each.result.decision in {"rejected", "run-off"}
+    ]
+    assert missed
+    for each in missed:
+        assert re.search("needed|was missed|were missed", str(caveats(each)))
 
 
 def test_a_quorum_that_all_questions_miss_follows_their_outcomes_once():

@@ -165,7 +165,7 @@ def test_all_three_pass_and_no_mail_is_sent(desk, cluster, keys, mail_server, tm
     assert page.url.path == "/draft"
     assert ["Works" in row for row in rows(page).values()] == [True] * 3
     assert (mail_server.logins, mail_server.mails) == (["right"], [])
-    assert "These tests run on this computer" in page.text
+    assert "Try the address on a phone too" in page.text
 
 
 @pytest.mark.long

@@ -36,8 +36,8 @@ TEXTS = {
     ),
     "too-few-voters": lazy(
         "Only %(count)s may vote, and the minimum is %(least)s. With so few voters the result can"
-        " reveal how somebody voted. If they accept that, enter %(count)s under “Minimum of "
-        "voters”, which “Show all options” reveals."
+        " reveal how somebody voted. If they accept that, enter %(count)s under “Fewest "
+        "members who may vote”, which “Show all options” reveals."
     ),
     "rare-weights": lazy(
         "Fewer than %(least)s voters have these weights: %(weights)s. A rare weight can identify "
