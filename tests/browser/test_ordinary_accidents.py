@@ -120,17 +120,18 @@ def test_a_translator_changes_no_name_and_no_vote(site: Council, window: Window)
         page.evaluate(_TRANSLATE)
         text = page.inner_text("body")
         assert "xxx" in text
-        assert not [name for name in (voter.name, election, *names) if name not in text]
+        assert not [name for name in (voter.name, *names) if name not in text]
 
-    assert_kept("Rowing Club Rheintal")
+    assert_kept(election, "Rowing Club Rheintal")
     window.open(f"/ballot?name={election}")
-    assert_kept("Ann", "Ben", "Rose", "Will")
+    assert_kept(election, "Ann", "Ben", "Rose", "Will")
     page.check("text=Ben")
     page.select_option("[name='q1.1']", index=1)
     window.press("#ballot > button")
     assert_kept("Ben", "Will")
     window.press("#cast button")
-    assert_kept(page.inner_text(".code"))
+    page.click("summary:text-is('Receipt')")
+    assert_kept(election, page.inner_text(".code"))
     site.close(election)
     assert [each.elected for each in site.results(election)] == [(1,), (1,)]
 

@@ -158,13 +158,14 @@ def test_a_secret_ballot_by_sign_in_mail_and_paper_to_its_count(campus, officer,
     campus.run("election announce chair.toml --yes")
     campus.run("mail invite chair --yes")
     link = officer.open("/election?name=chair").input_value("#sign-in-link")
-    cast = "Your ballot is safely stored"
+    cast = "Your ballot is cast"
 
     # Two people use the library's computer, and the second presses Back.
     phone.goto(link)
     sees(phone, "Sign in with Uni Login", "public link")
     sign_in(phone, "ada")
     sees(phone, QUESTION)
+    phone.click(".caveats > summary")
     sees(phone, NOTICE)
     vote(phone, "Ann", cast)
     phone.goto(link)
@@ -187,7 +188,7 @@ def test_a_secret_ballot_by_sign_in_mail_and_paper_to_its_count(campus, officer,
     vote(phone, "Ann", cast)
     phone.goto("about:blank")
     phone.evaluate("link => { location = link }", campus.sign_in("ada", "chair"))
-    sees(phone, re.compile(f"{cast}|already"))
+    sees(phone, re.compile("Your ballot is safely stored|already"))
     expect(phone.get_by_role("radio")).to_have_count(0)
 
     campus.run("paper mark chair Dan Eve Fay")
@@ -217,6 +218,7 @@ def test_the_officer_links_somebody_whom_the_list_has_under_an_old_address(campu
 
     sign_in(phone, "eve")
     sees(phone, QUESTION)
+    phone.click(".caveats > summary")
     sees(phone, NOTICE, "plain ballot")
     vote(phone, "Ben", "Your ballot is counted")
     phone.goto(campus.sign_in("eve", "budget"))

@@ -67,6 +67,7 @@ def tour(council: Council, window: Window, held: Elections) -> Iterator[str]:
     window.press("#ballot > button")
     yield "review"
     window.press("#cast button")
+    page.click("main > details > summary")
     yield "receipt"
     for path, name in {
         "/elections": "elections, voted",
@@ -81,7 +82,7 @@ def tour(council: Council, window: Window, held: Elections) -> Iterator[str]:
         "/nothing": "no such page",
         "/check": "check",
     }.items():
-        window.open(path)
+        window.open(path).locator(".count").evaluate_all("all => all.map(it => it.open = true)")
         yield name
     for field, text in {"election": held.open, "voter": voter.name, "ballot": "12"}.items():
         page.fill(f"#{field}", text)

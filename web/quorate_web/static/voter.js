@@ -8,3 +8,6 @@ import "/looks/deadline.js";
 import "/looks/ranking.js";
 import "/looks/letter.js";
 import "/looks/login.js";
+
+// Older browsers lack `::details-content`, by which the styles print a folded receipt or count.
+addEventListener("beforeprint", () => document.querySelector(".receipt, .result")?.closest("details")?.setAttribute("open", ""));
