@@ -29,7 +29,7 @@ def club(chromium, tmp_path_factory):
     with Council(folder, 2) as council, open_desk(folder) as link:
         desk = Window(chromium, link.partition("/#")[0], viewport=DESKTOP)
         desk.page.goto(link)
-        desk.page.wait_for_selector(".checklist")
+        desk.page.wait_for_selector(".sidebar nav")
         yield council, desk
         assert not desk.complaints
 

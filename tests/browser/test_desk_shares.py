@@ -62,7 +62,7 @@ def test_the_desk_keeps_shares_paper_and_both_majorities(desk):
     page.fill("#paper_days", "3")
     press("Save and check", "needs a vote that is counted by weight")
     page.check("[name=weighted][value=yes]")
-    press("Save and check", "They can be entered until")
+    press("Save and check", "Papers are counted until")
     desk.open("/draft/edit?name=roof")
     expect(page.locator("#paper_days")).to_have_value("3")
     expect(page.locator("[name='q0.heads_majority']")).to_have_value("2/3")

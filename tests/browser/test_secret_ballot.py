@@ -56,7 +56,7 @@ def desk(chromium, folder, council, server):
     with open_desk(folder) as link:
         window = Window(chromium, link.partition("/#")[0], viewport=DESKTOP)
         window.page.goto(link)
-        window.page.wait_for_selector(".checklist")
+        window.page.wait_for_selector(".sidebar nav")
         yield window
         assert not window.complaints
         window.context.close()

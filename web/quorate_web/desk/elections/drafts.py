@@ -49,6 +49,7 @@ from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError
 from quorate_web.desk.hosting.preflight import preflight_for
+from quorate_web.desk.mail.mail_state import uses_lasting_codes
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -326,10 +327,11 @@ async def _form(
 
     `hints` may have `other`, the page of a draft that it would replace, and `focus`, a field.
     """
-    sizes, has_weights = dict[str, int](), False
+    sizes, has_weights, has_lasting_codes = dict[str, int](), False, False
     with suppress(QuorateError):  # the form must not be lost
         sizes = await count_groups(ctx)
         has_weights = await ctx.desk.members(lambda it: it.counts(sizes).is_weighted)
+        has_lasting_codes = await uses_lasting_codes(ctx)
     chosen = groups_in(filled)
     return ctx.render_desk(
         "elections/election_form.html",
@@ -339,6 +341,7 @@ async def _form(
         errors=errors,
         filled={**filled, "groups": chosen or [""]},
         groups=sizes | {group: sizes.get(group) for group in chosen},
+        has_lasting_codes=has_lasting_codes,
         labels=LABELS,
         method_fields=METHOD_FIELDS,
         methods=METHOD_NAMES,
