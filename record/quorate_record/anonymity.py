@@ -19,6 +19,7 @@ from quorate_record.meetings import EntitledSet
 
 FEW_ONLINE = 5
 """With fewer online voters of a weight, those who know its papers learn much about their votes."""
+UNMASKS = "the result may unmask them"
 MIN_HOLDERS = 20
 """A weight that fewer voters share can identify them in the totals of an ordinary ballot."""
 ONLINE_CODES = (
@@ -87,7 +88,7 @@ def ordinary_weights_warning(
     """Return a warning if the totals of a weighted ordinary ballot could reveal a vote."""
     if not (rare := list_weights(rare_weights(people, least), unit)):
         return None
-    text = f"fewer than {least} voters share a weight ({rare}): the result may unmask them"
+    text = f"fewer than {least} voters share a weight ({rare}): {UNMASKS}"
     return Message(text, code="weight-identifies", least=least, weights=rare)
 
 

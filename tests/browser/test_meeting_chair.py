@@ -137,8 +137,7 @@ def test_a_paper_costs_four_clicks_from_the_second_vote_on_and_one_mail(chair, s
 
     meeting("proxy", "agm", "Ben", "--to", "Ada")
     chair.open_vote()
-    chair.mark("Ben")
-    chair.click("Mark for paper: Ada", "Close the vote", "Yes", "No", "Confirm and finish")
+    chair.click("Mark for paper: Ada, Ben", "Close the vote", "Yes", "No", "Confirm and finish")
     chair.sees("12 yes, 5 no")
     chair.open_vote()
     chair.click("Mark for paper: Ada, Ben (proxy: Ada)")
@@ -156,6 +155,7 @@ def test_a_paper_costs_four_clicks_from_the_second_vote_on_and_one_mail(chair, s
     eventually(lambda: server.to("ada@example.org") and server.to("ben@example.org"), "both mails")
     [own], [represented] = server.to("ada@example.org"), server.to("ben@example.org")
     assert own["Subject"] == "Ada votes on paper: Spring"
+    assert "If you attend yourself, your link" in " ".join(text_of(represented).split())
     assert "Ada held your proxy" in text_of(represented)
 
 

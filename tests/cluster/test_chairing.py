@@ -314,6 +314,7 @@ def test_a_paper_voter_is_offered_in_the_next_vote_and_marked_only_on_request(ow
     assert "Vote 1a" in desk.press("Repeat this vote")
     assert not owners.meeting.current.paper_marks
     assert "Hand out one paper for Cyd" in desk.press("Mark for paper: Cyd", times=2)
+    assert "the tellers can tell how they voted" in desk.text
     assert owners.meeting.current.paper_marks == 1
 
 

@@ -15,6 +15,7 @@ from quorate_client import Client, Profile, VoterKey
 from quorate_office.roll.credentials import CodeList
 from support.cluster import LocalCluster
 from support.mail_server import MailServer, text_of
+from support.pages.scriptless_officer import officer_at_desk
 from support.web_app import web_app
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -152,7 +153,7 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
         f"Result hash {first['result']['digest']}",
         "at least two thirds of the votes present or represented",
         "Annulled Too &lt;few&gt;",
-        "4. Never asked? Not put to the vote",
+        "3. Never asked? Not put to the vote",
     ):
         assert text in words_of(page)
     assert re.search(r"Member 22 Member 01 \S+ to \S+ Member 24 Member 03 from", words_of(page))
@@ -187,7 +188,7 @@ def test_a_file_with_decomposed_letters_is_saved_once_and_a_misspelled_group_is_
     assert run.json("meeting create typo.toml")["outcome"] == "UNCHANGED"
 
 
-def test_candidates_who_miss_the_majority_go_to_a_runoff(run):
+def test_candidates_who_miss_the_majority_go_to_a_runoff(run, monkeypatch):
     run.create("board", present=20)
     names = "--candidate Ann --candidate Ben --candidate Cyn"
     added = run.json(f"meeting add board 'Who?' {names} --majority 'more than 1/2' --position 1")
@@ -196,6 +197,20 @@ def test_candidates_who_miss_the_majority_go_to_a_runoff(run):
         run.cast(added["vote"], number, [[choice]])
     run("meeting close board")
     assert run.json("meeting runoff board 1")["questions"][0]["choices"] == ["Ann", "Ben"]
+
+    assert re.search(r"PLACE +NO .* 3 +2 +board-1", run("meeting show board"), re.DOTALL)
+    minutes = run.json("meeting minutes board --vote-note 1a=Close --vote-note 3=Late")
+    assert [each["note"] for each in minutes["votes"]] == [None, "Close", "Late", None]
+    assert "warning: place 3 in the list is vote 2 (board-1" in run.notes
+    monkeypatch.setattr("quorate_cli.options.prompts.in_terminal", lambda: True)
+    for verb in ("remove", "reword", "open", "close", "result", "repeat", "runoff", "hands"):
+        assert re.search(r"(?s)board-1.*board-2", run(f"meeting {verb} board 3", 2))
+    run("meeting minutes board --vote-note 3=Wrong", 2)
+    assert "vote 2a" in run("meeting add board 'Only the first rule?' --position 4")
+    assert "first rule" in run("meeting remove board 2a")
+    assert not run.notes
+    run("meeting remove board board-1")
+    assert "new numbers" in run.notes
 
 
 def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run, cluster):
@@ -282,3 +297,18 @@ def test_another_machine_takes_over_a_secret_vote_with_the_backup(run, monkeypat
     run("meeting end winter --yes")
     assert "PASS" in run("meeting audit winter")
     assert "Secret vote" in run("meeting minutes winter")
+
+
+def test_the_checklist_waits_for_letters(run, cluster):
+    Path("post.csv").write_text("name,group,email\nPia,post,pia@example.org\nPer,post,")
+    run("roll import post.csv --codes letters.csv")
+    Path("post.toml").write_text('name = "post"\ngroups = ["post"]')
+    run("meeting create post.toml")
+    with MailServer() as server:
+        run(f"mail invite post --from vote@example.org --url {SITE} --smtp {server.url} --yes")
+    Path("cluster").symlink_to(cluster.folder)
+    done = "passed><div><h3>Invite"
+    with officer_at_desk(Path.cwd()) as desk:
+        assert done not in desk.browser.get("/meeting?name=post").text
+        run(f"letters letters.csv --election post --not-mailed --site {SITE} --output post")
+        assert done in desk.browser.get("/meeting?name=post").text

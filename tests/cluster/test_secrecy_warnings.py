@@ -138,3 +138,32 @@ def test_only_the_first_ordinary_votes_form_warns_of_a_rare_weight(run, desk):
     assert f"3 {rare} (2, 3, 7)" in desk.open("/meeting/vote?name=once")
     assert rare not in desk.press("Save", {"q0.text": "Sell?"})
     assert rare not in desk.follow("Add a motion")
+
+
+def test_a_files_rare_weights_are_named_once_and_until_the_first_vote_opens(run, desk):
+    rare = "voters share a weight"
+    assert meet(run, "filed", "owners", MOTION * 2).count(rare) == 1
+    assert rare not in run("meeting add filed 'Let?'")
+    run("meeting begin filed")
+    run(f"meeting check-in filed {' '.join(OWNERS)}")
+    assert rare in desk.open("/meeting/vote?name=filed")
+    assert rare in desk.open("/meeting?name=filed")
+    desk.press("Open the vote")
+    run("meeting close filed")
+    assert rare not in desk.open("/meeting?name=filed") + run("meeting add filed 'Lease?'")
+
+
+def test_the_chair_reads_what_is_withheld_before_the_first_secret_vote(run, desk):
+    least = "With fewer than 3 ballots, none is counted"
+    meet(run, "first", "members", f"{MOTION}secret = true\n" * 2)
+    run("meeting begin first")
+    run(f"meeting check-in first {' '.join(MEMBERS)}")
+    assert least in desk.open("/meeting/vote?name=first&vote=first-1")
+    assert "To keep them, reword a vote" in desk.text
+    assert least in desk.open("/meeting?name=first")
+    assert "there may be no decision" in desk.text
+    desk.press("Open the vote")
+    run("meeting annul first 1 --reason Early --yes")
+    assert least not in desk.open("/meeting?name=first")
+    assert "your invitation" not in desk.open("/meeting/secret?name=first")
+    assert "A proxy counts while" in desk.follow("What holds for every election")

@@ -27,6 +27,7 @@ from quorate_counting.display import quoted
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
 from quorate_office.elections.runoff import require_runoff
@@ -106,9 +107,11 @@ def is_unopened(vote: MeetingVote) -> bool:
 
 
 def find_vote(meeting: Meeting, which: str) -> MeetingVote:
-    """Return a vote by its name, or by its place in the list from 1. Raises LocalError."""
+    """Return a vote by its name, its place from 1, or a number such as 2a. Raises LocalError."""
     by_place = {str(place): vote for place, vote in enumerate(meeting.votes, 1)}
-    if found := (by_place | {vote.name: vote for vote in meeting.votes}).get(which):
+    by_name = {vote.name: vote for vote in meeting.votes}
+    by_number = {number: by_name[name] for name, number in vote_numbers(meeting).items()}
+    if found := (by_number | by_place | by_name).get(which):
         return found
     raise local_error(f"the meeting has no vote {quoted(which)}", code="vote-unknown")
 

@@ -40,13 +40,17 @@ def secrecy_risk(warnings: Iterable[str]) -> str:
     return next((code for code in codes if code.startswith("secrecy-")), "")
 
 
-def totals_warning(directory: Directory, meeting: Meeting, vote: str = "") -> Message | None:
+def totals_warning(directory: Directory, meeting: Meeting, *saved: str) -> Message | None:
     """Return a warning that an ordinary vote by weight would reveal the votes of a rare weight.
 
-    Only a meeting's first such vote gets it. `vote` is the name of the one in question.
+    Before the meeting, only its first such votes get it: `saved` names those in question. During
+    the meeting, it stands until one has opened.
     """
-    others = (it.draft for it in meeting.votes if it.name != vote)
-    if not has_weights(meeting) or any(_publishes_weights(meeting, each) for each in others):
+    held = (
+        it for it in meeting.votes if not meeting.began_us or (it.opened_us and not it.hands_us)
+    )
+    others = (it.draft for it in held if it.name not in saved)
+    if not has_weights(meeting) or any(publishes_weights(meeting, each) for each in others):
         return None
     people = Counter[int]()
     for (group, weight), members in directory.count_signed().items():
@@ -54,7 +58,8 @@ def totals_warning(directory: Directory, meeting: Meeting, vote: str = "") -> Me
     return ordinary_weights_warning(+people, meeting.terms.weight_unit, MIN_BALLOTS)
 
 
-def _publishes_weights(meeting: Meeting, draft: VoteDraft) -> bool:
+def publishes_weights(meeting: Meeting, draft: VoteDraft) -> bool:
+    """Return whether a vote is ordinary, and its totals are sums of weights."""
     return not (draft.secret or draft.roll_call) and draft.definition(meeting.terms, 0).uses_weights
 
 

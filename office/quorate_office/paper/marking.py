@@ -113,11 +113,12 @@ def marked_earlier(poll: Poll, votes: Iterable[MeetingVote]) -> set[int]:
 def likely_takers(poll: Poll, meeting: Meeting) -> list[list[Person]]:
     """Return who had a paper earlier in the meeting and has no mark yet, by who casts the ballot.
 
-    That person must be present, so `meeting` needs its `numbers`. This marks nobody.
+    Their proxies are included. Who casts must be present, so `meeting` needs its `numbers`.
     """
     holders = {it.member: it.holder for it in poll.entitled.proxies} if poll.entitled else {}
     by_caster = dict[int, list[Person]]()
-    for each in by_members(poll, marked_earlier(poll, meeting.votes)):
+    earlier = marked_earlier(poll, meeting.votes)
+    for each in by_members(poll, earlier | {it for it in holders if holders[it] in earlier}):
         caster = holders.get(each.member, each.member)
         if each.number and each.number not in meeting.on_paper and caster in meeting.present:
             by_caster.setdefault(caster, []).append(each)

@@ -119,7 +119,7 @@ def _in_meeting(gettext: Translate, person: marking.Person) -> Iterator[str]:
     yield gettext(
         "%(name)s, a paper ballot was handed out for you at “%(title)s” on %(when)s. A paper "
         "replaces your online ballot in that one vote. You get no e-mail about further papers at "
-        "this meeting, but your link shows them during each vote."
+        "this meeting. If you attend yourself, your link shows them during each vote."
     )
     if person.holder:
         yield gettext("%(holder)s held your proxy at that time.")

@@ -1,5 +1,6 @@
 """A meeting's votes before they open: `add`, `reword` and `remove`."""
 
+import secrets
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
@@ -8,7 +9,7 @@ import typer
 
 from quorate_cli.commands.meeting.chair import readable_codes
 from quorate_cli.options import prompts
-from quorate_cli.options.actions import action_id, interrupt_hint, print_warnings
+from quorate_cli.options.actions import action_id, interrupt_hint
 from quorate_cli.options.common import RequestIdOption, Settings, check_names, with_settings
 from quorate_cli.options.count_rules import parse_share, usage_error
 from quorate_cli.options.meeting import (
@@ -17,12 +18,15 @@ from quorate_cli.options.meeting import (
     VoteArgument,
     find_members,
     officer_folder,
+    print_vote_warnings,
+    vote_name,
 )
 from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, VoteResult
 from quorate_counting import Question, QuestionError
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
+from quorate_office.agenda_numbers import new_vote_name, vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.votes import draft_of, find_vote, title_for
 from quorate_record.meetings import VoteDraft
@@ -122,8 +126,10 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             )
         draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
-            act_id = action_id(request_id_hex)
-            put = agenda.add_vote(client, meeting, draft, position=position or 0, act_id=act_id)
+            act_id, place, vote = action_id(request_id_hex), position or 0, ""
+            if place and meeting.began_us and prompts.in_terminal():  # scripts expect NAME-4
+                vote = new_vote_name(meeting, act_id or secrets.token_bytes(), place)
+            put = agenda.add_vote(client, meeting, draft, name=vote, position=place, act_id=act_id)
         _report(settings, client, name, put, "added")
         _name_lost_proxies(client, codes, meeting, draft)
         _advise(settings, meeting, draft, put, is_default=count_every_ballot is None)
@@ -164,7 +170,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     changes = _changes(text, candidates, seats, majority, base)
     with settings.client() as client:
         meeting = client.get_meeting(name)
-        vote = find_vote(meeting, which)
+        vote = find_vote(meeting, vote_name(client, name, which))
         draft = vote.draft
         if changes:
             if len(draft.questions) > 1:
@@ -187,6 +193,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         folder = officer_folder(codes)
         put = agenda.reword_vote(client, folder, meeting, vote, draft, position=position or 0)
         _report(settings, client, name, put, "changed")
+        _warn_of_new_numbers(client, meeting)
         _name_lost_proxies(client, codes, meeting, draft)
         is_default = count_every_ballot is None and not weighting.sorts_by_weight(
             meeting, vote.draft
@@ -198,17 +205,25 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
 def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> None:
     """Remove a vote that has not opened.
 
-    For the registrar. The numbers of the later votes move up, and their names stay.
+    For the registrar. The numbers of the later votes move up, and their names stay. To keep the
+    numbers, reword the vote or leave it unopened.
 
     Example: quorate meeting remove agm 4
     """
     with settings.client() as client:
         meeting = client.get_meeting(name)
-        vote = find_vote(meeting, which)
+        vote = find_vote(meeting, vote_name(client, name, which))
         agenda.remove_vote(client, meeting, vote.name, Path())
+        _warn_of_new_numbers(client, meeting)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     line = f"removed: {vote.name}, {vote.draft.title}"
     console.print_result(document, line, as_json=settings.json)
+
+
+def _warn_of_new_numbers(client: Client, before: Meeting) -> None:
+    numbers = vote_numbers(before).items()
+    if before.began_us and vote_numbers(client.get_meeting(before.name)).items() - numbers:
+        console.warn("other votes have new numbers now; rewording or skipping a vote keeps them")
 
 
 def _numbers(
@@ -296,13 +311,14 @@ def _question(fields: dict[str, object]) -> Question:
 
 
 def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb: str) -> None:
-    print_warnings(put.warnings)
     meeting = client.get_meeting(name)
+    print_vote_warnings(client, meeting, put.warnings, put.name)
     vote = find_vote(meeting, put.name)
     place = meeting.votes.index(vote) + 1
+    number = vote_numbers(meeting)[vote.name]
     console.print_result(
         {"meeting": name, "outcome": "DONE", "number": place, **vote_json(vote)},
-        f"{verb}: vote {place} ({vote.name}{vote_traits(meeting, vote)}), {vote.draft.title}",
+        f"{verb}: vote {number} ({vote.name}{vote_traits(meeting, vote)}), {vote.draft.title}",
         *(
             f"  {rule}"
             for question in vote.draft.questions

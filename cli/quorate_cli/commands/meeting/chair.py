@@ -18,6 +18,7 @@ from quorate_cli.options.meeting import (
     VoteArgument,
     code_list,
     officer_folder,
+    vote_name,
 )
 from quorate_cli.options.prompts import YesOption, confirm, in_terminal
 from quorate_cli.output import console
@@ -84,7 +85,7 @@ def open_(
     with settings.client() as client, repeat_hint(settings, name):
         folder, letters = officer_folder(codes), readable_codes(codes)
         opening = votes.open_vote(
-            client, folder, name, which or "", letters=letters, review=_review
+            client, folder, name, vote_name(client, name, which), letters=letters, review=_review
         )
         _report(settings, opening)
 
@@ -143,7 +144,7 @@ def close(
     Example: quorate meeting close agm
     """
     with settings.client() as client, repeat_hint(settings, name):
-        vote = votes.opened_vote(client.get_meeting(name), which or "")
+        vote = votes.opened_vote(client.get_meeting(name), vote_name(client, name, which))
         votes.close_vote(client, vote, partial(_accept, vote.name, yes=yes))
         vote = votes.find_vote(client.get_meeting(name), vote.name)
         if vote.awaits_paper:
@@ -200,7 +201,7 @@ def result(settings: Settings, name: MeetingArgument, which: OptionalVote = None
     Example: quorate meeting result agm 2
     """
     with settings.client() as client:
-        vote = votes.opened_vote(client.get_meeting(name), which or "")
+        vote = votes.opened_vote(client.get_meeting(name), vote_name(client, name, which))
         if vote.state == VoteState.OPEN:
             raise Rejected("ELECTION_OPEN", f"{vote.name} is open, with {ballots_of(vote)} ballots")
         show_result(settings, client, vote, wait=False)
@@ -240,7 +241,7 @@ def runoff(
                 client,
                 officer_folder(codes),
                 name,
-                which,
+                vote_name(client, name, which),
                 letters=readable_codes(codes),
                 review=_review,
             ),
@@ -276,7 +277,7 @@ def repeat(
                 client,
                 officer_folder(codes),
                 name,
-                which,
+                vote_name(client, name, which),
                 letters=readable_codes(codes),
                 review=_review,
             ),
@@ -302,7 +303,7 @@ def annul(
     Example: quorate meeting annul agm 2 --reason "The wrong text was shown"
     """
     with settings.client() as client:
-        vote = votes.opened_vote(client.get_meeting(name), which)
+        vote = votes.opened_vote(client.get_meeting(name), vote_name(client, name, which))
         confirm(f"Annul {vote.name}, {vote.draft.title}? This cannot be undone.", yes=yes)
         votes.annul_vote(client, Path(), vote.name, reason)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}

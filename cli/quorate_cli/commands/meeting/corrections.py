@@ -11,6 +11,7 @@ from quorate_cli.options.meeting import (
     MemberArgument,
     VoteArgument,
     find_members,
+    vote_name,
 )
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
@@ -82,7 +83,7 @@ def dispute(  # noqa: PLR0913 - one argument per option
     with settings.client() as client:
         _, [member] = find_members(client, codes, name, [typed], guests=True)
         meeting = client.get_meeting(name)
-        vote = opened_vote(meeting, which)
+        vote = opened_vote(meeting, vote_name(client, name, which))
         confirm(f"Record the dispute of {member.display_name}? This cannot be undone.", yes=yes)
         ballots = steps.dispute(client, meeting, vote, member)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE", "disputed": ballots}

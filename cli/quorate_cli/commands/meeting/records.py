@@ -10,10 +10,16 @@ import typer
 
 from quorate_cli.options.common import Settings, file_option, with_settings
 from quorate_cli.options.locale import Language, check_zone
-from quorate_cli.options.meeting import CodesOption, MeetingArgument, code_list, officer_folder
+from quorate_cli.options.meeting import (
+    CodesOption,
+    MeetingArgument,
+    code_list,
+    officer_folder,
+    vote_name,
+)
 from quorate_cli.output import console
 from quorate_cli.output.meetings import attendees_json, meeting_json, vote_json
-from quorate_client import Meeting, QuorateError
+from quorate_client import Client, QuorateError
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.export import write_json
 from quorate_office.meetings import minutes_notes as notes
@@ -21,7 +27,7 @@ from quorate_office.meetings.audit import audit_meeting
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import Minutes, NamedBallot, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
-from quorate_office.meetings.votes import find_vote, is_unopened
+from quorate_office.meetings.votes import is_unopened
 from quorate_office.organisation.settings import Organisation
 
 
@@ -83,7 +89,7 @@ def minutes(  # noqa: PLR0913 - one argument per option
     with settings.client() as client:
         if changed or vote_notes:
             meeting = client.get_meeting(name)
-            changed |= _vote_notes(meeting, vote_notes or ())
+            changed |= _vote_notes(client, name, vote_notes or ())
             notes.save_notes(client, officer_folder(codes), meeting, changed)
         found = read_minutes(client, officer_folder(codes), code_list(codes), name, language=tag)
     if settings.json:
@@ -106,12 +112,12 @@ def _names_hint(found: Minutes) -> str:
     return f"{hint} The audit log names {logged}." if logged else hint
 
 
-def _vote_notes(meeting: Meeting, given: Sequence[str]) -> dict[str, str]:
+def _vote_notes(client: Client, name: str, given: Sequence[str]) -> dict[str, str]:
     parts = [each.partition("=") for each in given]
-    if not all(sign for _, sign, _ in parts):
+    if not all(vote.strip() and sign for vote, sign, _ in parts):
         raise typer.BadParameter('write the vote and its note, such as --vote-note "2=Amended."')
     return {
-        notes.vote_field(find_vote(meeting, vote.strip()).name): text for vote, _, text in parts
+        notes.vote_field(vote_name(client, name, vote.strip())): text for vote, _, text in parts
     }
 
 

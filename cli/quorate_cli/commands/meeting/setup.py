@@ -5,9 +5,13 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.options.actions import print_warnings
 from quorate_cli.options.common import Settings, file_argument, with_settings
-from quorate_cli.options.meeting import CodesOption, MeetingArgument, code_list
+from quorate_cli.options.meeting import (
+    CodesOption,
+    MeetingArgument,
+    code_list,
+    print_vote_warnings,
+)
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
@@ -57,7 +61,7 @@ def create(
     with settings.client() as client:
         is_changed, warnings = save_meeting(client, code_list(codes), written, replaces=replace)
         meeting = client.get_meeting(written.name)
-    print_warnings(warnings)
+        print_vote_warnings(client, meeting, warnings, *(vote.name for vote in meeting.votes))
     steps = [("Invite the members", "mail", "invite")]
     if any(vote.draft.secret for vote in meeting.votes) and not meeting.terms.charter:
         steps.insert(0, ("Before you invite, make the key for secret votes", "meeting", "key"))
@@ -121,14 +125,18 @@ def _overview(meeting: Meeting) -> list[str]:
     rows = [
         (
             str(place),
+            numbers[vote.name],
             vote.name,
             vote_state(meeting, vote),
             ballots_of(vote),
-            f"{numbers[vote.name]}. " * (numbers[vote.name] != str(place)) + _title(meeting, vote),
+            _title(meeting, vote),
         )
         for place, vote in enumerate(meeting.votes, 1)
     ]
-    table = console.format_table(("no", "vote", "state", "ballots", "title"), rows, numbers=("no",))
+    columns = "place", "no", "vote", "state", "ballots", "title"
+    first = int(all(place == number for place, number, *_ in rows))  # one column does for both
+    shown = [row[first:] for row in rows]
+    table = console.format_table(columns[first:], shown, numbers=columns[first:2])
     return [*meeting_lines(meeting), *(["", *table] if rows else [])]
 
 

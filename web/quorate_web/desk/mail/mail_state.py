@@ -129,3 +129,8 @@ async def mail_state(ctx: DeskContext, election: Election | str) -> MailState:
         return await asyncio.to_thread(read)
     except LocalError:  # the mail page reports it
         return MailState(name)
+
+
+async def meeting_mail(ctx: DeskContext, name: str) -> MailState:
+    """Return a meeting's mail, with its letters."""
+    return await mail_state(ctx, await ctx.desk.run(lambda it: election_or_meeting(it, name)))

@@ -23,7 +23,7 @@ from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
 from quorate_office.lan import lan_url
-from quorate_office.meetings import agenda, chairing, changes, exclusions, secret, votes
+from quorate_office.meetings import agenda, chairing, changes, exclusions, secret, votes, weighting
 from quorate_office.meetings.hands import hands_name, objection_to_hands
 from quorate_office.meetings.meeting_key import lacks_backup
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
@@ -31,8 +31,9 @@ from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
 from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_web.desk.hosting.preflight import preflight_for
-from quorate_web.desk.mail.mail_state import mail_state, site_for
+from quorate_web.desk.mail.mail_state import meeting_mail, site_for
 from quorate_web.desk.meetings.meeting_request import (
     back_to,
     letters_of,
@@ -111,6 +112,20 @@ async def _lost_proxies(ctx: DeskContext, meeting: Meeting) -> dict[str, dict[in
     return {vote: {n: error_text(it) for n, it in own.items()} for vote, own in named.items()}
 
 
+async def _totals_warnings(ctx: DeskContext, meeting: Meeting) -> dict[str, Text]:
+    names = [it.name for it in meeting.votes if weighting.publishes_weights(meeting, it.draft)]
+    if ctx.is_refresh or not names:
+        return {}
+    warning = await ctx.desk.members(lambda it: weighting.totals_warning(it, meeting))
+    return dict.fromkeys(names, error_text(warning)) if warning else {}
+
+
+async def _is_invited(ctx: DeskContext, meeting: Meeting) -> bool:
+    mail = await meeting_mail(ctx, meeting.name)
+    is_all_printed = 0 < meeting.presence.members.voters <= mail.letters_printed
+    return is_all_printed or (mail.invited and not mail.letters_due)
+
+
 def _fingerprint(meeting: Meeting) -> str:
     return Charter.read(meeting.terms.charter).fingerprint if meeting.terms.charter else ""
 
@@ -135,12 +150,13 @@ async def chair(ctx: DeskContext) -> Response:
         describe_error=describe_error,
         current=current and items[current.name],
         hands_name=hands_name,
-        is_invited=is_planned and (await mail_state(ctx, meeting.name)).invited,
+        is_invited=is_planned and await _is_invited(ctx, meeting),
         items=list(items.values()),
         lacks_backup=lacks_backup(ctx.desk.folder, meeting.terms),
         names=await read_names(
             ctx, meeting, {n for it in meeting.votes for n in it.draft.excluded}
         ),
+        least=MIN_BALLOTS,
         lost=await _lost_proxies(ctx, meeting),
         missing=await read_missing(ctx, meeting),
         needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
@@ -150,6 +166,7 @@ async def chair(ctx: DeskContext) -> Response:
         public_link=public_link(ctx.desk, meeting.name, terms.groups),
         roll_call=await read_roll_call(ctx, meeting),
         suits_hands=lambda vote: not objection_to_hands(meeting, vote),
+        totals_warnings=await _totals_warnings(ctx, meeting),
         upcoming=upcoming and items[upcoming.name],
     )
 

@@ -19,6 +19,7 @@ from quorate_office.agenda_numbers import new_vote_name
 from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import find_vote, is_unopened, open_vote, title_for
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
@@ -31,7 +32,7 @@ from quorate_web.desk.elections.election_form import (
 )
 from quorate_web.desk.elections.question_form import question_fields
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
-from quorate_web.desk.mail.mail_state import mail_state
+from quorate_web.desk.mail.mail_state import meeting_mail
 from quorate_web.desk.meetings.meeting_request import (
     Notice,
     after_saving,
@@ -124,6 +125,7 @@ async def _show(
         errors=errors,
         filled=filled,
         has_weights=weighting.has_weights(meeting),
+        least=MIN_BALLOTS,
         method_fields=METHOD_FIELDS,
         methods=METHOD_NAMES,
         questions=questions_in(filled),
@@ -180,7 +182,8 @@ async def _put(
     """Store the vote. A form that is sent twice makes one vote."""
     position = read_number("position", form_value(ctx.filled, "position") or "0")
     if old is None:
-        is_announced = meeting.began_us or (await mail_state(ctx, meeting.name)).invited
+        mail = None if meeting.began_us else await meeting_mail(ctx, meeting.name)
+        is_announced = mail is None or mail.invited or mail.letters_printed
         name = new_vote_name(meeting, act := ctx.action_id, position if is_announced else 0)
         add = partial(agenda.add_vote, name=name, position=position, act_id=act)
         return await ctx.desk.run(lambda client: add(client, meeting, draft))

@@ -95,9 +95,11 @@ def _marked_in(answers: list[Answer]) -> list[Person]:
 async def _mark(ctx: DeskContext, identify: Callable[[Poll], list[Person]]) -> Response:
     name, attempts, people = poll_name(ctx), ctx.own.of(_OpenAttempts), list[Person]()
     form_id, answers = form_value(ctx.filled, "id") or secrets.token_hex(), list[Answer]()
+    from_chair = form_value(ctx.filled, "then") == "meeting"
 
-    def work(poll: Poll) -> Poll:
+    def work(poll: Poll) -> tuple[Poll, str | None]:
         people.extend(identify(poll))
+        warning = marking.secrecy_warning(poll, people) if from_chair else None
         keys = {each: f"{name}\0{each.login}" for each in people}
         own = {key: attempts.get(key, form_id.encode()) for key in keys.values()}
         try:
@@ -108,7 +110,7 @@ async def _mark(ctx: DeskContext, identify: Callable[[Poll], list[Person]]) -> R
             for key, attempt in own.items():
                 keep_recent(attempts, key, attempt)
             raise
-        return poll
+        return poll, warning
 
     def unknown() -> Response:
         logins = [each.login for each in people] or ctx.filled.get("member")
@@ -119,9 +121,9 @@ async def _mark(ctx: DeskContext, identify: Callable[[Poll], list[Person]]) -> R
     try:
         if ctx.is_unreachable:
             return unknown()
-        poll = await with_poll(ctx, work)
-        if form_value(ctx.filled, "then") == "meeting" and _marked_in(answers) == people:
-            return _back_to_chair(ctx, poll, people)
+        poll, warning = await with_poll(ctx, work)
+        if from_chair and _marked_in(answers) == people:
+            return _back_to_chair(ctx, poll, people, warning)
     except (NotDone, Unknown):
         return unknown()
     except LocalError as error:
@@ -130,7 +132,10 @@ async def _mark(ctx: DeskContext, identify: Callable[[Poll], list[Person]]) -> R
     return redirect("/paper", name=name, answer=key)
 
 
-def _back_to_chair(ctx: DeskContext, poll: Poll, people: list[Person]) -> Response:
+def _back_to_chair(
+    ctx: DeskContext, poll: Poll, people: list[Person], warning: str | None
+) -> Response:
     names = (it.name + f" ({poll.unit.format(it.weight)})" * poll.uses_weights for it in people)
     texts = [lazy("Hand out one paper for %(name)s", name=each) for each in names]
+    texts += [error_text(warning)] if warning else []
     return back_to(ctx, "/meeting", "good", texts, name=poll.election.meeting)
