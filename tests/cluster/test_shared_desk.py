@@ -209,7 +209,7 @@ def test_erasing_an_officer_asks_nobody_to_open_a_file(browser, ada, client, fol
     for number in "12":
         gus.post("/settings/creators", id=f"gus {number}")
     ada.get("/voter/erase?name=Gus")
-    assert len(re.findall(r"Rows? [0-9, ]+ of the audit log", ada.page)) == 1
+    assert len(re.findall(r"audit log.* has the name in row [0-9, ]+", ada.page)) == 1
     assert "The list of officers" in ada.page
     assert "The settings in" in ada.page
     assert re.search("notes.txt.*who runs your server", ada.page)
