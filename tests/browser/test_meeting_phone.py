@@ -218,6 +218,8 @@ def test_a_weighted_ballot_says_how_a_rare_weight_can_reveal_it(
     site.office(lambda client: client.close_election(plain))
     vote = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
     assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
+    expect(page.get_by_text("Secret ballot, but the election officer could")).to_be_visible()
+    page.click(".caveats > summary")  # all three have one weight, so hers is not rare
     expect(page.get_by_text("your vote can be read from the published ballots")).to_be_visible()
     page.get_by_label("Yes").check()
     page.get_by_role("button", name="Cast my ballot").click()
