@@ -203,12 +203,14 @@ def test_candidates_who_miss_the_majority_go_to_a_runoff(run, monkeypatch):
     assert [each["note"] for each in minutes["votes"]] == [None, "Close", "Late", None]
     assert "warning: place 3 in the list is vote 2 (board-1" in run.notes
     monkeypatch.setattr("quorate_cli.options.prompts.in_terminal", lambda: True)
-    for verb in ("remove", "reword", "open", "close", "result", "repeat", "runoff", "hands"):
-        assert re.search(r"(?s)board-1.*board-2", run(f"meeting {verb} board 3", 2))
-    run("meeting minutes board --vote-note 3=Wrong", 2)
-    assert "vote 2a" in run("meeting add board 'Only the first rule?' --position 4")
-    assert "first rule" in run("meeting remove board 2a")
-    assert not run.notes
+    monkeypatch.setattr("quorate_cli.options.prompts.agrees", lambda _: False)
+    for verb in ("remove", "reword", "open", "repeat", "runoff"):
+        assert re.search(r"(?s)board-1.*board-2", run(f"meeting {verb} board 3", 130))
+    run("meeting minutes board --vote-note 3=Wrong", 130)
+    run("meeting add board 'Only the first rule?' --position 4")
+    assert "new numbers" in run.notes
+    monkeypatch.setattr("quorate_cli.options.prompts.agrees", lambda _: True)
+    assert "first rule" in run("meeting remove board 4")
     run("meeting remove board board-1")
     assert "new numbers" in run.notes
 

@@ -70,10 +70,11 @@ def find_members(
     return directory, list(map(MeetingMembers(directory, terms, guests=guests).find, typed))
 
 
-def vote_name(client: Client, name: str, which: str | None) -> str:
+def vote_name(client: Client, name: str, which: str | None, *, asks: bool = True) -> str:
     """Return the name of the vote that was typed, if any. Raises LocalError.
 
-    A place that is not the vote's number on the screens is refused in a terminal.
+    A place that is not the vote's number on the screens gets a warning. With `asks`, a terminal
+    asks too: that is for commands that change something without a question of their own.
     """
     if not which:
         return ""
@@ -83,9 +84,9 @@ def vote_name(client: Client, name: str, which: str | None) -> str:
         both = [vote, *(each for each in meeting.votes if numbers[each.name] == which)]
         named = (f"vote {numbers[it.name]} ({it.name}, {quoted(it.draft.title)})" for it in both)
         doubt = f"place {which} in the list is {', not '.join(named)}; give the vote's name instead"
-        if prompts.in_terminal():
-            raise typer.BadParameter(doubt)
         console.warn(doubt)
+        if asks and prompts.in_terminal():
+            prompts.confirm(f"Go on with {vote.name}?", yes=False)
     return vote.name
 
 

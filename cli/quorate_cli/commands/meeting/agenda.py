@@ -1,6 +1,5 @@
 """A meeting's votes before they open: `add`, `reword` and `remove`."""
 
-import secrets
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
@@ -26,7 +25,7 @@ from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, VoteResult
 from quorate_counting import Question, QuestionError
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
-from quorate_office.agenda_numbers import new_vote_name, vote_numbers
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.votes import draft_of, find_vote, title_for
 from quorate_record.meetings import VoteDraft
@@ -126,11 +125,10 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             )
         draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
-            act_id, place, vote = action_id(request_id_hex), position or 0, ""
-            if place and meeting.began_us and prompts.in_terminal():  # scripts expect NAME-4
-                vote = new_vote_name(meeting, act_id or secrets.token_bytes(), place)
-            put = agenda.add_vote(client, meeting, draft, name=vote, position=place, act_id=act_id)
+            act_id = action_id(request_id_hex)
+            put = agenda.add_vote(client, meeting, draft, position=position or 0, act_id=act_id)
         _report(settings, client, name, put, "added")
+        _warn_of_new_numbers(client, meeting)
         _name_lost_proxies(client, codes, meeting, draft)
         _advise(settings, meeting, draft, put, is_default=count_every_ballot is None)
 
@@ -221,8 +219,8 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
 
 
 def _warn_of_new_numbers(client: Client, before: Meeting) -> None:
-    numbers = vote_numbers(before).items()
-    if before.began_us and vote_numbers(client.get_meeting(before.name)).items() - numbers:
+    old, new = vote_numbers(before), vote_numbers(client.get_meeting(before.name))
+    if before.began_us and any(old[name] != new[name] for name in old.keys() & new):
         console.warn("other votes have new numbers now; rewording or skipping a vote keeps them")
 
 

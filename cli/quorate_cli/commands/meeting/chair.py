@@ -144,7 +144,9 @@ def close(
     Example: quorate meeting close agm
     """
     with settings.client() as client, repeat_hint(settings, name):
-        vote = votes.opened_vote(client.get_meeting(name), vote_name(client, name, which))
+        vote = votes.opened_vote(
+            client.get_meeting(name), vote_name(client, name, which, asks=False)
+        )
         votes.close_vote(client, vote, partial(_accept, vote.name, yes=yes))
         vote = votes.find_vote(client.get_meeting(name), vote.name)
         if vote.awaits_paper:
@@ -201,7 +203,9 @@ def result(settings: Settings, name: MeetingArgument, which: OptionalVote = None
     Example: quorate meeting result agm 2
     """
     with settings.client() as client:
-        vote = votes.opened_vote(client.get_meeting(name), vote_name(client, name, which))
+        vote = votes.opened_vote(
+            client.get_meeting(name), vote_name(client, name, which, asks=False)
+        )
         if vote.state == VoteState.OPEN:
             raise Rejected("ELECTION_OPEN", f"{vote.name} is open, with {ballots_of(vote)} ballots")
         show_result(settings, client, vote, wait=False)
@@ -303,7 +307,9 @@ def annul(
     Example: quorate meeting annul agm 2 --reason "The wrong text was shown"
     """
     with settings.client() as client:
-        vote = votes.opened_vote(client.get_meeting(name), vote_name(client, name, which))
+        vote = votes.opened_vote(
+            client.get_meeting(name), vote_name(client, name, which, asks=False)
+        )
         confirm(f"Annul {vote.name}, {vote.draft.title}? This cannot be undone.", yes=yes)
         votes.annul_vote(client, Path(), vote.name, reason)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}

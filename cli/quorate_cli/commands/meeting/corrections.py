@@ -83,7 +83,7 @@ def dispute(  # noqa: PLR0913 - one argument per option
     with settings.client() as client:
         _, [member] = find_members(client, codes, name, [typed], guests=True)
         meeting = client.get_meeting(name)
-        vote = opened_vote(meeting, vote_name(client, name, which))
+        vote = opened_vote(meeting, vote_name(client, name, which, asks=False))
         confirm(f"Record the dispute of {member.display_name}? This cannot be undone.", yes=yes)
         ballots = steps.dispute(client, meeting, vote, member)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE", "disputed": ballots}

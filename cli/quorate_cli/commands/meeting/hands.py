@@ -110,7 +110,7 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
     """
     held_us = _read_time(held)
     with settings.client() as client, repeat_hint(settings, name):
-        which = vote_name(client, name, which)
+        which = vote_name(client, name, which, asks=False)
         plan = plan_hands(client, name, which, held_us=held_us)
         given = zip(_MOTION_WORDS, (in_favour, against, abstain), strict=True)
         first = [*(f"{word}={text}" for word, text in given if text is not None), *(total or ())]
