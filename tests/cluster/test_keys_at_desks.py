@@ -246,7 +246,11 @@ def test_desks_take_turns_in_a_setup_with_trustees(client, desks, monkeypatch):
     setup = drafted(a, trustees=["Tess"], min_class=3, min_cast=3, wait_board="0s", wait_last="0s")
     monkeypatch.setattr(setup_folder, "LOCK_TIMEOUT_S", 0)
     there = seen_at(b, setup)
-    with setup.locked(), ThreadPoolExecutor(1) as other, pytest.raises(LocalError, match="busy"):
+    with (
+        setup.locked(),
+        ThreadPoolExecutor(1) as other,
+        pytest.raises(LocalError, match="somebody else is working"),
+    ):
         other.submit(setups.draft, client, there).result()
     assert setups.draft(client, there).missing == ["Tess"]
 
