@@ -111,7 +111,6 @@ def test_the_form_asks_about_rare_weights_only_for_a_weighted_secret_vote(desk):
     page = desk.open("/draft/new?template=person")
     choice = page.get_by_role("radio", name="Count every ballot")
     expect(choice).to_be_hidden()
-    page.click("summary:text-is('Quorum')")
     page.locator("select[name^=quorum]:has([value=weight])").select_option("weight")
     expect(choice).to_be_visible()
     expect(page.locator("[name=small]:checked")).to_have_count(0)
@@ -126,4 +125,5 @@ def test_a_plain_ballot_says_that_a_rare_weight_can_reveal_it(officer, desk, wei
         "election", "draft", write(officer, name, "sealed = false", f"weighted = {weighted}")
     )
     text = desk.open(f"/ballot?name={name}").inner_text("main")
-    assert ("the result can reveal how you voted" in text) == (weighted == "true")
+    assert "Not secret" in text
+    assert ("a rare weight can reveal it" in text) == (weighted == "true")

@@ -142,7 +142,7 @@ def test_latecomers_and_later_files_are_read_in_the_lists_scale(tmp_path, monkey
         with officer_at_desk(tmp_path) as desk:
             desk.open("/voter/new")
             typed = {"display_name": "Eli", "weight": "2"}
-            assert "mean 200% or 2%?" in desk.press("Add member", typed)
+            assert "mean 200% or 2%. Write" in desk.press("Add member", typed)
             assert "0.020 is 2.1% of all shares" in desk.press("Add member", {"weight": "2%"})
 
         # A file with a new share for everybody has a scale of its own.

@@ -47,8 +47,9 @@ async function addQuestion(button) {
   const card = (await loadPage("/draft/write", fields))?.getElementById("questions")?.children[at];
   if (questions.children.length > at) return; // a double click
   if (!card) return form.requestSubmit(button);
+  const wording = Object.assign(card.querySelector("textarea"), { autofocus: false });
   questions.append(card);
-  card.querySelector("textarea").focus();
+  wording.focus();
   updatePreview();
 }
 
