@@ -108,7 +108,7 @@ def test_a_phone_votes_in_the_open_and_no_secret_vote_opens(chromium, hall, addr
     expect(desk.open(f"/#{secret}").locator(".reach")).to_contain_text("codes and choices")
     assert seen_in(desk.open("/hall").inner_html("#poster [role=img]")) == site
     assert seen_in(desk.open("/meeting/projector?name=agm").inner_html(".qr-code")) == site
-    desk.open("/meeting?name=agm")
+    desk.open("/meeting?name=agm").click("details:has(button:has-text('Open now')) > summary")
     desk.press("button:has-text('Open now')")
     expect(desk.page.locator("#notice")).to_contain_text("No phone could cast this vote")
     expect(desk.open("/secret?file=board.toml").locator(".bad")).to_contain_text("need HTTPS")
