@@ -37,7 +37,7 @@ _NAMED_FILE = re.compile(
     re.MULTILINE,
 )
 _SCRIPTS, _OUR_ICON = ".js", "/looks/icon.svg"  # icon.js replaces it
-_BOOTH_WORDS = ("/booth/locales/en.json", "/booth/locales/de.json")
+_BOOTH_WORDS = "/booth/locales/en.json"
 
 
 class RefusedError(Exception):
@@ -221,8 +221,8 @@ async def in_the_booth(browser: Browser, voter: Voter) -> None:
     ballot = voter.sealed or CastSealedBallotRequest()
     e = to_base64(ballot.election)
     await browser.open("/booth/", skip=_OUR_ICON)
-    await browser.load(list(_BOOTH_WORDS))
     await browser.request("/sealed/site")
+    await browser.load([_BOOTH_WORDS])
     login = await _signed_login(browser, "/sealed/challenge", voter)
     if json.loads((await browser.request("/sealed/login", login)).text)["entry"] is None:
         raise RefusedError("no entry on the roll")

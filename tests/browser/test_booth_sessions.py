@@ -359,7 +359,7 @@ def test_voters_at_every_step_go_on_when_their_web_server_dies(club, chromium, t
         tab.sees("Your ballot is cast")
     wrong.press("Go to my ballot")
     wrong.sees("This name and this code do not match")
-    tab.press("Deutsch")
+    tab.choose_language("Deutsch")
     tab.sees("Ihre Stimme ist abgegeben")
     tab.press("Abmelden")
     tab.page.wait_for_url(lambda url: url.removesuffix("/booth/") in club.council.site_urls[1:])

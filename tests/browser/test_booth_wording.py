@@ -68,8 +68,8 @@ def test_rules_and_versions_agree(booth: Booth, language: str, unit: str) -> Non
         READ
         + """const { loadCatalogues, setLanguage } = await import("/ui/i18n.js");
         const { describeRules } = await import("/form/rules.js");
-        await loadCatalogues();
         setLanguage(given.language);
+        await loadCatalogues();
         const { unit } = given;
         return questions.map((each) => [describeRules(each, unit), t.needsVersion3(each)]);""",
         questions=written(*ALL),

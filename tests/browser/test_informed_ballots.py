@@ -99,9 +99,9 @@ def test_the_booth(council: Council, chromium: Browser, tmp_path: Path) -> None:
     voter.sees("Mend the jetty.")
     assert order(voter.page) == first
     read_and_fill_in(voter.page, "informed booth")
-    voter.press("Deutsch")
+    voter.choose_language("Deutsch")
     voter.sees("Ann: JaBen: Enthaltung")
-    voter.press("English")
+    voter.choose_language("English")
     voter.press("Cast my ballot")
     voter.sees("Your ballot is cast")
     assert BallotFile.read(voter.save_ballot(tmp_path / "ballot").read_bytes()).answers == VOTE

@@ -493,7 +493,9 @@ def test_an_annulment_by_a_restore_is_explained_in_plain_words(ada: Visitor) -> 
     expect(ada.page.locator("main")).not_to_contain_text("cluster")
 
 
-@pytest.mark.parametrize("lost", ["booth/booth.bundle.js", "booth/locales/en.json", "sealed/site*"])
+@pytest.mark.parametrize(
+    "lost", ["booth/booth.bundle.js", "booth/locales/en.json*", "sealed/site*"]
+)
 def test_a_page_that_did_not_load_does_not_blame_the_browser(ada: Visitor, lost: str) -> None:
     ada.page.route(f"**/{lost}", lambda route: route.abort())
     ada.page.reload()

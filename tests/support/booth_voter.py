@@ -49,6 +49,12 @@ class Visitor:
         """Press a button by what it says."""
         self.page.get_by_role("button", name=button, exact=True).click()
 
+    def choose_language(self, name: str) -> None:
+        """Open the menu of languages, and choose one."""
+        self.page.locator("#language summary").click()
+        self.press(name)
+        self.page.locator("#language summary", has_text=name).wait_for()
+
     def unfold(self, summary: str) -> None:
         """Open a folded part of the page, unless it is open."""
         found = self.page.locator("summary", has_text=summary)

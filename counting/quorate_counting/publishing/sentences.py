@@ -177,7 +177,9 @@ class CountWording:
     def outcome(self, *, capital: bool = False) -> str:
         """Return who is elected or what is decided. `capital` leaves a name's spelling alone."""
         template, values = self._decision() or self._winners()
-        sentence = (capitalized(template) if capital else template).format(*values)
+        sentence = template.format(*values)
+        if capital and not template.startswith("{"):
+            sentence = capitalized(sentence)
         return sentence + self._measures() + self._open_seats() + self._last_tie_break()
 
     def _measures(self) -> str:

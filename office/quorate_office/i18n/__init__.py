@@ -1,33 +1,53 @@
-"""Translations: one gettext catalogue, `LANGUAGE.po`, for each language other than English.
+"""Translations, as gettext catalogues. English is the source text, and stands in for a missing one.
 
-A catalogue covers the voters' pages, the desk, the letters and the booth. English is the source
-text. `python -m quorate_web.i18n.update` brings the catalogues up to date with the source.
+`voters/LANGUAGE.po` has all that members read: pages, the booth, results, mail, letters and papers.
+`LANGUAGE.po` has the rest, for officers and trustees, in fewer languages.
+`python -m quorate_web.i18n.update` brings the catalogues up to date with the source.
 """
 
 import re
+from codecs import BOM_UTF8
 from datetime import datetime, timedelta
 from functools import cache
 from gettext import NullTranslations
 from io import BytesIO
 from pathlib import Path
 
+from babel import Locale
 from babel.dates import format_date
 from babel.messages.catalog import Catalog
 from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po
 from babel.support import Translations
+from markupsafe import Markup
 
 from quorate_common.files.cache import load_cached, save_cached
+from quorate_office.i18n.plurals import PLURAL, PluralText, inflect
 
 CATALOGUE_FOLDER = Path(__file__).parent
 SOURCE_LANGUAGE = "en"
-LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in CATALOGUE_FOLDER.glob("*.po")))
+VOTERS_FOLDER = CATALOGUE_FOLDER / "voters"
+LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in VOTERS_FOLDER.glob("*.po")))
+DESK_LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in CATALOGUE_FOLDER.glob("*.po")))
+
+
+def _read_source(language: str) -> bytes:
+    folders = [VOTERS_FOLDER, *[CATALOGUE_FOLDER] * (language in DESK_LANGUAGES)]
+    files = ((folder / f"{language}.po").read_bytes() for folder in folders)
+    return b"\n".join(each.removeprefix(BOM_UTF8) for each in files)
 
 
 def read_catalogue(language: str) -> Catalog:
-    """Parse a language's `.po` file."""
-    with (CATALOGUE_FOLDER / f"{language}.po").open("rb") as file:
-        return read_po(file, locale=language)
+    """Parse a language's `.po` files."""
+    return read_po(BytesIO(_read_source(language)), locale=language)
+
+
+class _Translations(Translations):
+    def __init__(self, compiled: bytes, locale: Locale) -> None:
+        super().__init__(BytesIO(compiled))
+        for key, text in self._catalog.items():
+            if ", plural," in text:
+                self._catalog[key] = PluralText(text, locale)
 
 
 @cache
@@ -35,16 +55,23 @@ def translations(language: str) -> NullTranslations:
     """Return a language's translations. A text without one stays English."""
     if language == SOURCE_LANGUAGE:
         return NullTranslations()
-    name, source = f"catalogue-{language}", (CATALOGUE_FOLDER / f"{language}.po").read_bytes()
+    name, source = f"catalogue-{language}", _read_source(language)
     if (compiled := load_cached(name, source)) is None:
         write_mo(file := BytesIO(), read_catalogue(language))
         save_cached(name, source, compiled := file.getvalue())
-    return Translations(BytesIO(compiled))
+    return _Translations(compiled, Locale.parse(language))
+
+
+def translate_markup(catalogue: NullTranslations, text: str, /, **values: object) -> Markup:
+    """Translate a template's text, and fill in its values, escaped. This is Jinja's `gettext`."""
+    return Markup(inflect(catalogue.gettext(text), values)) % values  # noqa: S704 - our own text
 
 
 def page_form(text: str) -> str:
     """Return a text of a letter or script with the pages' placeholders: `%(name)s` for `{name}`."""
-    return re.sub(r"\{(\w+)\}", r"%(\1)s", text)
+    return re.sub(
+        PLURAL.pattern + r"|\{(\w+)\}", lambda it: f"%({it[3]})s" if it[3] else it[0], text
+    )
 
 
 def keyed_form(text: str) -> str:
@@ -58,7 +85,9 @@ def translate_keyed(language: str, context: str, text: str) -> str:
     catalogue = translations(language)
     if (own := catalogue.pgettext(context, text)) != text or " " not in text:
         return own
-    return keyed_form(catalogue.gettext(page_form(text)))
+    if isinstance(shared := catalogue.gettext(page_form(text)), PluralText):
+        return PluralText(keyed_form(shared.source), shared.locale)
+    return keyed_form(shared)
 
 
 def minute_after(at: datetime) -> datetime:

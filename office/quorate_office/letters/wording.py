@@ -22,6 +22,7 @@ from quorate_counting.display import visible
 from quorate_counting.publishing import markup
 from quorate_counting.shares import WeightUnit
 from quorate_office.i18n import LANGUAGES, format_time, minute_after, translate_keyed, translations
+from quorate_office.i18n.plurals import inflect
 from quorate_office.letters.agenda import AgendaItem
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.roll.credentials import Letter
@@ -367,7 +368,7 @@ class Wording:
         """Return the text with this key, filled with `values`. `count` selects the plural form."""
         if count is not None:
             values["count"] = self.number(count)
-        text = self._text(f"{key}.one" if count == 1 else key)
+        text = inflect(self._text(f"{key}.one" if count == 1 else key), values)
         return escape(text).format(**{name: _isolate(value) for name, value in values.items()})
 
     def plain(self, key: str, **values: str) -> str:

@@ -5,7 +5,7 @@ Ballots and slips are separate documents, so that no printer puts a name on the 
 
 from collections.abc import Iterable, Sequence
 from datetime import datetime
-from functools import cache
+from functools import cache, partial
 from importlib import resources
 from typing import Any, NamedTuple
 
@@ -19,7 +19,7 @@ from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
-from quorate_office.i18n import format_time, translations
+from quorate_office.i18n import format_time, translate_markup, translations
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
 from quorate_office.paper.marking import Person
@@ -138,6 +138,7 @@ def _template(language: str) -> jinja2.Template:
         extensions=["jinja2.ext.i18n"],
     )
     environment.install_gettext_translations(translations(language), newstyle=True)
+    environment.globals["gettext"] = partial(translate_markup, translations(language))
     environment.filters.update(FILTERS)
     source = resources.files(__package__ or "").joinpath("printed.html").read_text("utf-8")
     template: jinja2.Template = environment.from_string(source)

@@ -5,7 +5,7 @@ from importlib import resources
 
 import pytest
 
-from quorate_office.i18n import LANGUAGES, translations
+from quorate_office.i18n import DESK_LANGUAGES, translations
 from quorate_proto.signing.encoding import MemberError, to_json
 from quorate_record.action_types import (
     ACTION_TYPES,
@@ -53,7 +53,7 @@ def test_the_browsers_audit_knows_every_row_of_a_sealed_election():
         assert set(re.findall(r'"([^"]+)"', listed)) == kinds
 
 
-@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize("language", DESK_LANGUAGES)
 @pytest.mark.parametrize("name", ACTION_TYPES)
 def test_every_action_has_a_wording(name, language):
     for variant in VARIANTS:

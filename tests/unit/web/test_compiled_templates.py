@@ -19,7 +19,7 @@ def compiled(tmp_path, monkeypatch):
     """What was compiled, with an empty cache and a catalogue of one text."""
     names, compile_, read = [], jinja2.Environment.compile, i18n.read_catalogue
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    monkeypatch.setattr(i18n, "CATALOGUE_FOLDER", tmp_path)
+    monkeypatch.setattr(i18n, "VOTERS_FOLDER", tmp_path)
     monkeypatch.setattr(i18n, "read_catalogue", lambda of: names.append(of) or read(of))
     monkeypatch.setattr(locales, "translations", i18n.translations.__wrapped__)
     monkeypatch.setattr(rendering, "LANGUAGES", ("de",))
@@ -33,7 +33,7 @@ def compiled(tmp_path, monkeypatch):
 
 
 def translate(yes):
-    (i18n.CATALOGUE_FOLDER / "de.po").write_text(f'msgid "Yes"\nmsgstr "{yes}"\n')
+    (i18n.VOTERS_FOLDER / "de.po").write_text(f'msgid "Yes"\nmsgstr "{yes}"\n')
 
 
 def start(**settings):

@@ -124,7 +124,8 @@ def test_every_text_on_every_page_is_translatable(monkeypatch: pytest.MonkeyPatc
         whole = " ".join(Read(page).said)
         for _ in range(3):  # a text may be in another
             whole = re.sub(r"\[[^][]*\]", "", whole)
-        whole = re.sub(r"English|Deutsch|CSV|JSON|\b[0-9a-f ]{32,}", "", whole)
+        whole = re.sub("|".join(locales.LANGUAGE_NAMES.values()), "", whole)
+        whole = re.sub(r"CSV|JSON|\b[0-9a-f ]{32,}", "", whole)
         assert not re.findall(r"[A-Za-z]{2,}", whole)
     assert count > 40
 

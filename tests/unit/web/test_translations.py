@@ -7,9 +7,16 @@ from datetime import UTC, datetime
 import pytest
 from babel.messages.catalog import Catalog
 
-from quorate_office.i18n import LANGUAGES, read_catalogue
+from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, read_catalogue
 from quorate_office.letters.wording import Wording
-from quorate_web.i18n.update import BOOTH, booth_files, booth_texts, source_texts, updated_catalogue
+from quorate_web.i18n.update import (
+    BOOTH,
+    booth_files,
+    booth_texts,
+    is_for_voters,
+    source_texts,
+    updated_catalogue,
+)
 from quorate_web.server.i18n.locales import Localizer
 
 TRANSLATED = LANGUAGES[1:]
@@ -30,12 +37,12 @@ def ids(catalogue: Catalog) -> set[tuple[object, object]]:
     return {(message.context, message.id) for message in catalogue if message.id}
 
 
-@pytest.mark.parametrize("language", TRANSLATED)
+@pytest.mark.parametrize("language", DESK_LANGUAGES[1:])
 def test_a_catalogue_has_exactly_the_texts_of_the_source(language: str, source: Catalog) -> None:
     assert ids(read_catalogue(language)) == ids(source), HINT
 
 
-@pytest.mark.parametrize("language", TRANSLATED)
+@pytest.mark.parametrize("language", DESK_LANGUAGES[1:])
 def test_every_text_is_translated_with_the_same_placeholders(language: str) -> None:
     for message in read_catalogue(language):
         if not message.id:
@@ -61,10 +68,12 @@ def test_the_booth_files_are_those_that_the_catalogues_generate() -> None:
 def test_a_new_language_starts_as_english_and_is_listed_in_the_booth(source: Catalog) -> None:
     assert "eo" not in LANGUAGES, "this test needs a language without a catalogue"
     esperanto = updated_catalogue("eo", source)
-    assert ids(esperanto) == ids(source)
+    assert ids(esperanto) == ids(filter(is_for_voters, source))
     esperanto.get("Log out").string = "Elsaluti"
     generated = booth_files({"eo": esperanto})
     texts = json.loads(generated[BOOTH / "locales/eo.json"])
+    assert texts.pop("=EEEE, d MMMM yyyy").endswith("MMMM yyyy")
+    assert texts.pop("={}%") == "{}%"
     assert texts == booth_texts() | {"who.log-out": "Elsaluti"}
     assert '"eo": "Esperanto"' in generated[BOOTH / "ui/i18n.js"]
 

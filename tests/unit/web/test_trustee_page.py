@@ -5,7 +5,7 @@ import re
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
-from quorate_office.i18n import LANGUAGES, read_catalogue
+from quorate_office.i18n import DESK_LANGUAGES, read_catalogue
 from quorate_record.formats.trustee_page import FILE_NAME, build, read_sources
 from quorate_web.i18n.update import trustee_files, trustee_texts
 from quorate_web.site.views.trustee_page import ROUTES
@@ -19,7 +19,9 @@ SOURCES = {
 
 
 def test_the_translations_are_those_that_the_catalogues_generate() -> None:
-    generated = trustee_files({language: read_catalogue(language) for language in LANGUAGES[1:]})
+    generated = trustee_files(
+        {language: read_catalogue(language) for language in DESK_LANGUAGES[1:]}
+    )
     assert {path: path.read_text("utf-8") for path in generated} == generated
     assert "Seite für Vertrauenspersonen".encode() in build(PACKAGE).content
 

@@ -23,8 +23,9 @@ const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (docume
 const query = new URLSearchParams(location.search);
 
 // All that the page needs from its own server is fetched now: later, that server may be gone.
-const [site] = await Promise.all([getSite(), loadCatalogues()]);
+const site = await getSite();
 setLanguage(site.language);
+await loadCatalogues();
 addServers(site.entrances);
 setHelp(site);
 let hasFailed = false;
@@ -84,7 +85,8 @@ function renderFrame() {
     make("a", { href: `${each}/booth/`, translate: "no" }, each.replace("https://", "")),
   ]);
   const servers = make("p", { id: "servers", hidden: !hasFailed }, localized("entrances"), links);
-  const languages = Object.entries(LANGUAGES).map(([tag, name]) =>
+  const names = /** @type {Record<string, string>} */ (LANGUAGES);
+  const languages = Object.entries(names).map(([tag, name]) =>
     make(
       "button",
       {
@@ -100,13 +102,17 @@ function renderFrame() {
   element("help").replaceChildren(
     ...(entrances.length > 1 ? [servers] : []),
     help,
-    make("p", { class: "languages" }, languages),
+    make("details", { id: "language" }, verbatim("summary", names[currentLanguage()]), make("p", { class: "languages" }, languages)),
   );
 }
 
 /** @param {string} language */
-function changeLanguage(language) {
-  setLanguage(language);
+async function changeLanguage(language) {
+  const isLoaded = await loadCatalogues(language).then(() => true, () => false);
+  if (isLoaded) setLanguage(language);
   retranslateSteps();
   renderFrame();
+  element("language").querySelector("summary")?.focus();
+  if (isLoaded) getSite(language).catch(() => {}); // the other pages follow, if this server is still there
+  else element("help").append(errorBox(() => translate("silent")));
 }

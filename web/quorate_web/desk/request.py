@@ -29,6 +29,7 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
 from quorate_office import sharing
 from quorate_office.elections import practice
+from quorate_office.i18n import DESK_LANGUAGES
 from quorate_office.lan import lan_url
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
@@ -89,6 +90,7 @@ class DeskContext(RequestContext):
     def __init__(self, request: Request, filled: FormFields, files: Mapping[str, Upload]) -> None:
         super().__init__(request, filled)
         self.files = files
+        self.offer_languages(DESK_LANGUAGES)
 
     @property
     def desk(self) -> DeskSite:
@@ -179,7 +181,7 @@ class DeskContext(RequestContext):
         variables |= {"asked_for": {"id": kept}, "is_form": False, "path": RESPONSE_PATH}
         variables |= {"id": form, "session": None}
         renderer, pages = self.site.renderer, dict[Language, str]()
-        for language in renderer.localizers:
+        for language in DESK_LANGUAGES:
             pages[language] = renderer.render(template, language, variables)
         keep_recent(self.own.responses, kept, StoredResponse(pages, status))
         return redirect(RESPONSE_PATH, id=kept, language=self.chosen)

@@ -1,7 +1,7 @@
 """Update the translation catalogues from the source, and generate the scripts' texts from them.
 
     python -m quorate_web.i18n.update        # update every language
-    python -m quorate_web.i18n.update fr     # also start a catalogue for French
+    python -m quorate_web.i18n.update sv     # also start the voters' catalogue for Swedish
 
 New texts get an empty translation, and texts that the source no longer has are dropped.
 """
@@ -9,22 +9,25 @@ New texts get an empty translation, and texts that the source no longer has are 
 import argparse
 import json
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from importlib import resources
 from io import BytesIO
 from pathlib import Path
 
-from babel import localedata
-from babel.messages.catalog import Catalog
+from babel import Locale, localedata
+from babel.messages.catalog import Catalog, Message
 from babel.messages.extract import extract
 from babel.messages.pofile import write_po
+from babel.numbers import format_percent, get_decimal_symbol
 from jinja2.ext import babel_extract
 
 from quorate_office.i18n import (
     CATALOGUE_FOLDER,
+    DESK_LANGUAGES,
     LANGUAGES,
     SOURCE_LANGUAGE,
+    VOTERS_FOLDER,
     keyed_form,
     page_form,
     read_catalogue,
@@ -45,14 +48,24 @@ OTHER_SOURCES = (
     *sorted(OFFICE.rglob("*.html")),
 )
 """Modules of other packages whose texts the pages show."""
+_FOR_VOTERS = re.compile(
+    r"booth|counting/|letter:(?!trustee$|officer$)"
+    r"|office/(i18n|letters|mail|meetings|paper|publishing)"
+    r"|web/(site|server/(?!i18n/errors)|desk/portal/(?!templates/tested))"
+)
+"""The places whose texts members read."""
 KEYWORDS = {"_": None, "gettext": None, "ngettext": (1, 2), "lazy": None, "translate": None}
 _BOOTH_ERROR = re.compile(r'^  "([a-z-]+)":\s*"(.*)",$', re.MULTILINE)
 _SHARED = re.compile(r'\b_\(\s*"([^"]+)"')
 _BOOTH_LANGUAGES = re.compile(
     r"(?<=^export const LANGUAGES = Object\.freeze\().*(?=\);$)", re.MULTILINE
 )
+_ABOUT = {
+    VOTERS_FOLDER: "Texts for voters, translated by a model. See docs/internals/translations.md.",
+    CATALOGUE_FOLDER: "Texts for officers and trustees, translated by a model.",
+}
 _HEADER = """\
-# Translations of the pages, the desk, the letters, the booth and the trustee's page.
+# {about}
 # After changing this file or an English text, run: python -m quorate_web.i18n.update
 msgid ""
 msgstr ""
@@ -74,19 +87,27 @@ def source_texts() -> Catalog:
     found = Catalog()
     for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *WEB.glob("**/templates/**/*.html")):
         for forms in _extract(file):
-            found.add(forms[0] if len(forms) == 1 else (forms[0], forms[1]))
-    for text in (*shared_booth_texts(), *message_texts().values()):
+            place = file.as_posix().rpartition("/quorate_")[2]
+            found.add(forms[0] if len(forms) == 1 else (forms[0], forms[1]), None, [(place, 0)])
+    for text in shared_booth_texts():
+        found.add(text, None, [("booth", 0)])
+    for text in message_texts().values():
         found.add(text)
     keyed = {"letter": LETTER_TEXTS, "booth": booth_texts(), "trustee": trustee_texts()}
     uses = Counter(text for texts in keyed.values() for text in texts.values())
     for part, texts in keyed.items():
         for key, text in texts.items():
-            shared = found.get(page_form(text))
+            shared, places = found.get(page_form(text)), [(f"{part}:{key.partition('.')[0]}", 0)]
             if " " in text and (not shared.pluralizable if shared else uses[text] > 1):
-                found.add(page_form(text))
+                found.add(page_form(text), None, places)
             else:
-                found.add(text, context=f"{part}:{key}")
+                found.add(text, None, places, context=f"{part}:{key}")
     return found
+
+
+def is_for_voters(message: Message) -> bool:
+    """Return whether a text of `source_texts` belongs in the voters' catalogue."""
+    return any(_FOR_VOTERS.match(place) for place, _ in message.locations)
 
 
 def message_texts() -> dict[str, str]:
@@ -115,21 +136,35 @@ def shared_booth_texts() -> list[str]:
 
 
 def updated_catalogue(language: str, source: Catalog) -> Catalog:
-    """Return a catalogue of exactly the source's texts, with the translations that exist."""
+    """Return a catalogue of exactly the texts that a language needs, with its translations."""
     known = read_catalogue(language) if language in LANGUAGES else Catalog(locale=language)
     updated = Catalog(locale=language)
     by_text = {
         page_form(it.id): str(it.string) for it in known if isinstance(it.id, str) and it.string
     }
+    formats = _cldr_formats(language)
     for message in source:
-        if message.id:
+        if message.id and (language in DESK_LANGUAGES or is_for_voters(message)):
             old = known.get(message.id, message.context)
             translation = old.string if old and old.id == message.id else None
             if not translation and isinstance(message.id, str) and " " in message.id:
                 form = page_form if "%(" in message.id else keyed_form  # its sharing began or ended
                 translation = form(by_text.get(page_form(message.id), ""))
-            updated.add(message.id, translation, context=message.context)
+            translation = translation or formats.get(str(message.id))
+            updated.add(message.id, translation, message.locations, context=message.context)
     return updated
+
+
+def _cldr_formats(language: str) -> dict[str, str]:
+    """Return the entries that say how a language writes dates and numbers."""
+    return {
+        "en_GB": language,
+        "EEEE, d MMMM yyyy": re.sub(
+            r"\by\b", "yyyy", Locale(language).date_formats["full"].pattern
+        ),
+        "{whole}.{decimals}": f"{{whole}}{get_decimal_symbol(language)}{{decimals}}",
+        "{}%": format_percent(0, locale=language).replace("0", "{}"),
+    }
 
 
 def booth_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
@@ -149,7 +184,8 @@ def booth_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
 
 
 def trustee_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
-    """Return the generated module of the trustee's page, which has every other language."""
+    """Return the generated module of the trustee's page, which has the desk's languages."""
+    catalogues = {tag: each for tag, each in catalogues.items() if tag in DESK_LANGUAGES}
     english = trustee_texts()
     texts = {tag: _translated(catalogues[tag], "trustee", english) for tag in sorted(catalogues)}
     content = (
@@ -192,21 +228,28 @@ def _extract(file: Path) -> Iterator[list[str]]:
 
 
 def _save(language: str, catalogue: Catalog) -> None:
-    body = BytesIO()
-    write_po(body, catalogue, width=0, omit_header=True, sort_output=True)
-    header = _HEADER.format(language=language, plural_forms=catalogue.plural_forms)
-    content = header.encode() + body.getvalue().rstrip() + b"\n"
-    (CATALOGUE_FOLDER / f"{language}.po").write_bytes(content)
+    parts = defaultdict[Path, Catalog](lambda: Catalog(locale=language))
+    for message in catalogue:
+        if message.id:
+            parts[VOTERS_FOLDER if is_for_voters(message) else CATALOGUE_FOLDER][message.id] = (
+                message
+            )
+    for folder, part in parts.items():
+        write_po(body := BytesIO(), part, 0, no_location=True, omit_header=True, sort_output=True)
+        header = _HEADER.format(
+            about=_ABOUT[folder], language=language, plural_forms=catalogue.plural_forms
+        )
+        (folder / f"{language}.po").write_bytes(header.encode() + body.getvalue().rstrip() + b"\n")
 
 
 def main() -> None:
     """Write the catalogues and the scripts' texts, and report what is still untranslated."""
     parser = argparse.ArgumentParser(description="Update the translation catalogues.")
-    parser.add_argument("new", nargs="*", metavar="LANGUAGE", help="a language to add, such as fr")
+    parser.add_argument("new", nargs="*", metavar="LANGUAGE", help="a language to add, such as sv")
     new: list[str] = parser.parse_args().new
     for tag in new:
         if not (tag.isalpha() and tag.islower() and localedata.exists(tag)):
-            parser.error(f"{tag!r} is not a language code such as fr")
+            parser.error(f"{tag!r} is not a language code such as sv")
     source, languages = source_texts(), sorted({*LANGUAGES, *new} - {SOURCE_LANGUAGE})
     catalogues = {language: updated_catalogue(language, source) for language in languages}
     for language, catalogue in catalogues.items():

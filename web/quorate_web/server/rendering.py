@@ -29,7 +29,7 @@ from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
-from quorate_office.i18n import LANGUAGES, minute_after
+from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, minute_after, translate_markup
 from quorate_record.formats.definition import format_fingerprint
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import warning_texts
@@ -61,14 +61,15 @@ class Renderer:
         self.localizers: Mapping[Language, Localizer] = {
             of: Localizer(of, zone) for of in LANGUAGES
         }
-        self._environment = {
-            of: _environment(each, settings, hidden) for of, each in self.localizers.items()
-        }
-        for environment in self._environment.values():
-            environment.globals["logo_url"] = f"/looks/logo?{self.logo_query}"
+        self._settings = settings
+        self._environment: dict[Language, jinja2.Environment] = {}
 
     def render(self, template: str, language: Language, variables: Mapping[str, object]) -> str:
         """Render a template with these variables."""
+        if language not in self._environment:
+            made = _environment(self.localizers[language], self._settings, self.hidden)
+            made.globals["logo_url"] = f"/looks/logo?{self.logo_query}"
+            self._environment[language] = made
         return self._environment[language].get_template(template).render(variables)
 
 
@@ -191,7 +192,9 @@ def _environment(
         "minute_after": minute_after,
     }
     names |= {"language": localizer.language, "languages": LANGUAGE_NAMES, "site": settings}
+    names["desk_languages"] = {tag: LANGUAGE_NAMES[tag] for tag in DESK_LANGUAGES}
     names["catalogue"] = localizer.catalogue
+    names["gettext"] = partial(translate_markup, localizer.catalogue)
     return environment
 
 

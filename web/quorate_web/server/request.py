@@ -15,6 +15,7 @@ from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from quorate_client import InvalidRequest, NotFound, QuorateError, Unauthenticated
 from quorate_common.address import client_network
+from quorate_office.i18n import LANGUAGES
 from quorate_web.server.attachments import AttachmentCache
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.election_cache import ElectionCache
@@ -140,7 +141,12 @@ class RequestContext:
         self.chosen = self.query("language")[:5]
         chosen = self.chosen or sent.get("language", "")[:5]
         accepted = headers.get(b"accept-language", b"")[:200].decode("latin-1")
-        self.language: Language = negotiate_language(chosen, accepted, self.site.settings.language)
+        self._wanted_languages = chosen, accepted, self.site.settings.language
+        self.offer_languages(LANGUAGES)
+
+    def offer_languages(self, offered: tuple[Language, ...]) -> None:
+        """Respond in the one of these that the reader likes best."""
+        self.language: Language = negotiate_language(*self._wanted_languages, offered)
 
     @property
     def client(self) -> ClusterClient:
@@ -218,8 +224,11 @@ class RequestContext:
         return response
 
     def html_response(self, page: str, status: int) -> Response:
-        """Respond with rendered HTML, and store a newly chosen language in a cookie."""
-        response = HTMLResponse(page, status)
+        """Respond with rendered HTML."""
+        return self.remember_language(HTMLResponse(page, status))
+
+    def remember_language(self, response: Response) -> Response:
+        """Return the response, with a cookie for a newly chosen language."""
         if self.chosen:
             response.set_cookie(
                 "language", self.language, max_age=_YEAR_S, samesite="strict", httponly=True

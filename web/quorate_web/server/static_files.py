@@ -69,6 +69,8 @@ class StaticFile:
             "ETag": f'W/"{self.version}"',  # weak: it stands for every encoding
             "Vary": "Accept-Encoding",
         }
+        if self._media_type == _MEDIA_TYPES[".json"]:  # texts, for a booth whose server has gone
+            headers["Access-Control-Allow-Origin"] = "*"
         if f'"{self.version}"' in request.headers.get("if-none-match", ""):
             return Response(status_code=304, headers=headers)
         body, accepted = self.content, _encodings(request.headers.get("accept-encoding", ""))

@@ -21,8 +21,8 @@ import { deriveLookup, readCode } from "/booth/voter/codes.js";
 export async function secretVotes({ member, fingerprint, servers, liveServer, texts }) {
   checkBrowser().catch(() => document.body.classList.add("cannot-seal")); // before any vote opens
   setHedgeDelay(HALL_MS);
-  await loadCatalogues();
   setLanguage(document.documentElement.lang);
+  await loadCatalogues();
   const votes = new Map();
   let checkedCode = ""; // lookups count as attempts to log in, so a holder's ballots share one
 

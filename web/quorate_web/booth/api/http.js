@@ -93,8 +93,8 @@ export async function withFailover(task, hedgeMs = usualHedgeMs) {
 export const getJson = (path, query, token = readTokenOf(query.e)) =>
   withFailover((server) => request(server, `${path}?${new URLSearchParams(query)}`, anonymous(token), readJson));
 
-/** Return the site's settings, and who is logged in to its plain pages. Throws Unavailable. */
-export const getSite = () => request(location.origin, "/sealed/site?", {}, readJson);
+/** Return the site's settings, and who is logged in to its plain pages. A `language` is remembered. Throws Unavailable. */
+export const getSite = (language = "") => request(location.origin, `/sealed/site?${language && `language=${language}`}`, {}, readJson);
 
 /** @param {string} token @returns {RequestInit} */
 const anonymous = (token) => ({ credentials: "omit", headers: token ? { Authorization: `Bearer ${token}` } : {} });

@@ -4,12 +4,13 @@
  * was typed is lost.
  */
 
+import { getJson } from "../api/http.js";
 import { CodedError, ERROR_MESSAGES } from "../errors.js";
 import { formatTime } from "../times.js";
 import { VoterError } from "../voter/voter_error.js";
 import { make, verbatim } from "./dom.js";
 
-export const LANGUAGES = Object.freeze({"en": "English", "de": "Deutsch"});
+export const LANGUAGES = Object.freeze({"en": "English", "de": "Deutsch", "es": "Español", "fr": "Français", "it": "Italiano", "nl": "Nederlands", "pl": "Polski", "pt": "Português"});
 
 /** @typedef {Record<string, string | number | Date>} Values */
 
@@ -17,16 +18,16 @@ export const LANGUAGES = Object.freeze({"en": "English", "de": "Deutsch"});
 const catalogues = {};
 let language = "en";
 
-/** Fetch the texts of all languages. Throws an error if one can't be had. */
-export const loadCatalogues = () =>
-  Promise.all(
-    Object.keys(LANGUAGES).map(async (tag) => {
-      catalogues[tag] = await (await fetch(new URL(`../locales/${tag}.json`, import.meta.url))).json();
-    }),
-  );
+/** Fetch the texts of one language, from another web server if this one has gone. Throws Unavailable. */
+export async function loadCatalogues(tag = language) {
+  const own = new URL(`../locales/${tag}.json`, import.meta.url);
+  catalogues[tag] ??= await fetch(own)
+    .then((response) => response.json())
+    .catch(() => getJson(own.pathname, {}, ""));
+}
 
 /**
- * Switch the language.
+ * Switch the language. No text can be shown until `loadCatalogues` has fetched it.
  *
  * @param {string} wanted
  */
@@ -56,7 +57,7 @@ export const translate = (key, values = {}) =>
  * @param {string | number | Record<string, string | number>} [values] by name, or the one for `{}`
  */
 export const _ = (english, values = {}) =>
-  (catalogues[language][`=${english}`] ?? english).replace(/\{(\w*)\}|%\((\w+)\)s/g, (_all, a, b) =>
+  inflect(catalogues[language][`=${english}`] ?? english, values).replace(/\{(\w*)\}|%\((\w+)\)s/g, (_all, a, b) =>
     String(typeof values === "object" ? values[a ?? b] : values),
   );
 
@@ -81,7 +82,7 @@ export const withName = (words, name) =>
  * @param {{key_holder?: string}} definition
  * @param {string} key
  */
-export const keyFor = ({ key_holder }, key) => (key_holder && `${key}.officer` in catalogues.en ? `${key}.officer` : key);
+export const keyFor = ({ key_holder }, key) => (key_holder && `${key}.officer` in catalogues[language] ? `${key}.officer` : key);
 
 /** The reason that a restore stores: `REASON` of `quorate_office.sealed.restored`. */
 const RESTORED = "the cluster was restored from a backup, which may lack ballots";
@@ -97,8 +98,22 @@ export const keyForReason = (reason, key) => (reason === RESTORED ? "annulled.re
 /** @param {string} key @param {Values} values */
 function template(key, values) {
   const words = catalogues[language];
-  return (values.count === 1 ? words[`${key}.one`] : undefined) ?? words[key] ?? sentence(key);
+  return inflect((values.count === 1 ? words[`${key}.one`] : undefined) ?? words[key] ?? sentence(key), values);
 }
+
+/**
+ * Choose a translation's plural forms, as `quorate_office.i18n.plurals` does.
+ *
+ * @param {string} text
+ * @param {string | number | Values} values
+ */
+export const inflect = (text, values) =>
+  text.replace(/\{(\w+), plural,((?: \w+ \{[^{}]*\})+)\}/g, (_all, name, listed) => {
+    const forms = Object.fromEntries([...listed.matchAll(/(\w+) \{([^{}]*)\}/g)].map((each) => each.slice(1)));
+    const [whole, decimals = ""] = written(typeof values === "object" ? values[name] : values).split(decimalMark());
+    const rules = new Intl.PluralRules(language, { minimumFractionDigits: Math.min(decimals.length, 20) });
+    return forms[rules.select(Number(`${whole.replace(/[\s.,]/g, "")}.${decimals}`))] ?? forms.other;
+  });
 
 /**
  * Return an error's translated message.

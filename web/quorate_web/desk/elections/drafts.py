@@ -21,6 +21,7 @@ from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
+from quorate_office.i18n import LANGUAGES
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.units import UnitError
 from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
@@ -365,11 +366,13 @@ async def _show_preview(ctx: DeskContext, name: str, status: int = 200) -> Respo
     election = Election(name=name)
     election.end_time.FromMicroseconds(definition.ends_us)
     _, errors = read_ballot(definition.questions, ctx.filled) if status != 200 else ((), [])  # noqa: PLR2004
+    statements = await long_statements(ctx, definition)
+    ctx.offer_languages(LANGUAGES)
     return ctx.render(
         "ballot.html",
         status,
         asked=lay_out(definition, name),
-        statements=await long_statements(ctx, definition),
+        statements=statements,
         filled=ctx.filled,
         errors=errors,
         id="",
@@ -388,6 +391,7 @@ async def review(ctx: DeskContext) -> Response:
     answers, errors = read_ballot(definition.questions, ctx.filled)
     if errors:
         return await _show_preview(ctx, name, 422)
+    ctx.offer_languages(LANGUAGES)
     return ctx.render(
         "review.html",
         answers=list(map(summarize_answer, definition.questions, answers)),

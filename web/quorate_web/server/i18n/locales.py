@@ -2,7 +2,8 @@
 
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, tzinfo
-from functools import lru_cache
+from functools import cached_property, lru_cache
+from gettext import NullTranslations
 
 from babel import Locale
 from babel.numbers import format_decimal, get_decimal_symbol
@@ -19,7 +20,7 @@ _UNIT_SECONDS = {"day": 86_400, "hour": 3_600, "minute": 60}
 
 def language_name(language: str) -> str:
     """Return a language's name in that language, such as `Deutsch`."""
-    return Locale.parse(language).display_name or language
+    return (Locale.parse(language).display_name or language).capitalize()
 
 
 LANGUAGE_NAMES: Mapping[Language, str] = {
@@ -33,8 +34,12 @@ class Localizer:
     def __init__(self, language: Language, zone: tzinfo) -> None:
         self.language = language
         self.locale = Locale.parse(language)
-        self.catalogue = translations(language)
         self._zone = zone
+
+    @cached_property
+    def catalogue(self) -> NullTranslations:
+        """The translations, which are read when a page first needs them."""
+        return translations(self.language)
 
     def render(self, message: Text) -> str:
         """Translate a text and fill in its values."""
@@ -80,13 +85,14 @@ class Localizer:
 
 
 @lru_cache(256)
-def negotiate_language(chosen: str, accepted: str, default: Language) -> Language:
+def negotiate_language(
+    chosen: str, accepted: str, default: Language, offered: tuple[Language, ...] = LANGUAGES
+) -> Language:
     """Return the voter's `chosen` language, else the best of Accept-Language, else `default`."""
-    for tag in (chosen, *_parse_accept_language(accepted)):
-        for language in LANGUAGES:
-            if tag.partition("-")[0].lower() == language:
-                return language
-    return default
+    for tag in (chosen, *_parse_accept_language(accepted), default):
+        if (language := tag.partition("-")[0].lower()) in offered:
+            return language
+    return offered[0]
 
 
 def to_zone(at: datetime, zone: tzinfo) -> datetime:

@@ -272,7 +272,7 @@ def _answer_json(node: str, answer: CastSealedBallotResponse) -> dict[str, objec
 async def site(ctx: RequestContext) -> Response:
     """Return the organisation's settings, since the booth's files are the same for every site."""
     settings = ctx.site.settings
-    return JSONResponse(
+    response = JSONResponse(
         {
             "colour": settings.colour,
             "contact": settings.contact,
@@ -291,6 +291,7 @@ async def site(ctx: RequestContext) -> Response:
             "voter": "" if ctx.session is None else ctx.session.voter,
         }
     )
+    return ctx.remember_language(response)
 
 
 @page
