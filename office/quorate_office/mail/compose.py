@@ -24,6 +24,7 @@ from quorate_office.mail.message import LOGO_ID, Mail, one_line
 from quorate_office.mail.queue import Kind
 from quorate_office.organisation.mail_account import SettingError, check_line
 from quorate_office.roll.credentials import Letter
+from quorate_office.roll.links import checking_link
 from quorate_proto.signing.codes import format_code
 
 MAX_SUBJECT_CHARS = 200
@@ -87,6 +88,7 @@ class Composer:
         self._foot = (
             [*map(one_line, publication.about_sealed[:_SMALL_LINES])] if publication else []
         )
+        self._e = publication.definition_hash if publication and publication.about_sealed else ""
         agenda = self._wording.agenda(
             mailing.ballot.agenda, lambda text: len(text) <= MAX_AGENDA_CHARS
         )
@@ -165,7 +167,11 @@ class Composer:
             label = "meeting.open" if self._ballot.meeting else "mail.vote"
             return self._say(label), self._mailing.link(letter)
         if self._kind == Kind.RESULTS:
-            return self._say("mail.results.open"), self._mailing.page_url("result")
+            page = self._mailing.page_url("result")
+            if self._e and letter.code:
+                link = checking_link(page, letter.code, bytes.fromhex(self._e))
+                return self._say("mail.results.check"), link
+            return self._say("mail.results.open"), page
         return "", ""
 
     def _credentials(self, letter: Letter) -> tuple[list[tuple[str, str]], list[str]]:

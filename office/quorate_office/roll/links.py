@@ -7,6 +7,8 @@ The query says only that this is a personal link, so the page can tell if the fr
 from urllib.parse import quote, urlencode
 
 from quorate_office.roll.credentials import Letter
+from quorate_proto.signing.codes import derive_ballot_store
+from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.booth_manifest import PATH
 
 
@@ -38,6 +40,16 @@ def meeting_link(site: str, letter: Letter, meeting: str, *, fingerprint: str = 
     personal = {"name": letter.name, "code": letter.code} if letter.code else {}
     fragment = _encode(**personal, m=fingerprint.replace("-", ""))
     return f"{site.rstrip('/')}/?{query}{fragment and '#'}{fragment}"
+
+
+def checking_link(result_url: str, code: str, e: bytes) -> str:
+    """Return the link to a sealed election's result that also checks a voter's stored ballot.
+
+    It logs nobody in, and opens the ballot only in the browser that has it.
+    """
+    name, key = derive_ballot_store(code, e)
+    fragment = _encode(e=to_base64(e), ballot=name.hex(), key=to_base64(key))
+    return f"{result_url}{'&' if '#' in result_url else '#'}{fragment}"
 
 
 def _encode(**fields: str) -> str:

@@ -98,6 +98,18 @@ def derive_seeds(code: str, cluster: bytes, name: str) -> Seeds:
     return Seeds(login, ballot)
 
 
+def derive_ballot_store(code: str, e: bytes) -> tuple[bytes, bytes]:
+    """Return the name and the key of the ballot that a browser keeps for the election `e`.
+
+    They reveal nothing of the code, which is as `read_code` returns it. See `ballot_store.js`.
+    """
+    name, key = (
+        HKDF(algorithm=SHA256(), length=32, salt=e, info=tag(label)).derive(code[:-1].encode())
+        for label in ("storage-name", "storage-key")
+    )
+    return name, key
+
+
 def derive_lookup(code: str) -> bytes:
     """Return the lookup key of a code, as `read_code` returns it. It reveals nothing of the keys."""
     return digest(_LOOKUP + code[:-1].encode())[:LOOKUP_BYTES]

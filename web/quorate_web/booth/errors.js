@@ -49,6 +49,7 @@ export const ERROR_MESSAGES = Object.freeze({
   "entitled-wrong": "The list of those who could vote does not match the signed member list and the signed proxies.",
   "paper-wrong": "A mark for a paper ballot was not allowed, or the stated number of papers is wrong.",
   "outcome-wrong": "The published outcome differs from the record in this part: {part}.",
+  "result-other": "The result on this page is not the one that the published ballots give.",
   "count-wrong": "The recount gives another result for this question: {question}",
   "ballot-not-on-board": "Your ballot is not on the public list of ballots.",
   "weight-other":
