@@ -183,7 +183,8 @@ def test_a_secret_ballot_by_sign_in_mail_and_paper_to_its_count(campus, officer,
 
     # The mail has the same link, so the second way finds the ballot cast.
     [mailed] = re.findall(r"https://\S+#\S+", text_of(campus.mail.to("cyn@uni.example")[0]))[:1]
-    assert campus.sign_in("cyn", "chair") == mailed + ALONE
+    own, *also = campus.sign_in("cyn", "chair").split("&also=")
+    assert (own, [each.split(".")[-1] for each in also]) == (mailed + ALONE, ["chair", "budget"])
     phone.goto(mailed)
     vote(phone, "Ann", cast)
     phone.goto("about:blank")

@@ -198,18 +198,25 @@ def test_every_kind_of_ballot_gets_its_mailed_link(office):
     terms = MeetingTerms(b"h" * 16, "Hall", ("members",), codes="election")
     create(client, codes, terms.meeting_id, terms.groups, "election", is_meeting=True)
     assert client.put_meeting("hall", terms)
-    for name in ("council", "secret", "lasting", "roll", "hall"):
+    names, mailed, delivered = ("council", "secret", "lasting", "roll", "hall"), {}, []
+    for name in names:
         electorate = Electorate.of(client, codes, name)
         letter = electorate.letters(["Jo"])[0] if electorate else codes["Jo"]
         mailing = Mailing("Uni", "", (SITE,), ballot=election_from_cluster(client, name)[0])
-        assert (
-            office.desks[1].deliver([office.identity("jo")], name)[0].link
-            == mailing.link(letter) + ALONE
-        )
+        own, *also = office.desks[1].deliver([office.identity("jo")], name)[0].link.split("&also=")
+        assert own == mailing.link(letter) + ALONE
+        mailed[name] = letter.code
+        delivered.append({each.split(".")[-1]: each.split(".")[0] for each in also})
+    assert delivered == [mailed] * len(names)
     lasting = codes["Jo"].code
     sign_in.unpin(client, codes, "Jo")
     assert office.is_void(lasting)
     assert office.gets("jo", to="lasting") == "Jo"
+    sign_in.unpin(client, codes, "Jo")
+    lasting = codes["Jo"].code
+    assert office.gets("jo", to="council") == "Jo"
+    sign_in.unpin(client, codes, "Jo")
+    assert office.is_void(lasting), "it came with another election's link"
 
 
 def test_own_keys_and_the_stages_of_an_election(office):

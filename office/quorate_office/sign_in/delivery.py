@@ -5,28 +5,33 @@ Rule 2. A code is read first, and the pin is confirmed with the cluster after th
         that was unpinned at another desk never gets the code that has replaced its own.
 Rule 3. An unknown election is answered like one that the person may not vote in.
 Rule 4. An entry that is marked for paper gets no code. At a meeting, a mark is for one vote only.
+Rule 5. The link also has the codes of the member's other elections and meetings. A fault in one of
+        those only leaves it out.
 """
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import StrEnum, auto
 from functools import cache, partial
 from pathlib import Path
 from typing import NamedTuple
+from urllib.parse import quote
 
 from quorate_client import Client, ElectionState, LocalError, NotFound, QuorateError
 from quorate_client.errors import local_error
-from quorate_counting.definition import ELECTION_CODES
+from quorate_counting.definition import ELECTION_CODES, MEMBERS
 from quorate_office.letters.mailing import LetterElection, election_or_meeting
 from quorate_office.organisation.settings import Organisation
+from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
 from quorate_office.roll.electorates.announced import Electorate, open_electorates
 from quorate_office.roll.electorates.upkeep import replace_misdirected
 from quorate_office.roll.links import meeting_link, personal_link
 from quorate_office.roll.roll_copy import CodeState, code_state
 from quorate_office.sign_in import attempts, pins
+from quorate_office.sign_in.flow import ALL, MAX_BALLOTS
 from quorate_office.sign_in.identity import Identity
 from quorate_office.sign_in.pins import Match, Reason
 from quorate_office.sign_in.settings import Provider
@@ -34,6 +39,7 @@ from quorate_office.sign_in.trial import Tested, claim_problem, save_test
 from quorate_office.store.locks import retrying
 from quorate_office.store.replication.errors import StoreConflictError, conflict
 from quorate_proto.signing.electorate import OWN_KEYS
+from quorate_proto.signing.encoding import to_base64
 
 ALONE = "&alone=1"
 """Ends the fragment. Without it, a web server of version 0.4 keeps the browser's other logins."""
@@ -41,6 +47,8 @@ REMEMBER_S = 30.0
 """An election's terms and the site's address are read again after this time."""
 RECONNECT_S = 600.0
 """A new client has the current certificates and nodes."""
+RECENT_S = 14 * 86400
+"""An election stays on the list for this long after its end, for the result."""
 _ASKED_SINGLY = 2
 
 
@@ -51,6 +59,7 @@ class NoLink(StrEnum):
     OWN_KEYS = auto()
     NO_CODE = auto()
     OVER = auto()
+    NONE_OPEN = auto()
 
 
 class Delivery(NamedTuple):
@@ -94,6 +103,12 @@ class _Target(NamedTuple):
             )
         return link + ALONE
 
+    def also(self, letter: Letter) -> str:
+        """Return the part of a fragment that sign_in.js reads."""
+        scope = to_base64(self.electorate.id) if self.electorate and not self.is_lasting else ""
+        parts = letter.code, scope, str(letter.number), self.fingerprint.replace("-", ""), self.name
+        return f"&also={quote('.'.join(parts), safe='')}"
+
 
 @dataclass(slots=True)
 class _SignIn:
@@ -103,10 +118,24 @@ class _SignIn:
     counts: Callable[[str], bool] = bool
     match: Match = field(default_factory=Match)
     ballot: Letter | NoLink | None = None
+    others: list[tuple[_Target, Letter | NoLink]] = field(default_factory=list)
     is_settled: bool = False
 
     def find(self, codes: CodeList) -> Match:
         return pins.find_member(codes, self.identity, self.counts)
+
+    def is_doubtful(self, target: _Target) -> bool:
+        """Return whether they have no entry that shows them to be a member."""
+        if target.name == ALL:
+            return all(of.has_ended for of, _ in self.others)
+        return self.ballot is None
+
+    def letters(self, target: _Target) -> list[tuple[_Target, Letter]]:
+        """Return the codes to hand out. A refusal for the target hands out none."""
+        if target.name != ALL and not isinstance(self.ballot, Letter):
+            return []
+        found = (target, self.ballot), *self.others
+        return [(of, it) for of, it in found if isinstance(it, Letter)][:MAX_BALLOTS]
 
 
 class Deliverer:
@@ -126,18 +155,32 @@ class Deliverer:
             opened[1].store.close()
 
     def deliver(self, identities: Sequence[Identity], name: str) -> list[Delivery]:
-        """Return each account's link to an election or a meeting. Raises QuorateError.
+        """Return each account's link to an election, a meeting or ALL. Raises QuorateError.
 
         Together they cost the cluster little more than one does.
         """
         sign_ins = [*map(_SignIn, identities)]
         try:
-            (client, codes), target = self._opened(), self._target(name)
-            retrying(partial(_settle, client, codes, target, sign_ins))
+            client, codes = self._opened()
+            target, others = _Target(ALL) if name == ALL else self._target(name), list[_Target]()
+            for other in _current(client):
+                with suppress(LocalError):
+                    others += [self._target(other)] * (other != target.name)
+            retrying(partial(_settle, client, codes, [target, *others], sign_ins))
             return [_delivery(codes, target, each) for each in sign_ins]
         except QuorateError:
             self.close()
             raise
+
+    def public_titles(self) -> dict[str, str]:
+        """Return the titles that anybody may read, by name. Raises QuorateError."""
+        client = self._opened()[0]
+        listed = client.list_elections(page_size=1000)
+        titles = {it.name: it.title for it in listed if not (it.members_only or it.meeting)}
+        for each in unended_meetings(client):
+            if client.get_meeting(each.name).terms.audience != MEMBERS:
+                titles[each.name] = each.title
+        return titles
 
     def test(self, provider: Provider, outcome: Identity | str) -> Trial:
         """Record an officer's test, which gave an identity or a problem. Raises QuorateError."""
@@ -176,6 +219,17 @@ class Deliverer:
         return target
 
 
+def _current(client: Client) -> list[str]:
+    """Return the names of meetings, and of open, coming and recent elections, in that order."""
+    ranks, now = {ElectionState.OPEN: 0, ElectionState.ANNOUNCED: 1}, time.time()
+    elections = sorted(
+        (ranks.get(ElectionState(it.state), 2), abs(it.end_time.seconds - now), it.name)
+        for it in client.list_elections(page_size=1000)
+        if not it.meeting and it.end_time.seconds > now - RECENT_S
+    )
+    return [it.name for it in unended_meetings(client)] + [name for *_, name in elections]
+
+
 def _read_target(client: Client, codes: CodeList, name: str) -> _Target:
     election, fingerprint, folder = election_or_meeting(client, name), "", codes.path.parent
     name, is_deleted = election.meeting or election.name, election.HasField("delete_time")
@@ -198,13 +252,16 @@ def _read_target(client: Client, codes: CodeList, name: str) -> _Target:
     )
 
 
-def _settle(client: Client, codes: CodeList, target: _Target, sign_ins: list[_SignIn]) -> None:
+def _settle(
+    client: Client, codes: CodeList, targets: list[_Target], sign_ins: list[_SignIn]
+) -> None:
     """Find members and ballots. Raises StoreConflictError if some have to be found again."""
+    target = targets[0]
     unsettled = [each for each in sign_ins if not each.is_settled]
     for each in unsettled:
         each.match = each.find(codes)
-    _read_ballots(client, codes, target, unsettled)
-    if doubtful := [each for each in unsettled if each.ballot is None]:
+    _read_ballots(client, codes, targets, unsettled)
+    if doubtful := [each for each in unsettled if each.is_doubtful(target)]:
         codes.store.catch_up()  # the copy may be behind, or have matched a former member
         for each in doubtful:
             each.counts = cache(partial(_is_member, client, codes))
@@ -213,7 +270,7 @@ def _settle(client: Client, codes: CodeList, target: _Target, sign_ins: list[_Si
                 pins.remove_pin(client, codes, pin)
             each.match = each.match._replace(outdated=())
             each.is_settled = each.match.refusal is not None
-        _read_ballots(client, codes, target, doubtful)
+        _read_ballots(client, codes, targets, doubtful)
     if matched := [each for each in unsettled if not each.is_settled]:
         _confirm(codes, target, matched)
     if not all(each.is_settled for each in matched):
@@ -225,7 +282,7 @@ def _confirm(codes: CodeList, target: _Target, sign_ins: list[_SignIn]) -> None:
     store, is_written = codes.store, False
 
     def gets_lasting(each: _SignIn) -> bool:
-        return target.is_lasting and isinstance(each.ballot, Letter)
+        return any(of.is_lasting for of, _ in each.letters(target))
 
     def is_pinned(each: _SignIn, now: Match) -> bool:
         is_noted = now.pin and (now.pin.got_lasting or not gets_lasting(each))
@@ -248,35 +305,49 @@ def _confirm(codes: CodeList, target: _Target, sign_ins: list[_SignIn]) -> None:
 
 
 def _delivery(codes: CodeList, target: _Target, done: _SignIn) -> Delivery:
-    if done.ballot is None:
+    is_all, letters = target.name == ALL, done.letters(target)
+    if done.match.refusal or (done.ballot is None and not is_all):
         refused = done.match._replace(refusal=done.match.refusal or Reason.NOT_ENTITLED)
         if done.match.refusal or target.name:
             with suppress(LocalError):  # the member is told all the same
-                attempts.note_attempt(codes.store, done.identity, refused, target.name)
+                name = "" if is_all else target.name
+                attempts.note_attempt(codes.store, done.identity, refused, name)
         return Delivery(refusal=refused.refusal)
     with suppress(LocalError):
-        attempts.settle_attempt(codes.store, done.identity, target.name)
-    if isinstance(done.ballot, NoLink):
-        return Delivery(refusal=done.ballot)
-    if not target.site:
+        for name in {target.name, *(of.name for of, _ in letters)}:
+            attempts.settle_attempt(codes.store, done.identity, name)
+    if not letters:
+        found = done.ballot, *(it for of, it in done.others if not of.has_ended), NoLink.NONE_OPEN
+        return Delivery(refusal=next(it for it in found if isinstance(it, NoLink)))
+    first, letter = letters[0]
+    if not first.site:
         problem = "enter the address of the voting site in the settings first"
         raise local_error(problem, code="sign-in-no-site")
-    return Delivery(target.link(done.ballot))
+    also = "".join(of.also(it) for of, it in letters) if is_all or letters[1:] else ""
+    return Delivery((_Target("", first.site) if is_all else first).link(letter) + also)
 
 
 def _read_ballots(
-    client: Client, codes: CodeList, target: _Target, sign_ins: list[_SignIn]
+    client: Client, codes: CodeList, targets: list[_Target], sign_ins: list[_SignIn]
 ) -> None:
+    """Read each member's `ballot` in the first target, and their `others` in the rest."""
     matched = [each for each in sign_ins if not (each.match.refusal or each.match.outdated)]
-    logins, found = {each.match.login for each in matched}, dict[str, Letter | NoLink | None]()
-    if logins and target.electorate:
-        found |= _entries(target, target.electorate, logins)
-    elif target.name:
-        found |= {login: _ballot_on_roll(client, codes, target, login) for login in logins}
+    logins = {each.match.login for each in matched}
+
+    def read(target: _Target) -> Mapping[str, Letter | NoLink | None]:
+        if logins and target.electorate:
+            return _entries(target, target.electorate, logins)
+        return {it: _ballot_on_roll(client, codes, target, it) for it in logins if target.groups}
+
+    found, others = read(targets[0]), []
+    for target in targets[1:]:
+        with suppress(LocalError, NotFound):
+            others.append((target, read(target)))
     for each in sign_ins:
-        each.ballot = None
+        each.ballot, each.others = None, []
     for each in matched:
-        each.ballot = found.get(each.match.login)
+        each.ballot = found.get(login := each.match.login)
+        each.others = [(of, it) for of, ballots in others if (it := ballots.get(login))]
 
 
 def _entries(

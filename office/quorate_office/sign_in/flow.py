@@ -19,6 +19,10 @@ PAGE_PATH, START_PATH, CALLBACK_PATH = "/sign-in", "/sign-in/start", "/sign-in/c
 FLOW_S = 900
 MAX_TARGET_BYTES = 256
 ID_CHARS = 22
+ALL = "*"
+"""The target of a sign-in that leads to the member's list of elections."""
+MAX_BALLOTS = 20
+"""A sign-in opens this many elections and meetings. Their logins fit into one cookie."""
 
 
 def redirect_address(portal: str) -> str:

@@ -422,18 +422,22 @@ class Branding(_message.Message):
 
     SETTINGS_FIELD_NUMBER: _builtins.int
     LOGO_FIELD_NUMBER: _builtins.int
+    LACKS_MAIL_FIELD_NUMBER: _builtins.int
     settings: _builtins.bytes
     """the public part of organisation.toml"""
     logo: _builtins.bytes
+    lacks_mail: _builtins.bool
+    """no mail account is set up"""
     def __init__(
         self,
         *,
         settings: _builtins.bytes = ...,
         logo: _builtins.bytes = ...,
+        lacks_mail: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["logo", b"logo", "settings", b"settings"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["lacks_mail", b"lacks_mail", "logo", b"logo", "settings", b"settings"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -63,14 +63,15 @@ class Campus(ExitStack):
         self.desks: dict[int, programs.Process] = {}
         self.secrets: set[str] = set()
 
-    def start(self) -> Self:
+    def start(self, nodes: int = 1) -> Self:
         """Start everything. The provider has the settings that it proposes, and no user."""
         if (caddy := shutil.which("caddy")) is None:
             pytest.skip("needs Debian's package caddy")
         folder, redirect = self.folder, f"{self.portal}/sign-in/callback"
         self.provider = self.enter_context(Glewlwyd(folder / "provider", redirect, {}))
         self.mail = self.enter_context(MailServer())
-        ensure_backup_key(self.enter_context(LocalCluster(folder / "cluster", nodes=1)).folder)
+        self.cluster = self.enter_context(LocalCluster(folder / "cluster", nodes=nodes))
+        ensure_backup_key(self.cluster.folder)
         settings = _WEB.format(listen=self._listener(1), site=self.site, portal=self.portal)
         (folder / "web.toml").write_text(settings)
         web = programs.start("quorate-web", "--config", folder / "web.toml", log=folder / "web.log")

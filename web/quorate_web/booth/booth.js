@@ -15,9 +15,11 @@ import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, se
 import { isVoting, retranslateSteps, showStep } from "./ui/navigation.js";
 import { setHelp } from "./ui/notices.js";
 import { endLoginsForLink, startSession } from "./ui/session.js";
-import { openMyElections, showLogin } from "./views/login.js";
+import { showLogin } from "./views/login.js";
+import { openPlainPage } from "./views/next.js";
 import { showVerification } from "./views/verify.js";
-import { recallCode, recallInTab } from "./voter/remembered_code.js";
+import { recallInTab, recallLetter } from "./voter/remembered_code.js";
+import { holdInvitations, readInvitations } from "./voter/sign_in.js";
 
 const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const query = new URLSearchParams(location.search);
@@ -37,6 +39,7 @@ if (/^#[0-9a-f]{6}$/i.test(site.colour))
   document.documentElement.style.setProperty("--ours", site.colour);
 renderFrame();
 if (await endLoginsForLink(site.logins ?? [])) Object.assign(site, { voter: "", logins: [], storage_key: "" });
+const hasSignedIn = readInvitations();
 const letter = startSession(site.voter ?? "", site.logins ?? []);
 
 try {
@@ -56,12 +59,14 @@ try {
 async function begin() {
   const chosen = query.get("name") ?? "";
   if (query.has("adding") && !letter.code) return showLogin({}, chosen, false);
+  const { invitations, ...recalled } = await recallLetter(site.storage_key ?? "", site.voter, chosen);
+  if (!hasSignedIn) holdInvitations(site.voter, invitations);
   const kept = await recallInTab();
   if (kept && (!site.voter || site.voter === kept.name)) return showLogin(kept, chosen, true);
   // A link takes precedence, even if it has lost its code: it may be another voter's.
   const isLink = letter.code || letter.name !== (site.voter ?? "") || query.has("link");
-  const code = isLink ? "" : await recallCode(site.storage_key ?? "", site.voter);
-  showLogin(code ? { ...letter, code } : letter, chosen, Boolean(code));
+  const code = isLink ? "" : recalled.code;
+  showLogin(code ? { ...letter, ...recalled } : letter, chosen, Boolean(code));
 }
 
 /** Render the header and footer in the current language. */
@@ -75,7 +80,7 @@ function renderFrame() {
   const pages = make(
     "nav",
     { "aria-label": translate("pages") },
-    make("a", { href: "/elections", onclick: openMyElections }, localized("pages.elections")),
+    make("a", { href: "/elections", onclick: openPlainPage }, localized("pages.elections")),
     make("a", { href: "/about" }, localized("pages.about")),
   );
   const help = fold("help", contact && verbatim("p", contact), pages);

@@ -43,6 +43,7 @@ from quorate_web.server.session import (
     encode_value,
     owner_tag,
     parse_storage_key,
+    short_tag,
     written,
     written_others,
 )
@@ -70,7 +71,7 @@ class Site:
 
 log = logging.getLogger(__name__)
 
-_SECRET_FIELDS = {"challenge", "code", "link", "lookup", "session", "signature"}
+_SECRET_FIELDS = {"also", "challenge", "code", "link", "lookup", "session", "signature"}
 _PAGES_WITH_STYLES = {"login.html", "ballot.html", "review.html", "receipt.html"}
 _PAGES_WITH_LOGIN = {"ballot.html", "review.html"}
 _client_network = lru_cache(4096)(client_network)
@@ -131,6 +132,7 @@ class RequestContext:
         self.cookies = Cookies(self.site.settings)
         sent, headers = request.cookies, dict(request.scope["headers"])
         self.session = self._logged_in = self.site.read_session(sent)
+        self.signed_in = self.cookies.get_all(sent, self.session) if self.session else {}
         self.handover = Handover(self.cookies, sent)
         self.reader = Reader(
             self.cookies.get_personal(sent, READ_COOKIE),
@@ -162,6 +164,11 @@ class RequestContext:
             return others
         key = parse_storage_key(cookies.get_personal(sent, STORAGE_COOKIE))
         return [KeptLogin(active, key), *(e for e in others if e.session.voter != active.voter)]
+
+    def choose_login(self, name: str) -> None:
+        """Act with the login for this election or meeting, if the member has signed in to it."""
+        if self.signed_in and (session := self.signed_in.get(short_tag(name))):
+            self.session, self.reader.login = session, session.token
 
     def logins_beside(self, session: Session | None) -> list[KeptLogin]:
         """Return the logins that the browser keeps while this one acts, or none does."""
@@ -258,7 +265,10 @@ class RequestContext:
         self.handover.record(response, session.voter if session else None)
         response.delete_cookie(LEFT_COOKIE, httponly=True, samesite="strict")
         self._delete_cookie(response, READ_COOKIE)
-        if others := self.logins_beside(session):
+        others = self.logins_beside(session)
+        staying = [each.session for each in others] + ([session] if session else [])
+        self.cookies.delete_all(response, self.request.cookies, staying)
+        if others:
             until = max(each.session.ends for each in others)
             self.cookies.set_json(response, OTHERS_COOKIE, written_others(others), until=until)
         else:
@@ -402,6 +412,8 @@ def page(function: Page) -> Endpoint:
         if not allowed and size > BYTES_PER_TOKEN:
             return rate_limited(ctx)  # do not read a large body
         ctx.filled, _ = await read_form(request, max_files=0)
+        named = form_value(ctx.filled, "meeting") or form_value(ctx.filled, "election")
+        ctx.choose_login(named or ctx.query("name"))
         if (refusal := ctx.refuse_earlier_form()) is not None:
             return refusal
         if not allowed:

@@ -22,6 +22,9 @@ Rule 6. A browser keeps up to MAX_LOGINS logins that way, for people who share a
 Rule 7. Where servers have names below the site's, a ballot's pages give the login to their script,
         which posts it to `/resume` at the server that it moves to. A cookie for the whole domain
         would reach the desk. The login is in no form, so the history cannot send it again.
+Rule 8. A member who has signed in has a token for each of their elections, in a cookie `all-…` of
+        their own. A request uses that of the election which it names. The cookie ends with their
+        login, also when they log in again with a code.
 
 Forms without these fields are accepted: programs and older web servers send them.
 """
@@ -30,7 +33,8 @@ import json
 import re
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from email.utils import format_datetime
 from hashlib import sha256
@@ -50,6 +54,8 @@ BOOTH_COOKIE = "booth"
 """Scripts keep the key to the booth's logins in it."""
 MAX_COOKIE_CHARS = 3000  # browsers keep 4096 bytes
 MAX_LOGINS = 4
+MAX_BALLOTS = 20  # as many as a sign-in hands out
+_ALL_COOKIE, _MAX_ALL_CHARS = "all-", 3900
 _DELETED = '""; expires=Thu, 01 Jan 1970 00:00:00 GMT; HttpOnly; Max-Age=0'
 OTHERS_COOKIE, STORAGE_COOKIE = "others", "storage"
 _ENCODER = json.JSONEncoder(separators=(",", ":"))
@@ -139,6 +145,35 @@ class Cookies:
         """Return a voter's cookie, or None if it is missing or the voter has left this host."""
         return None if LEFT_COOKIE in cookies else self.get_json(cookies, name)
 
+    def set_all(self, response: Response, session: Session, logins: Mapping[str, Session]) -> None:
+        """Keep a member's logins by election (rule 8): the first ones, as many as fit."""
+        value = "".join(
+            f"{short_tag(name)}.{to_base64(each.electorate)}.{to_base64(each.token)}~"
+            for name, each in logins.items()
+        )[:_MAX_ALL_CHARS].rpartition("~")[0]
+        content = f"{value}; expires={format_datetime(session.ends, usegmt=True)}; HttpOnly"
+        self._set(response, _ALL_COOKIE + short_tag(session.voter), content)
+
+    def get_all(self, cookies: Mapping[str, str], session: Session) -> dict[str, Session]:
+        """Return what `set_all` has kept for this voter, by the `short_tag` of each election."""
+        value = cookies.get(self._prefix + _ALL_COOKIE + short_tag(session.voter), "")
+        found = dict[str, Session]()
+        for each in value.split("~")[:MAX_BALLOTS] if value else ():
+            with suppress(ValueError):
+                tag, scope, token = each.split(".")
+                kept = replace(session, token=from_base64(token), electorate=from_base64(scope))
+                found[tag] = session if kept.electorate == session.electorate else kept
+        return found
+
+    def delete_all(
+        self, response: Response, cookies: Mapping[str, str], but: Sequence[Session] = ()
+    ) -> None:
+        """Delete what `set_all` has kept, `but` for these voters."""
+        staying = {_ALL_COOKIE + short_tag(each.voter) for each in but}
+        for name in {each.removeprefix(self._prefix) for each in cookies} - staying:
+            if re.fullmatch(f"{_ALL_COOKIE}[0-9a-f]+", name):
+                self.delete(response, name)
+
     def delete(self, response: Response, name: str) -> None:
         """Delete a cookie."""
         self._set(response, name, _DELETED)
@@ -212,6 +247,11 @@ MAX_USED_FORMS = 50
 def owner_tag(voter: str) -> str:
     """Return the tag that identifies a voter in forms."""
     return sha256(voter.encode()).hexdigest()[:32]
+
+
+def short_tag(name: str) -> str:
+    """Return the stand-in for a voter's or an election's name in a cookie."""
+    return owner_tag(name)[:10]
 
 
 class Handover:

@@ -133,6 +133,8 @@ class Settings(BaseModel):
     """A hosted desk on another machine. Those settings are copied from it into `desk_folder`."""
     portal_url: Annotated[str, Field(pattern=_DESK_URL)] = ""
     """A hosted desk's `--portal-url`. Pages then offer "Send my link again"."""
+    portal_mails: bool = True
+    """If false, pages do not offer "Send my link again". A desk without a mail account sets it."""
     sign_in: Annotated[str, Field(max_length=200)] = ""
     """The members' sign-in provider, which ballots name. The desk's setting overrides it."""
     workers: Annotated[int, Field(ge=1, le=64)] = 1

@@ -41,6 +41,8 @@ COPY_TIMEOUT_S = 3.0
 def with_organisation(settings: Settings, folder: Path) -> Settings:
     """Return `settings` with what the organisation in `folder` has set. Raises LocalError."""
     organisation = Organisation.load(folder)
+    if (folder / "office.sqlite").exists() and not organisation.mail.is_set_up:  # no public copy
+        settings = settings.model_copy(update={"portal_mails": False})
     logo = folder / organisation.logo
     return _overridden(settings, organisation, logo if logo.is_file() else None)
 
@@ -94,6 +96,8 @@ def _with_record(settings: Settings, record: bytes) -> tuple[Settings, bytes]:
     """Return `settings` with what a public record sets, and the content of its logo."""
     branding = Branding.FromString(record)
     organisation = _parse_organisation(branding.settings)
+    if branding.lacks_mail:
+        settings = settings.model_copy(update={"portal_mails": False})
     if organisation.logo and branding.logo:
         return _overridden(settings, organisation, Path(organisation.logo)), branding.logo
     return _overridden(settings, organisation, None), b""

@@ -7,6 +7,7 @@ import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
 import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "/booth/voter/codes.js";
 import { loginMessage } from "/booth/voter/login_message.js";
 import { boothLogins, forgetBoothLogins, forgetLogins, isAdding, newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
+import { invitationsOf, signForAll } from "/booth/voter/sign_in.js";
 import { canFetch, findServer, moveTo, post, request, servers } from "/looks/servers.js";
 
 const ERROR_KINDS = { 403: "refused", 429: "often" }; // by the answer's status
@@ -80,7 +81,7 @@ async function logIn(server, names, code, challenge) {
     if (answer?.type === "opaqueredirect") {
       if (!keepsBooth) forgetBoothLogins();
       if (server === location.origin) {
-        await rememberCode(storageKey, signed.name, code); // the booth does not ask for it again
+        await rememberCode(storageKey, signed.name, code, invitationsOf(signed.name)); // the booth does not ask for it again
         otherTabs?.postMessage({ arrived: signed.name });
         return goOn();
       }
@@ -102,7 +103,7 @@ async function sign(server, typed, code, challenge = null) {
   const keys = await deriveVoterKeys(code, fromBase64(given.cluster), name);
   const authority = given.authority ? fromBase64(given.authority) : null;
   const message = loginMessage(authority, name, fromBase64(given.challenge));
-  return { ...given, name, signature: toBase64(await keys.login.sign(message)) };
+  return { ...given, name, signature: toBase64(await keys.login.sign(message)), ...(await signForAll(name, given.cluster, message)) };
 }
 
 /** Open the page that the voter came for. A ballot that was filled in before goes along. */

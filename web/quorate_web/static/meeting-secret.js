@@ -30,7 +30,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
   function open(e) {
     preferServer(liveServer()); // the event stream has noticed which servers are silent
     if (!votes.has(e)) {
-      votes.set(e, openSecretVote({ e, fingerprint, servers, readToken: member.readToken }));
+      votes.set(e, openSecretVote({ e, fingerprint: member.fingerprint || fingerprint, servers, readToken: member.readToken }));
       votes.get(e).catch(() => votes.delete(e));
     }
     return votes.get(e);
@@ -50,7 +50,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       if (!weight) return texts.notEntitled;
       if (form.isConnected) showWording(definition);
       const notices = [
-        !fingerprint && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
+        !(member.fingerprint || fingerprint) && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
         !isForAll && weightNotice(definition, weight),
         riskNotice(definition, cards.map((card) => weights.get(card || member.number))),
       ];

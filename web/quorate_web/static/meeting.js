@@ -4,7 +4,7 @@ import { backOff, HALL_MS, pause, SLOW_MS } from "/booth/api/back_off.js";
 import { quickest } from "/booth/api/server_order.js";
 import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
-import { recallCode } from "/booth/voter/remembered_code.js";
+import { recallLetter } from "/booth/voter/remembered_code.js";
 import { follow } from "/looks/meeting-stream.js";
 import { canFetch, hasChangedHands, request, servers, Tries } from "/looks/servers.js";
 
@@ -76,7 +76,9 @@ function leave() {
 
 async function hello({ session, voter, number, read_token = "", storage_key }) {
   Object.assign(member, { session, name: voter, number, readToken: read_token });
-  member.code ||= await recallCode(storage_key, voter).catch(() => "");
+  const letter = await recallLetter(storage_key, voter, texts.name).catch(() => ({ code: "" }));
+  member.code ||= letter.code;
+  member.fingerprint = letter.e; // of a sign-in
   greet();
 }
 

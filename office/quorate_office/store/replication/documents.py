@@ -89,7 +89,9 @@ def public_record(database: sqlite3.Connection) -> bytes:
     logo = (name != SETTINGS_FILE and stored(database, SETTINGS, name)) or b""
     if not 0 < len(logo) <= MAX_LOGO_BYTES:
         shown["logo"], logo = "", b""
-    return Branding(settings=tomli_w.dumps(shown).encode(), logo=logo).SerializeToString()
+    lacks_mail = not all(map(_mail(settings).get, ("server", "sender")))
+    record = Branding(settings=tomli_w.dumps(shown).encode(), logo=logo, lacks_mail=lacks_mail)
+    return record.SerializeToString()
 
 
 def _with_command(content: bytes, command: str) -> bytes | None:

@@ -96,6 +96,9 @@ export const getJson = (path, query, token = readTokenOf(query.e)) =>
 /** Return the site's settings, and who is logged in to its plain pages. A `language` is remembered. Throws Unavailable. */
 export const getSite = (language = "") => request(location.origin, `/sealed/site?${language && `language=${language}`}`, {}, readJson);
 
+/** Return the ballot after this election, for a member who has signed in. Throws Unavailable. @param {string} e */
+export const getNextBallot = (e) => request(location.origin, `/sealed/next?e=${e}`, {}, readJson);
+
 /** @param {string} token @returns {RequestInit} */
 const anonymous = (token) => ({ credentials: "omit", headers: token ? { Authorization: `Bearer ${token}` } : {} });
 

@@ -11,6 +11,7 @@ import { readFingerprint } from "../formats/definition.js";
 import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "../voter/codes.js";
 import { loginMessage } from "../voter/login_message.js";
 import { newStorageKey, rememberCode } from "../voter/remembered_code.js";
+import { invitationsOf, signForAll } from "../voter/sign_in.js";
 import { VoterError } from "../voter/voter_error.js";
 import { postForm, startPlainLogin, withFailover } from "./http.js";
 
@@ -124,9 +125,13 @@ async function authenticate(server, typed, code) {
 export async function logInToPlainPages({ code, displayName, electorate, keys, letter: { name } }) {
   const given = await postForm(location.origin, "/sealed/challenge", { name });
   const storageKey = newStorageKey();
-  await startPlainLogin({ ...(await signChallenge(given, name, keys)), display_name: displayName, electorate, storage_key: storageKey, joined: "1" });
-  await rememberCode(storageKey, name, code);
+  const also = await signForAll(name, given.cluster, messageOf(given, name));
+  await startPlainLogin({ ...(await signChallenge(given, name, keys)), ...also, display_name: displayName, electorate, storage_key: storageKey, joined: "1" });
+  await rememberCode(storageKey, name, code, invitationsOf(name));
 }
+
+/** @param {{authority: string, challenge: string}} given @param {string} name */
+const messageOf = ({ authority, challenge }, name) => loginMessage(authority ? fromBase64(authority) : null, name, fromBase64(challenge));
 
 /**
  * Return the fields of a login.
@@ -136,6 +141,6 @@ export async function logInToPlainPages({ code, displayName, electorate, keys, l
  * @param {Voter["keys"]} keys
  */
 async function signChallenge({ authority, challenge }, name, keys) {
-  const message = loginMessage(authority ? fromBase64(authority) : null, name, fromBase64(challenge));
+  const message = messageOf({ authority, challenge }, name);
   return { name, authority, challenge, signature: toBase64(await keys.login.sign(message)) };
 }

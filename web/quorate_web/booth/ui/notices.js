@@ -35,10 +35,10 @@ export function comparison(definition, { number }) {
   return Object.assign(fold("careful", paragraph("compare.how"), fingerprintOf(definition), own), { className: "aside" });
 }
 
-let help = { contact: "", portal: "", provider: "" };
+let help = { contact: "", portal: "", mails: true, provider: "" };
 
-/** @param {{contact?: string, portal?: string, sign_in?: string}} site where voters get their link */
-export const setHelp = ({ contact = "", portal = "", sign_in = "" }) => void (help = { contact, portal, provider: sign_in });
+/** @param {{contact?: string, portal?: string, portal_mails?: boolean, sign_in?: string}} site where voters get their link */
+export const setHelp = ({ contact = "", portal = "", portal_mails = true, sign_in = "" }) => void (help = { contact, portal, mails: portal_mails, provider: sign_in });
 
 /** Say what the sign-in provider could do; null if there is none. */
 function signInNotice() {
@@ -47,10 +47,18 @@ function signInNotice() {
   return help.provider ? make("li", { class: "sign-in-notice" }, withName(words, () => help.provider)) : null;
 }
 
+/** Return the way to sign in; null if there is none. @param {string} to an election's name, or "" */
+export function signInLink(to) {
+  if (!help.portal || !help.provider) return null;
+  const link = make("a", { class: "button", id: "sign-in" }, withName((values) => _("Sign in with %(name)s", values), () => help.provider));
+  const query = () => new URLSearchParams({ ...(to && { to }), language: currentLanguage() });
+  return make("p", {}, onLanguageChange(link, (each) => (each.href = `${help.portal}/sign-in?${query()}`)));
+}
+
 /** Return the way to a new link, for a voter without a working code. */
 export function newLink() {
   const link = make("a", {}, live(() => _("Send my link again")));
-  const way = help.portal
+  const way = help.portal && help.mails
     ? [onLanguageChange(link, (each) => (each.href = `${help.portal}/?language=${currentLanguage()}`))]
     : [live(() => _("Ask the election officers to send it again.")), " ", verbatim("span", help.contact)];
   return make("p", { class: "new-link" }, live(() => _("No link or code that works?")), " ", way);

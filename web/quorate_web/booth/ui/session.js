@@ -192,6 +192,9 @@ async function leave() {
   if (server) location.replace(`${server}/booth/`);
 }
 
+/** End the logins to the plain pages, while this page stays as it is. */
+export const leavePlainPages = () => endPlainLogins().then(followHandover);
+
 /** Return the web server that has ended them, or null. */
 async function endPlainLogins() {
   const server = await endPlainLogin().catch(() => null);

@@ -9,13 +9,15 @@ import { Deadline } from "../ui/deadline.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
-import { comparison, headingOf, newLink } from "../ui/notices.js";
+import { comparison, headingOf, newLink, signInLink } from "../ui/notices.js";
 import { admit, endOtherLogins, identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
 import { rememberBoothLogin } from "../voter/remembered_code.js";
+import { invitationsOf } from "../voter/sign_in.js";
 import { showBallot } from "./ballot.js";
 import { castBallot } from "./cast.js";
 import { showDeleted } from "./deleted.js";
+import { isLoggedIn, nextLinks, setLoggedIn } from "./next.js";
 import { askForFile, backupOptions } from "./restore.js";
 import { showStatus } from "./status.js";
 
@@ -29,9 +31,6 @@ import { showStatus } from "./status.js";
  */
 
 const CODE_FIELD = Object.freeze({ autocapitalize: "characters", autocomplete: "off", spellcheck: "false", class: "code", maxlength: 100 });
-
-/** @type {Voter | null} */
-let loggedIn = null;
 
 /**
  * Show the login form. After a personal link or an earlier login, it appears only if that fails.
@@ -83,6 +82,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
     title("enter.title"),
     isAdded && make("p", { class: "note" }, live(() => _("The other person can now open their link, or enter their code. You all stay logged in, and can vote for each other until somebody logs out."))),
     isPersonal && !code && paragraph("enter.link-incomplete"),
+    signInLink(chosen),
     form,
     newLink(),
     make("p", {}, button("file.open", () => askForFile({ number }), "plain")),
@@ -93,19 +93,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
   }
   // A login uses nothing up, so a mail scanner that follows the link does no harm.
   showStep(make("h1", {}, live(() => _("One moment …"))));
-  attempt().then(() => loggedIn || showStep(...content));
-}
-
-/**
- * Follow a link to the plain pages without a second login.
- *
- * @param {MouseEvent} event
- */
-export async function openMyElections(event) {
-  if (!loggedIn || event.ctrlKey || event.metaKey || event.shiftKey) return;
-  event.preventDefault();
-  await logInToPlainPages(loggedIn).catch(() => {}); // then that page asks for the code
-  location.assign("/elections");
+  attempt().then(() => isLoggedIn() || showStep(...content));
 }
 
 /**
@@ -119,9 +107,10 @@ async function begin(typed, chosen, isRemembered) {
     throw error;
   });
   const others = await admit(voter.letter.name);
+  if (!isRemembered && invitationsOf(voter.letter.name).length) await logInToPlainPages(voter).catch(() => {}); // its links try again
   const elections = electionsOf(voter, chosen);
   const show = elections.length === 1 ? await prepare(elections[0], voter) : () => showElections(elections, voter);
-  loggedIn = voter;
+  setLoggedIn(voter);
   const { displayName, letter: { name } } = voter;
   await rememberBoothLogin({ ...typed, name }, displayName);
   identify({ name, displayName, number: elections[0].entry?.number ?? voter.number }, others, isRemembered);
@@ -165,7 +154,7 @@ async function prepare(election, member) {
     const subject = { definition, ballot: null, number, key: voter.keys.ballot.publicKey, isOnPaper: true };
     return () => showStatus(subject);
   }
-  const isSpent = deadline.isOver && Boolean(voter.electorate);
+  const isSpent = deadline.isOver && Boolean(voter.electorate) && !invitationsOf(voter.letter.name).length;
   const others = isSpent && make("div", { class: "aside" }, paragraph("code-spent"), newLink());
   if (ballot && (deadline.isOver || ballot.signers.length >= definition.majority)) {
     return () => showStatus({ definition, ballot, number, store }, { extras: [others] });
@@ -200,6 +189,7 @@ function showNotOpen(definition, voter, { opens }) {
     verbatim("p", headingOf(definition), { class: "lead" }),
     opens ? paragraph("wait.opens", { when: new Date(opens) }) : paragraph("wait.signatures"),
     paragraph("wait.known"),
+    nextLinks(definition),
     comparison(definition, voter),
   );
 }

@@ -21,6 +21,7 @@ import { headingOf, paperHelp } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
 import { writeBallotFile } from "../voter/ballot_file.js";
 import { showDeleted } from "./deleted.js";
+import { nextLinks } from "./next.js";
 import { renderVerdict } from "./verdict.js";
 
 const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
@@ -67,6 +68,7 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
     monitor.resultLink,
     isOnPaper && [paragraph("paper.only"), paperHelp()],
     ballot && isFresh && !store && buttonRow(button("done.save", () => saveBallot(ballot))),
+    nextLinks(definition),
     ...(isFresh ? [fold("done.receipt", ...details)] : details),
     ...extras,
   );

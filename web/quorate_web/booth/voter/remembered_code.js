@@ -34,27 +34,35 @@ export const otherTabs = "BroadcastChannel" in globalThis ? new BroadcastChannel
 /** Return a key to send with a login, as its field `storage_key`. */
 export const newStorageKey = () => toBase64(crypto.getRandomValues(new Uint8Array(32)));
 
-/** @param {string} storageKey @param {string} name the login id @param {string} code */
-export async function rememberCode(storageKey, name, code) {
-  if (isShared) return;
+/** @typedef {import("./sign_in.js").Invitation} Invitation */
+
+/**
+ * @param {string} storageKey
+ * @param {string} name the login id
+ * @param {string} code
+ * @param {Invitation[]} invitations of a sign-in. A member who goes on needs them on a shared device too
+ */
+export async function rememberCode(storageKey, name, code, invitations = []) {
+  if (isShared && !invitations.length) return;
   shiftEntries(ENTRIES);
-  await writeEntry(NAME, fromBase64(storageKey), utf8(JSON.stringify([name, code])));
+  await writeEntry(NAME, fromBase64(storageKey), utf8(JSON.stringify([name, code, invitations])));
 }
 
 /**
- * Return a voter's code, or "" if it is not kept for this login.
+ * Return what is kept of a voter for this login. `code` is that of the election, or "".
  *
  * @param {string} storageKey
  * @param {string} name
- * @returns {Promise<string>}
+ * @param {string} election the name of an election or a meeting
+ * @returns {Promise<{code: string, number?: string, e?: string, invitations: Invitation[]}>}
  */
-export async function recallCode(storageKey, name) {
+export async function recallLetter(storageKey, name, election) {
   for (const each of storageKey ? ENTRIES : []) {
     const entry = await readEntry(each, fromBase64(storageKey));
-    const [owner, code] = entry ? JSON.parse(fromUtf8(entry)) : [];
-    if (owner === name) return code;
+    const [owner, code, invitations = []] = entry ? JSON.parse(fromUtf8(entry)) : [];
+    if (owner === name) return { code, invitations, ...invitations.find((/** @type {Invitation} */ it) => it.election === election) };
   }
-  return "";
+  return { code: "", invitations: [] };
 }
 
 /**
@@ -140,6 +148,8 @@ function setTabKey(key, lifetimeS) {
   document.cookie = "booth=; path=/booth/; max-age=0"; // where version 0.4 kept it
   document.cookie = `booth=${key}; path=/; max-age=${lifetimeS}; samesite=lax${secure}`;
 }
+
+export const isDeviceShared = () => isShared;
 
 /** Forget the code, and keep none for as long as this page is open. */
 export function treatDeviceAsShared() {

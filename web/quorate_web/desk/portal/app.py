@@ -32,6 +32,7 @@ def make_portal(desk: DeskSite, origin: str) -> Starlette:
             Route(PAGE_PATH, sign_in.offer),
             Route(START_PATH, sign_in.start),
             Route(CALLBACK_PATH, sign_in.callback),
+            Route(sign_in.OTHERS_PATH, sign_in.others),
             Route("/ready", alive),  # its pages say what does not work
             Route("/looks/colours.css", colours),
             Route("/looks/logo", logo),

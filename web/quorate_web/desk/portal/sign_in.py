@@ -4,15 +4,20 @@
 `form-action` would also apply to the provider's own redirects.
 """
 
+import json
+import re
+from contextlib import suppress
 from functools import partial
 from urllib.parse import quote, urlencode
 
+from cryptography.fernet import Fernet, InvalidToken
 from starlette.responses import RedirectResponse, Response
 
 from quorate_client import LocalError, QuorateError
 from quorate_common.messages import message_of
 from quorate_office.sign_in import Cause, SignInError, errors
 from quorate_office.sign_in.flow import (
+    ALL,
     CALLBACK_PATH,
     FLOW_S,
     ID_CHARS,
@@ -39,12 +44,17 @@ MAX_FLOWS = 5
 _STATUS = {
     **dict.fromkeys(("expired", Cause.CODE, Cause.DENIED, Cause.STALE_LOGIN), 400),
     **dict.fromkeys(("unlisted", "no_addresses", "shared", "taken", "not_entitled"), 403),
-    **dict.fromkeys(("on_paper", "own_keys", "no_code", "over"), 409),
+    **dict.fromkeys(("on_paper", "own_keys", "no_code", "over", "none_open"), 409),
     **dict.fromkeys(("busy", Cause.DOWN), 503),
     "off": 404,
     "incomplete": 404,
 }
 _WRONG_ANSWER = 502
+OTHERS_PATH, _OTHERS_COOKIE, OTHERS_S = f"{PAGE_PATH}/others", "others", 120
+"""A member who gets no ballot for one link can go on to their others: once, and for this long."""
+_FOR_ONE_LINK = {"not_entitled", "on_paper", "own_keys", "no_code", "over"}
+_SHOWN_NAME = re.compile(r"(?!.*\.[^\W\d]{2})[^@*]{1,100}")
+"""Anybody can put a name into a link, so one that has an address in it is not shown."""
 _NO_REFERRER = {"Referrer-Policy": "no-referrer"}
 
 sign_in_page = partial(portal_page, rate=SIGN_INS)
@@ -84,13 +94,18 @@ class _Step:
         response.headers.update(_NO_REFERRER)
         return response
 
-    def refuse(self, outcome: str, account: str = "") -> Response:
+    def refuse(self, outcome: str, account: str = "", others: str = "") -> Response:
         status, outcome = _STATUS.get(outcome, _WRONG_ANSWER), outcome.replace("_", "-")
         is_answer = self.target and self.visit.request.scope["path"] == CALLBACK_PATH
         site = self.visit.desk.served_site if is_answer else ""
         picture = site and f"{site}/refused-sign-in"  # ends the last member's login there
         response = self.render(
-            "not_signed_in.html", status, outcome=outcome, account=account, picture=picture
+            "not_signed_in.html",
+            status,
+            outcome=outcome,
+            account=account,
+            picture=picture,
+            others=others,
         )
         if picture:
             policy = response.headers["Content-Security-Policy"]
@@ -106,11 +121,14 @@ class _Step:
 
 @sign_in_page
 async def offer(visit: Visit) -> Response:
-    """Name the provider. The page is the same for every election, known or not."""
-    step = _Step(visit, parse_target(visit.request.query_params.get("to", "")))
+    """Name the provider and the election. One for members only is shown like an unknown one."""
+    step = _Step(visit, target := parse_target(visit.request.query_params.get("to", ALL)))
     if step.settings is None:
         return step.refuse(step.unavailable)
-    return step.render("sign_in.html") if step.target else step.refuse("incomplete")
+    if not target:
+        return step.refuse("incomplete")
+    title = target != ALL and await step.service.public_title(target)
+    return step.render("sign_in.html", election=title or (_SHOWN_NAME.fullmatch(target) and target))
 
 
 @sign_in_page
@@ -134,6 +152,8 @@ async def start(visit: Visit) -> Response:
     earlier = [it.removeprefix(prefix) for it in visit.request.cookies if it.startswith(prefix)]
     for flow_id in filter(is_flow_id, earlier[: 1 - MAX_FLOWS]):  # browsers send the oldest first
         step.set_cookie(response, flow_id)
+    if _OTHERS_COOKIE in earlier:
+        step.set_cookie(response, _OTHERS_COOKIE)
     step.set_cookie(response, flow.id, flow.seal(settings.key))
     return response
 
@@ -163,11 +183,37 @@ async def _finish(step: _Step, settings: Settings, flow: Flow) -> Response:
         return await _failed(step, settings, error)
     if not flow.target:
         return await _tested(step, settings, identity)
+    return await _deliver(step, settings, identity)
+
+
+@sign_in_page
+async def others(visit: Visit) -> Response:
+    """Lead a member who has just got no ballot for one link to their list of elections."""
+    step, identity = _Step(visit, ALL), None
+    if (settings := step.settings) is None:
+        return step.refuse(step.unavailable)
+    cookie = visit.request.cookies.get(step.cookie_prefix + _OTHERS_COOKIE, "")
+    with suppress(InvalidToken, ValueError):  # a flow's cookie has more fields
+        issuer, subject, shown = json.loads(Fernet(settings.key).decrypt(cookie, OTHERS_S))
+        identity = Identity(issuer, subject, name=shown)  # only its pin finds the member
+    if identity is None:
+        return RedirectResponse(f"{PAGE_PATH}?language={visit.language}", 303)
+    response = await _deliver(step, settings, identity)
+    step.set_cookie(response, _OTHERS_COOKIE)
+    return response
+
+
+async def _deliver(step: _Step, settings: Settings, identity: Identity) -> Response:
     try:
-        link, refusal = await service.deliver(identity, flow.target)
+        link, refusal = await step.service.deliver(identity, step.target)
     except (QuorateError, TimeoutError) as error:
         step.log(error)
         return step.refuse("busy")
+    if refusal and refusal in _FOR_ONE_LINK and step.target != ALL:
+        response = step.refuse(refusal, identity.shown, OTHERS_PATH)
+        account = json.dumps([*identity[:2], identity.shown]).encode()
+        step.set_cookie(response, _OTHERS_COOKIE, Fernet(settings.key).encrypt(account).decode())
+        return response
     if refusal:
         return step.refuse(refusal, identity.shown)
     return RedirectResponse(link, 303, _NO_REFERRER)

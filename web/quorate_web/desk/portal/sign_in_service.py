@@ -1,10 +1,13 @@
 """What sign-ins share at one portal. They have threads of their own, and never hold up the desk."""
 
 import asyncio
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from typing import TypeVar
 
+from quorate_client import QuorateError
 from quorate_common.logs import once_a_minute
 from quorate_office.sign_in import Provider, redirect_address
 from quorate_office.sign_in.delivery import Deliverer, Delivery
@@ -21,6 +24,8 @@ STEP_TIMEOUT_S = 25.0
 MAX_REMEMBERED_FLOWS = 50_000
 BATCH_S, MAX_BATCH = 0.05, 32
 """Sign-ins to one election wait this long for others, and then go to the cluster together."""
+TITLES_S = 2.0
+"""The elections' titles are kept, and waited for, this long."""
 
 _Batch = tuple[list[Identity], asyncio.Task[list[Delivery]]]
 
@@ -37,6 +42,8 @@ class SignInService:
         self._office_thread = ThreadPoolExecutor(1, "sign-in")  # the store commits in turn anyway
         self._finished = dict[str, None]()
         self._batches = dict[str, _Batch]()
+        self._turn = asyncio.Lock()
+        self._titles: tuple[float, asyncio.Task[dict[str, str]]] | None = None
 
     def finish(self, flow_id: str) -> bool:
         """Return whether a flow ends here for the first time. The provider checks that too."""
@@ -61,7 +68,7 @@ class SignInService:
 
     async def deliver(self, identity: Identity, name: str) -> Delivery:
         """Return an account's link. Raises QuorateError and TimeoutError."""
-        if name not in self._batches:
+        if name not in self._batches or self._batches[name][1].done():  # it has timed out
             new = list[Identity]()
             self._batches[name] = new, asyncio.create_task(self._deliver_soon(new, name))
         identities, task = self._batches[name]
@@ -72,9 +79,21 @@ class SignInService:
 
     async def _deliver_soon(self, identities: list[Identity], name: str) -> list[Delivery]:
         await asyncio.sleep(BATCH_S)
-        if len(identities) < MAX_BATCH:
-            del self._batches[name]
-        return await self.at_office(lambda it: it.deliver(identities, name))
+        async with asyncio.timeout(STEP_TIMEOUT_S), self._turn:  # a batch grows while it waits
+            if len(identities) < MAX_BATCH:
+                del self._batches[name]
+            return await self.at_office(lambda it: it.deliver(identities, name))
+
+    async def public_title(self, name: str) -> str:
+        """Return a title that anybody may read, or "". Every name costs the same time."""
+        if self._titles is None or self._titles[0] < time.monotonic():
+            self._titles = time.monotonic() + TITLES_S, asyncio.create_task(self._read_titles())
+        return (await asyncio.shield(self._titles[1])).get(name, "")
+
+    async def _read_titles(self) -> dict[str, str]:
+        with suppress(QuorateError, TimeoutError):
+            return await asyncio.wait_for(self.at_office(Deliverer.public_titles), TITLES_S)
+        return {}
 
     async def close(self) -> None:
         """Close the client, and let the threads end."""

@@ -51,7 +51,12 @@ from quorate_web.server.forms import (
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import Endpoint, RequestContext, cross_origin, page, redirect
 from quorate_web.server.session import Session
-from quorate_web.site.views.elections import PAGE_SIZE, find_my_election, needs_other_code
+from quorate_web.site.views.elections import (
+    PAGE_SIZE,
+    find_my_election,
+    needs_other_code,
+    next_ballot,
+)
 
 _ID = re.compile(r"[0-9a-f]{32,128}")
 _SEPARATORS = re.compile(r"[\s-]+")
@@ -96,6 +101,7 @@ def _last_ballot_view(
         saved = _last_ballot(ctx)
         if saved is None:
             return redirect("/check")
+        ctx.choose_login(saved.election)
         try:
             checked = await _check_last_ballot(ctx, saved)
         except (NotDone, Unknown):
@@ -226,6 +232,7 @@ async def _render_receipt(
         ballot=ballot,
         receipt=answer.receipt,
         fresh=fresh,
+        following=fresh and await next_ballot(ctx, ballot.election),
         file=b64encode(_receipt_bytes(ballot, answer)).decode() if fresh else "",
         title=await _title_of(ctx, ballot.election),
         is_form=not fresh,  # a fresh one may answer the ballot, of which it repeats nothing
@@ -307,6 +314,7 @@ async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
             texts=texts,
             again=None,
             ended=is_over and now.election,
+            is_signed_in=bool(ctx.signed_in),
         )
     if mine.voted and not now.definition.revote:
         return ctx.show_message(*messages.VOTED, status=409)

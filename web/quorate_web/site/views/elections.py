@@ -1,8 +1,11 @@
 """A voter's list of elections, and a result as a page, a certificate or a file."""
 
+import asyncio
 from collections.abc import AsyncIterable
+from contextlib import suppress
 from datetime import UTC, datetime
 from typing import NamedTuple
+from urllib.parse import quote
 
 from starlette.responses import Response
 
@@ -10,9 +13,12 @@ from quorate_client import (
     ElectionDetails,
     ElectionState,
     GetResultsOutcome,
+    QuorateError,
     Results,
     SealedElection,
+    Unauthenticated,
 )
+from quorate_client.meeting_models import MeetingState, MeetingSummary
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.certificate import certificate
 from quorate_counting.publishing.export import write_csv, write_json, write_page
@@ -29,6 +35,8 @@ from quorate_web.server.session import Session
 from quorate_web.server.settings import Settings
 
 PAGE_SIZE = 1000
+NEXT_S = 3.0
+"""A receipt waits this long for the next ballot's name."""
 
 
 class ElectionRow(NamedTuple):
@@ -52,17 +60,12 @@ async def my_elections(ctx: RequestContext) -> Response:
     """Show the voter's elections, the most urgent first."""
     if ctx.session is None:
         return redirect("/")
-    token = ctx.session.token
-    listed, elsewhere = list[MyElection](), list[ElectionRow]()
-    async for mine in list_mine(ctx, token):
-        if not needs_other_code(ctx.session, mine):
-            listed.append(mine)
-        elif (row := election_row(mine)).state in {
-            "OPEN",
-            "ANNOUNCED",
-        } and not mine.election.meeting:
-            elsewhere.append(row)
-    meetings = await ctx.site.meetings.of_member(ctx.client, token)
+    listed, locked, meetings = await _of_all_logins(ctx, ctx.session)
+    elsewhere = [
+        row
+        for mine in locked
+        if (row := election_row(mine)).state in {"OPEN", "ANNOUNCED"} and not mine.election.meeting
+    ]
     running = {each.name for each in meetings}  # their votes are on their own pages
     excluded = [election_row(mine) for mine in listed if mine.excluded]
     rows = [election_row(m) for m in listed if m.election.meeting not in running and not m.excluded]
@@ -80,7 +83,56 @@ async def my_elections(ctx: RequestContext) -> Response:
         excluded=excluded,
         elsewhere=elsewhere,
         meetings=meetings,
+        is_signed_in=bool(ctx.signed_in),
     )
+
+
+async def _of_all_logins(
+    ctx: RequestContext, session: Session
+) -> tuple[list[MyElection], list[MyElection], list[MeetingSummary]]:
+    """Return the voter's elections, those that need another code, and their meetings."""
+    listed, locked = dict[str, MyElection](), dict[str, MyElection]()
+    meetings = dict[str, MeetingSummary]()
+
+    async def read(login: Session) -> bool:
+        with suppress(Unauthenticated):  # a replaced code ends only its own login
+            async for mine in list_mine(ctx, login.token):
+                (locked if needs_other_code(login, mine) else listed)[mine.election.name] = mine
+            for each in await ctx.site.meetings.of_member(ctx.client, login.token):
+                meetings[each.name] = each
+            return True
+        return False
+
+    logins = {each.electorate: each for each in (session, *ctx.signed_in.values())}
+    if not any(await asyncio.gather(*map(read, logins.values()))):
+        raise Unauthenticated("the login has ended")
+    return (
+        [listed[name] for name in sorted(listed)],
+        [mine for name, mine in locked.items() if name not in listed],
+        [meetings[name] for name in sorted(meetings)],
+    )
+
+
+async def next_ballot(ctx: RequestContext, done: str) -> dict[str, str]:
+    """Return the `title` and `address` of what a member who has signed in should vote in next.
+
+    `done` is the name or the hash of the election that they come from. A failure returns nothing.
+    """
+    if ctx.session is None or not ctx.signed_in:
+        return {}
+    try:
+        listed, _, meetings = await asyncio.wait_for(_of_all_logins(ctx, ctx.session), NEXT_S)
+    except (QuorateError, TimeoutError):
+        return {}
+    for mine in sorted(listed, key=lambda each: each.election.end_time.seconds):
+        row, election = election_row(mine), mine.election
+        is_done = row.voted or row.on_paper or done in {row.name, to_base64(election.sealed)}
+        if row.state == "OPEN" and not (is_done or mine.excluded or election.meeting):
+            return {"title": row.title, "address": f"/ballot?name={quote(row.name)}"}
+    for each in meetings:
+        if each.state == MeetingState.OPEN:
+            return {"title": each.title, "address": f"/meeting?name={quote(each.name)}"}
+    return {}
 
 
 def list_mine(ctx: RequestContext, token: bytes) -> AsyncIterable[MyElection]:

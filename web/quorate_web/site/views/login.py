@@ -4,8 +4,10 @@ With JavaScript the code stays in the browser, which signs a challenge. Without 
 here, turned into a key, and discarded once the key has signed.
 """
 
+import asyncio
 from contextlib import suppress
-from urllib.parse import parse_qs, urlencode
+from dataclasses import replace
+from urllib.parse import parse_qs, unquote, urlencode
 
 from starlette.responses import JSONResponse, Response
 
@@ -34,6 +36,7 @@ from quorate_web.server.session import (
     ADDING_S,
     BOOTH_COOKIE,
     LEFT_COOKIE,
+    MAX_BALLOTS,
     OTHERS_COOKIE,
     STORAGE_COOKIE,
     Session,
@@ -100,6 +103,7 @@ async def log_in(ctx: RequestContext) -> Response:
         return rate_limited(ctx)
     try:
         session = await _login(ctx, name, filled)
+        further = await _further_logins(ctx, session)
     except Unauthenticated:
         response = ctx.show_login(403, error=LOGIN_ERRORS["refused" if name else "nameless"])
         if ctx.logins and not ctx.is_adding and "election" not in filled:
@@ -116,6 +120,11 @@ async def log_in(ctx: RequestContext) -> Response:
         return await review(ctx, session)
     response = redirect("/welcome", **_targets(filled))
     ctx.store_session(response, session, parse_storage_key(form_value(filled, "storage_key")))
+    others = [each.session for each in ctx.logins_beside(session)]
+    ctx.cookies.delete_all(response, ctx.request.cookies, others)
+    if further:
+        ctx.cookies.set_all(response, session, further)
+        forgive_login(ctx, name)
     return response
 
 
@@ -200,6 +209,7 @@ async def welcome(ctx: RequestContext) -> Response:
 def allow_login_attempt(ctx: RequestContext, name: str) -> bool:
     """Count a login attempt against the rate limits of its address, and of its name or code."""
     logins = len(code_spellings(name[:MAX_NAME_BYTES])) if "code" in ctx.filled else 1
+    logins += min(form_value(ctx.filled, "also").count(" "), MAX_BALLOTS)
     if not ctx.allows(ctx.site.settings.limits.logins, cost=logins):
         return False
     voter = name or _lookup_key(ctx.filled).hex()
@@ -224,17 +234,38 @@ def _lookup_key(filled: FormFields) -> bytes:
 async def _login(ctx: RequestContext, name: str, filled: FormFields) -> Session:
     """Return the new session. Raises ValueError for a malformed code, and the client's errors."""
     if signature := form_value(filled, "signature"):
-        authority = from_base64(form_value(filled, "authority"))
-        issued = Challenge(authority or None, from_base64(form_value(filled, "challenge")))
         electorate = electorate_field(filled)
         login = await ctx.client.log_in_signed(
-            name, issued, from_base64(signature), electorate=electorate
+            name, _issued(filled), from_base64(signature), electorate=electorate
         )
         return Session.of(
             name, login, form_value(filled, "display_name")[:MAX_NAME_BYTES], electorate
         )
     key, login = await ctx.client.log_in_by_code(name, form_value(filled, "code") or "-")
     return Session.of(key.name, login, key.display_name, key.electorate)
+
+
+def _issued(filled: FormFields) -> Challenge:
+    authority = from_base64(form_value(filled, "authority"))
+    return Challenge(authority or None, from_base64(form_value(filled, "challenge")))
+
+
+async def _further_logins(ctx: RequestContext, session: Session) -> dict[str, Session]:
+    """Return the logins for which sign_in.js has signed, by election. It raises as `_login`."""
+
+    async def one(line: str) -> tuple[str, Session] | None:
+        scope, signature, election = line.split(".", 2)
+        if (electorate := electorate_field({"electorate": [scope]})) == session.electorate:
+            return unquote(election), session
+        with suppress(Unauthenticated):  # its code was replaced since
+            login = await ctx.client.log_in_signed(
+                session.voter, _issued(ctx.filled), from_base64(signature), electorate=electorate
+            )
+            return unquote(election), replace(session, token=login.token, electorate=electorate)
+        return None
+
+    lines = form_value(ctx.filled, "also").split(" ")[:MAX_BALLOTS]
+    return dict(filter(None, await asyncio.gather(*map(one, filter(None, lines)))))
 
 
 def electorate_field(filled: FormFields) -> bytes:
@@ -269,6 +300,7 @@ async def log_out(ctx: RequestContext) -> Response:
 def _end_login(ctx: RequestContext, response: Response) -> None:
     for name in ("quorate", OTHERS_COOKIE, STORAGE_COOKIE, READ_COOKIE):
         ctx.cookies.delete(response, name)
+    ctx.cookies.delete_all(response, ctx.request.cookies)
     for name in (ADDING_COOKIE, BOOTH_COOKIE):
         if name in ctx.request.cookies:
             response.delete_cookie(name)

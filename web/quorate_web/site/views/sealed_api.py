@@ -51,7 +51,7 @@ from quorate_web.server.forms import form_value
 from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
 from quorate_web.site.views import login as views_login
-from quorate_web.site.views.elections import list_mine
+from quorate_web.site.views.elections import list_mine, next_ballot
 from quorate_web.site.views.login import allow_login_attempt, electorate_field, forgive_login
 
 CACHE_S = 5.0
@@ -285,6 +285,7 @@ async def site(ctx: RequestContext) -> Response:
                 for session, _ in ctx.logins
             ],
             "portal": settings.portal_url,
+            "portal_mails": settings.portal_mails,
             "sign_in": settings.sign_in,
             "storage_key": views_login.storage_key(ctx),
             "time_zone": settings.time_zone,
@@ -300,6 +301,12 @@ async def mine(ctx: RequestContext) -> Response:
     if ctx.session is None:
         return redirect("/")
     return JSONResponse(await roll_entry(ctx, ctx.session.token))
+
+
+@page
+async def following(ctx: RequestContext) -> Response:
+    """Return the next ballot of a member who has signed in, for the booth's receipt."""
+    return JSONResponse(await next_ballot(ctx, ctx.query("e")))
 
 
 async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
@@ -420,6 +427,7 @@ ROUTES = [
         ("POST", "/login", log_in),
         ("POST", "/logout", views_login.log_out),
         ("GET", "/mine", mine),
+        ("GET", "/next", following),
         ("GET", "/election", election),
         ("POST", "/cast", cast),
         ("GET", "/now", now),
