@@ -217,7 +217,7 @@ def _yes_votes_chart(words: CountWording) -> Chart:
                 words.names[choice],
                 words.figure(yes),
                 percentage(yes, result.base or yes + no + invalid, [majority.threshold], gettext),
-                note=note.format_map({key: words.figure(n) for key, n in figures.items()}),
+                note=note.format(**{key: words.figure(n) for key, n in figures.items()}),
                 segments=_segments(scale, ("votes", yes), ("against", no)),
                 threshold=_length(needed, scale),
             )

@@ -110,16 +110,19 @@ def quorum_reasons(words: CountWording) -> Iterator[str]:
             "The quorum was {share} of the total weight of {of}, that is {needed}; "
             "{voted} was cast."
         )
+    by_heads, by_weight = [heads], [weight]
     if words.weight_unit:
-        weight = f"{_shares_quorum(quorum, gettext)} {gettext('Shares that voted: {voted}.')}"
+        by_weight = [_shares_quorum(quorum, gettext), gettext("Shares that voted: {voted}.")]
     if quorum.counts != "ballots":
-        heads, weight = _attendance_quorum(quorum, words, is_one=is_one)
-    measures = ((heads, check.heads, words.heads), (weight, check.weight, words.weight))
-    for sentence, attendance, figure in measures:
+        by_heads, by_weight = _attendance_quorum(quorum, words, is_one=is_one)
+    measures = ((by_heads, check.heads, words.heads), (by_weight, check.weight, words.weight))
+    for sentences, attendance, figure in measures:
         if attendance:
             voted, needed, of = map(figure, attendance)
             amount = share(quorum.threshold, gettext, short=True)
-            yield sentence.format(share=amount, of=of, needed=needed, voted=voted)
+            yield " ".join(
+                each.format(share=amount, of=of, needed=needed, voted=voted) for each in sentences
+            )
 
 
 def _shares_quorum(quorum: Quorum, gettext: Translate) -> str:
@@ -128,7 +131,7 @@ def _shares_quorum(quorum: Quorum, gettext: Translate) -> str:
     return gettext("The quorum was {needed} shares.")
 
 
-def _attendance_quorum(quorum: Quorum, words: CountWording, *, is_one: bool) -> tuple[str, str]:
+def _attendance_quorum(quorum: Quorum, words: CountWording, *, is_one: bool) -> list[list[str]]:
     """Return the sentences on a meeting's quorum, by heads and by weight."""
     gettext = words.gettext
     heads = gettext("The quorum was {needed} members.")
@@ -143,7 +146,7 @@ def _attendance_quorum(quorum: Quorum, words: CountWording, *, is_one: bool) -> 
     there = gettext("Present or represented: {voted}.")
     if quorum.counts == "present":
         there = gettext("Present: {voted}.")
-    return f"{heads} {there}", f"{weight} {there}"
+    return [[heads, there], [weight, there]]
 
 
 def _weighting(words: CountWording) -> Iterator[str]:

@@ -21,7 +21,10 @@ _ISOLATION = re.compile(r"</?bdi[^>]*>|[\u2068\u2069]")
 
 
 class PluralText(str):
-    """A translation whose forms `format` and `%` choose. As a plain string, it has `other`."""
+    """A translation whose forms `format` and `%` choose. Fill it before you join it to another.
+
+    As a plain string, it has the forms `other`.
+    """
 
     __slots__ = ("locale", "source")
     locale: Locale

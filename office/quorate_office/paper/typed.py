@@ -31,8 +31,16 @@ Given = Answer | Literal[0]
 MAX_TYPED_CHARS = 2000
 _SEPARATORS = re.compile(r"[\s,;+]+")
 _NUMBER = re.compile(r"[0-9]{1,9}")
-_INITIALS = {"y": "Yes", "j": "Yes", "n": "No", "a": "Abstain", "e": "Abstain"}
-"""Those of yes, no and abstain, and of ja, nein and Enthaltung."""
+_USUAL_ANSWERS = {
+    fold(word): answer
+    for answer, words in {
+        "Yes": "y,j,pour,oui,sí,sì,si,sim,a favor,voor,za,tak",
+        "No": "n,contre,non,não,nao,contra,en contra,nee,tegen,przeciw,nie",
+        "Abstain": "a,e,abstención,abstenção,astensione,onthouding,wstrzymuję się",
+    }.items()
+    for word in words.split(",")
+}
+"""English and German initials, and the words on papers in the other languages."""
 
 
 def is_blank(text: str) -> bool:
@@ -130,7 +138,7 @@ def named_grade(question: Question, text: str) -> int | None:
     if not question.grades or _NUMBER.fullmatch(text):
         return None
     same = [at for at, name in enumerate(question.grades) if fold(name) == fold(text)]
-    return same[0] if len(same) == 1 else find_grade(question, _INITIALS.get(fold(text), text))
+    return same[0] if len(same) == 1 else find_grade(question, _USUAL_ANSWERS.get(fold(text), text))
 
 
 def _number(text: str, least: int, most: int) -> int:
@@ -148,7 +156,9 @@ def read_count(text: str) -> int:
 def named_choice(question: Question, text: str) -> int | None:
     """Return the choice that has this name, in any case. Yes and no have usual words too."""
     same = [at for at, name in enumerate(question.choices) if fold(name) == fold(text)]
-    return same[0] if len(same) == 1 else find_choice(question, _INITIALS.get(fold(text), text))
+    return (
+        same[0] if len(same) == 1 else find_choice(question, _USUAL_ANSWERS.get(fold(text), text))
+    )
 
 
 def named_choices(question: Question, text: str) -> list[list[int]]:

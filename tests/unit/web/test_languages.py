@@ -1,0 +1,137 @@
+"""The voters' languages: plural forms, formats, the words that decide, and missing texts."""
+
+import re
+from dataclasses import replace
+from datetime import UTC, datetime
+from itertools import count
+
+import pytest
+
+from quorate_counting.publishing.figures import describe_figures
+from quorate_counting.publishing.percentages import percentage
+from quorate_counting.publishing.sentences import CountWording, display_names
+from quorate_counting.publishing.verdict import quorum_reasons
+from quorate_office import i18n
+from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, read_catalogue, translations
+from quorate_office.i18n.plurals import PLURAL
+from quorate_office.letters.wording import Wording
+from quorate_office.paper import typed
+from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.locales import Localizer, negotiate_language
+from support.results import counted
+
+
+def placeholders(text):
+    positions = map(str, count())
+    braces = {name or next(positions) for name in re.findall(r"\{(\w*)(?::,)?\}", text)}
+    return braces | set(re.findall(r"%\((\w+)\)s", text))
+
+
+def polish(question, result):
+    return CountWording(question, result, question.choices, gettext=translations("pl").gettext)
+
+
+@pytest.mark.parametrize("language", sorted({*LANGUAGES} - {*DESK_LANGUAGES}))
+def test_a_translation_has_the_placeholders_of_its_text(language):
+    for message in read_catalogue(language):
+        english = message.id[-1] if message.pluralizable else message.id
+        for text in message.string if message.pluralizable else [message.string]:
+            if english and text:
+                bare = PLURAL.sub("", text)
+                assert placeholders(bare) == placeholders(english), text
+                assert re.findall("[%<>]", bare) == re.findall("[%<>]", english), text
+                assert "plural," not in bare
+                assert '"' not in text, "it would end an HTML attribute"
+                for name, forms in PLURAL.findall(text):
+                    assert name in placeholders(english), text
+                    assert " other {" in forms, text
+
+
+@pytest.mark.parametrize(
+    ("number", "votes", "abstained", "people"),
+    [
+        (1, "głos ważny", "wstrzymujący", "osoba"),
+        (2, "głosy ważne", "wstrzymujące", "osoby"),
+        (5, "głosów ważnych", "wstrzymujących", "osób"),
+        (12, "głosów ważnych", "wstrzymujących", "osób"),
+        (22, "głosy ważne", "wstrzymujące", "osoby"),
+    ],
+)
+def test_a_polish_result_agrees_with_its_numbers(number, votes, abstained, people):
+    question, result = counted("motion", {"2": number}, quorum={"at_least": number})
+    assert polish(question, result).ballots().startswith(f"{number} {votes},")
+    assert f"{number} {abstained} się" in describe_figures(polish(question, result))
+    candidates = polish(*counted("yes-no-abstain", {"1111": number}))
+    assert f"{number} {abstained} się" in describe_figures(candidates)
+    in_meeting = replace(question, quorum=replace(question.quorum, counts="present"))
+    members = "członek" if number == 1 else "członków"
+    for each, word in ((question, people), (in_meeting, members)):
+        assert f"kworum: {number} {word}" in next(quorum_reasons(polish(each, result)))
+
+
+@pytest.mark.parametrize(
+    ("language", "written", "words"),
+    [
+        ("fr", "0", "vote valable"),
+        ("fr", "1,5", "vote valable"),
+        ("fr", "2", "votes valables"),
+        ("pl", "2,5", "głosu ważnego"),
+        ("pl", "10\N{NO-BREAK SPACE}022", "głosy ważne"),
+        ("pl", "2/1000", "głosu ważnego"),
+    ],
+)
+def test_a_number_chooses_its_form_as_it_is_written(language, written, words):
+    assert translations(language).gettext("{} valid votes").format(written) == f"{written} {words}"
+
+
+@pytest.mark.parametrize(("number", "word"), [(2, "mandaty"), (5, "mandatów"), (22, "mandaty")])
+def test_pages_and_papers_choose_plural_forms(number, word):
+    text = "There are %(seats)s seats."
+    assert f"{number} {word}" in Localizer("pl", UTC).render(lazy(text, seats=number))
+    assert f"{number} {word}" in i18n.translate_markup(translations("pl"), text, seats=number)
+
+
+def test_dates_and_numbers_are_those_of_the_language():
+    at = datetime(2027, 1, 2, 20, tzinfo=UTC)
+    assert i18n.format_time(at, "pl") == "sobota, 2 stycznia 2027, 20:00 UTC"
+    assert i18n.format_time(at, "fr") == "samedi 2 janvier 2027, 20:00 UTC"
+    assert i18n.format_time(at, "es", brief=True) == "2 de enero de 2027, 20:00"
+    assert percentage(1, 8, (), translations("fr").gettext).split() == ["12,5", "%"]
+    assert Wording("it").number(12345) == "12.345"
+
+
+def test_a_missing_text_is_english(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.setattr(i18n, "VOTERS_FOLDER", tmp_path)
+    entries = 'msgid "Yes"\nmsgstr "Pour"\n\nmsgid "No"\nmsgstr ""\n'
+    (tmp_path / "fr.po").write_text(entries, "utf-8-sig")
+    gettext = translations.__wrapped__("fr").gettext
+    assert [*map(gettext, ("Yes", "No", "Abstain"))] == ["Pour", "No", "Abstain"]
+
+
+@pytest.mark.parametrize(
+    ("chosen", "accepted", "voter", "officer"),
+    [
+        ("", "pl-PL,pl;q=0.9,de;q=0.5", "pl", "de"),
+        ("", "pt-BR", "pt", "en"),
+        ("nl", "de", "nl", "de"),
+        ("", "ja", "fr", "en"),
+    ],
+)
+def test_the_browser_chooses_among_the_languages_of_a_page(chosen, accepted, voter, officer):
+    assert negotiate_language(chosen, accepted, "fr") == voter
+    assert negotiate_language(chosen, accepted, "fr", DESK_LANGUAGES) == officer
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_the_words_that_decide_differ(language):
+    gettext = translations(language).gettext
+    kinds = ("yes", "no", "abstained", "blank", "void", "withheld")
+    assert len({gettext("{} " + kind).format(5) for kind in kinds}) == len(kinds)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_tellers_may_type_the_word_that_a_paper_has(language):
+    motion, _ = counted("motion", {})
+    printed = display_names(motion, translations(language).gettext)
+    assert [typed.read_answer(motion, word) for word in printed] == [(0,), (1,), (2,)]
