@@ -41,7 +41,7 @@ class PluralText(str):
         positions = {str(at): value for at, value in enumerate(args)}
         return inflect(self, positions | kwargs).format(*args, **kwargs)
 
-    def __mod__(self, values: Mapping[str, object]) -> str:  # type: ignore[override] # by name only
+    def __mod__(self, values: Mapping[str, object]) -> str:
         """Choose the forms, and fill in the values."""
         return inflect(self, values) % values
 
