@@ -64,6 +64,8 @@ class Invariants:
         )
         assert len(roll) == len(lines), "somebody is on the roll twice"
         world.entries |= {each.id: listed[each.line] for each in world.club.members}
+        for each in world.club.members:
+            assert listed[each.line].get("language", "") == each.language, f"{each}: wrong language"
         self.check_codes(roll)
 
     def check_codes(self, roll):

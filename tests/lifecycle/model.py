@@ -33,6 +33,7 @@ class Person:
     code: int | None = None
     is_erased: bool = False
     former_details: tuple[str, ...] = ()
+    language: str = ""
 
     @property
     def line(self):

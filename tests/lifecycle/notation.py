@@ -26,6 +26,12 @@ _SHARES = {
     "tenths": ("{tenths}", "{tenths}0", "{comma}", "{comma}0"),
     "thousandths": ("{n}/1000", "{n} / 1000", "{tenths}%", "{comma} %"),
 }
+_LANGUAGES = {
+    "": ("",),
+    "de": ("de", "German", "de_CH"),
+    "fr": ("fr", "Français", "FR-ca"),
+    "pl": ("pl", "polski", "POL"),
+}
 _SHOWN = {
     "percent": r"\b(\d+)\.(\d\d)\b(?!%)",
     "tenths": r"\b(\d+)\.(\d)\b(?!%)",
@@ -70,6 +76,9 @@ class Notation(NamedTuple):
             heading = (*heading[:4], "Share")
         order = self.choose.shuffled("columns", range(5)) if self.choose else range(5)
         table = [[row[at] for at in order] for row in (heading, *rows)]
+        if any(each.language for each in people):
+            cells = (self._one("language", _LANGUAGES[each.language]) for each in people)
+            table = [[*row, it] for row, it in zip(table, ("Language", *cells), strict=True)]
         return self._saved(table, in_workbook=in_workbook)
 
     def paper_sheet(self, election, question, papers, login):

@@ -10,7 +10,9 @@ from lifecycle.model import GUESTS
 from lifecycle.results import words_of
 from lifecycle.voters import Voter
 from quorate_common.commands import command_output
+from quorate_office.i18n import keyed_form, translate_keyed, translations
 from quorate_office.jobs.paper import follow_up
+from quorate_office.letters.wording import TEXTS, Wording
 from quorate_office.mail import Mailer
 from support.mail_server import text_of
 
@@ -18,6 +20,19 @@ from support.mail_server import text_of
 def _said_by(link):
     parts = urlsplit(link)
     return dict(parse_qsl(f"{parts.query}&{parts.fragment}"))
+
+
+def _english_subject(mail):
+    subject, language = " ".join(mail["Subject"].split()), mail["Content-Language"]
+    marked = "%(name)s votes on paper: %(title)s"
+    forms = {keyed_form(translations(language).gettext(marked)): keyed_form(marked)}
+    for key in filter(re.compile(r"mail\.\w+\.subject").fullmatch, TEXTS):
+        forms[translate_keyed(language, f"letter:{key}", TEXTS[key])] = TEXTS[key]
+    for form in sorted(forms, key=len, reverse=True) if language != "en" else ():
+        pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>.*)", re.escape(" ".join(form.split())))
+        if found := re.search(pattern, subject):
+            return forms[form].format_map(found.groupdict())
+    return subject
 
 
 def _notice_of(election, member):
@@ -98,7 +113,8 @@ class Post:
                 self._copies -= 1
                 continue
             self._delivered.add(mail["Message-ID"])
-            text, subject = text_of(mail), str(mail["Subject"])
+            text, subject = text_of(mail), _english_subject(mail)
+            say = Wording(mail["Content-Language"]).plain
             if notice := re.fullmatch("(.*) votes on paper: (.*)", subject):
                 self._read_notice(address, *notice.groups())
             if notice or subject.startswith(("Count the paper", "Paper ballots were not counted")):
@@ -106,10 +122,11 @@ class Post:
             readers = [
                 it
                 for it in self._addressees()
-                if it.email == address and f"Hello {it.name}," in text
+                if it.email == address and say("mail.greeting", name=it.name) in text
             ]
             assert len(readers) == 1, f"no member reads {text.splitlines()[0]!r} at {address}"
             [person] = readers
+            assert mail["Content-Language"] == (person.language or "en"), f"{person} cannot read it"
             if link := re.search(r"https://\S+#\S*code=\S+", text):
                 titled = subject.replace("Please vote again: ", "Repeat: ")
                 [occasion] = [it for it in club.occasions if it.title in titled]
@@ -127,6 +144,7 @@ class Post:
         for row in csv.DictReader(io.StringIO(table.removeprefix("\ufeff"))):
             person = members.get((row["display_name"], row["email"]))
             assert person, f"the letter for {row['display_name']} is for no member"
+            assert row.get("language", "en") == (person.language or "en"), f"{person} cannot read"
             self.hand_over(person, occasion, row["link"], words_of(pages))
 
     def hand_over(self, person, occasion, link, *texts):

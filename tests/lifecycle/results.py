@@ -126,7 +126,7 @@ def check_every_form(world, election):
 
 
 def check_mail(world, election, delivered):
-    for _, mail in delivered:
+    for mail in (mail for person, mail in delivered if not person.language):  # read in English
         for kind in ("plain", "html"):
             check_text(
                 election, words_of(text_of(mail, kind)), "the result's mail", has_votes=False

@@ -33,6 +33,7 @@ EVENTS = {
     "paper": r"papers in .* x\d",
     "hands": "hands in ",
     "roll-call": r"(\w+): .*, a roll call(?s:.*) \1 should be .*': [1-9]",
+    "languages": "have their own language",
     "guest": "by a guest",
     "latecomer": r"was forgotten in .*\n(?! +refused)",
     "own-words": "the list is taken as written",

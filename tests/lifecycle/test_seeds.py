@@ -19,7 +19,7 @@ GATE = {
     339: "call_meeting proxy put_to_vote hands roll-call extend notice killed refused",
     391: "guest come_and_go two_officers secret-count pass_time repeated own-words",
     456: "shared-office lose_desk back_up restore import_list half-match another-name remind "
-    "close count",
+    "close count languages",
     506: "old-roll new_code fresh_codes fresh-codes confirm end_meeting killed raced",
 }
 """The gate's seeds, and the kinds that each must really take."""

@@ -94,7 +94,7 @@ def letters(  # noqa: PLR0913 - what letters differ in
         file_option("--text-from", "A file with your own words. Default: those of the e-mail."),
     ] = None,
     language: Annotated[
-        Language | None, typer.Option("--language", help="Language of the letters.")
+        Language | None, typer.Option("--language", help="Language for members without their own.")
     ] = None,
     paper: Annotated[Paper, typer.Option("--paper", help="Paper size.")] = Paper.A4,
     zone: Annotated[

@@ -44,6 +44,7 @@ from quorate_office.roll.importing import (
     preview_import,
     unused_settings,
 )
+from quorate_office.roll.languages import own_languages
 from quorate_office.roll.members import remove_members
 from quorate_office.roll.shares.reading import parse_unit
 from quorate_office.roll.shares.units import settled_unit, weight_unit
@@ -246,6 +247,7 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
 
     For the registrar. The list needs names, in one column or two. It may have a group, a weight, a
     member number, an e-mail address, a key and an account for signing in.
+    The language of a member's mail and letters is read only with --map language=COLUMN.
     Addresses go into the codes file, never to a node.
     The key is a .pub file, for voters who have their own keys; all others get codes. Voters are
     recognised by name, member number and address, and keep their codes. A changed name needs the
@@ -380,6 +382,8 @@ def export(
         rows = [dict(zip(COLUMNS, voter_row(voter), strict=True)) for voter in roll]
         if unit := weight_unit(codes_here()):
             rows = [row | {"share": unit.format(int(row["weight"]))} for row in rows]
+        if own := own_languages(codes_here()):
+            rows = [row | {"language": own.get(row["name"], "")} for row in rows]
         console.print_json(rows)
     elif file is None:
         sys.stdout.write(_as_csv(roll).replace("\r\n", "\n"))
@@ -389,7 +393,9 @@ def export(
 
 def _as_csv(roll: Sequence[Voter]) -> str:
     letters = codes_here()
-    return roll_as_csv(roll, settled_unit(letters), exported_accounts(letters))
+    return roll_as_csv(
+        roll, settled_unit(letters), exported_accounts(letters), own_languages(letters)
+    )
 
 
 @app.command()

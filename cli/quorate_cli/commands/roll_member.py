@@ -22,9 +22,11 @@ from quorate_cli.output.roll import (
 )
 from quorate_client import LocalError
 from quorate_counting.shares import WeightUnit
+from quorate_office.i18n import LANGUAGES
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.languages import language_of, own_languages, parse_language, set_language
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.shares.notation import is_share
 from quorate_office.roll.shares.units import weight_unit
@@ -37,6 +39,16 @@ def _check_weight(text: str | None) -> str | None:
     return text
 
 
+def _check_language(text: str | None) -> str | None:
+    if text and not parse_language(text):
+        raise typer.BadParameter(f"{text!r} is not one of the languages {', '.join(LANGUAGES)}")
+    return text and parse_language(text)
+
+
+_LANGUAGE_HELP = "The language of their mail and letters, such as fr. Empty: the organisation's."
+LanguageOption = Annotated[
+    str | None, typer.Option("--language", help=_LANGUAGE_HELP, callback=_check_language)
+]
 _CODES_HELP = "The codes file from `quorate roll import`, which also has the addresses."
 RequiredCodesOption = Annotated[Path, file_option("--codes", _CODES_HELP, "FILE.csv")]
 EmailOption = Annotated[
@@ -68,6 +80,7 @@ def add(  # noqa: PLR0913 - a member has that many properties
     member_number: MemberNumberOption = None,
     group: GroupOption = None,
     weight: ShareOption = None,
+    language: LanguageOption = None,
     namesake: Annotated[
         bool,
         typer.Option("--namesake", help="Confirm that a similar member is another person."),
@@ -90,12 +103,15 @@ def add(  # noqa: PLR0913 - a member has that many properties
             member_number=member_number or "",
             namesake=namesake,
         )
+        set_language(letters, member.login_id, language)
         if weight:
             console.print_note(part_note(member.weight, list_scale(Directory(client, letters))))
         for late in find_latecomers(client, [member.login_id]):
             console.print_note(latecomers_warning(late))
     lines = f"added: {_describe(member, letters)}", f"the code is in {codes}"
-    console.print_result(_as_json(member, weight_unit(letters)), *lines, as_json=settings.json)
+    console.print_result(
+        _as_json(member, weight_unit(letters), letters), *lines, as_json=settings.json
+    )
 
 
 @with_settings
@@ -113,6 +129,7 @@ def edit(  # noqa: PLR0913 - a member has that many properties
     member_number: MemberNumberOption = None,
     group: GroupOption = None,
     weight: ShareOption = None,
+    language: LanguageOption = None,
     keep_codes: Annotated[
         bool, typer.Option("--keep-codes", help="Replace no code because of a new address.")
     ] = False,
@@ -125,8 +142,10 @@ def edit(  # noqa: PLR0913 - a member has that many properties
 
     Example: quorate roll edit "Ada Lovelace" --name "Ada King" --codes letters.csv
     """
-    if all(value is None for value in (name, email, member_number, group, weight)):
-        raise typer.BadParameter("give --name, --email, --member-number, --group or --weight")
+    if all(value is None for value in (name, email, member_number, group, weight, language)):
+        raise typer.BadParameter(
+            "give --name, --email, --member-number, --group, --language or --weight"
+        )
     with settings.client() as client, changing_roll(settings):
         edited = members.correct_member(
             client,
@@ -140,6 +159,7 @@ def edit(  # noqa: PLR0913 - a member has that many properties
             keeps_codes=keep_codes,
         )
         member = edited.member
+        set_language(letters, member.login_id, language)
         if weight:
             console.print_note(part_note(member.weight, list_scale(Directory(client, letters))))
         print_renewals(edited.renewed)
@@ -152,7 +172,9 @@ def edit(  # noqa: PLR0913 - a member has that many properties
         for election in edited.elections:
             console.print_note(group_change_warning(election))
     saved = f"saved: {_describe(member, letters)}"
-    console.print_result(_as_json(member, weight_unit(letters)), saved, as_json=settings.json)
+    console.print_result(
+        _as_json(member, weight_unit(letters), letters), saved, as_json=settings.json
+    )
 
 
 @with_settings
@@ -175,14 +197,19 @@ def list_(
     counts = members.count_by_group(found)
     unit = weight_unit(codes_here() if letters is None else letters)
     if settings.json:
-        console.print_json({"members": [_as_json(each, unit) for each in found], "groups": counts})
+        console.print_json(
+            {"members": [_as_json(each, unit, letters) for each in found], "groups": counts}
+        )
         return
+    own = own_languages(letters)
     rows = [
         (m.display_name, m.login_id, m.group, unit.format(m.weight), m.member_number, m.email)
+        + (own.get(m.login_id, ""),) * bool(own)
         for m in found
     ]
     weight = "share" if unit else "weight"
-    console.print_table(("name", "login id", "group", weight, "member number", "e-mail"), rows)
+    titles = ("name", "login id", "group", weight, "member number", "e-mail")
+    console.print_table(titles + ("language",) * bool(own), rows)
     groups = "".join(f", {count:,} in {name}" for name, count in counts.items())
     groups += f"; shares: {unit.format(sum(each.weight for each in found))}" if unit else ""
     console.print_line(f"{len(found):,} of {directory.counts().total:,}{groups}")
@@ -202,12 +229,15 @@ def codes_here() -> CodeList | None:
     return None
 
 
-def _as_json(member: members.Member, unit: WeightUnit) -> dict[str, object]:
-    return member._asdict() | ({"share": unit.format(member.weight)} if unit else {})
+def _as_json(member: members.Member, unit: WeightUnit, codes: CodeList | None) -> dict[str, object]:
+    language = codes is not None and language_of(codes, member.login_id)
+    further = {"share": unit and unit.format(member.weight), "language": language}
+    return member._asdict() | {key: value for key, value in further.items() if value}
 
 
 def _describe(member: members.Member, letters: CodeList) -> str:
     facts = [member.group, describe_weight(member.weight, weight_unit(letters)), member.email]
+    facts.append(language_of(letters, member.login_id))
     if member.login_id != member.display_name:
         facts.append(f"login id {member.login_id}")
     return f"{member.display_name} ({', '.join(filter(None, facts))})"

@@ -99,7 +99,7 @@ ContactOption = Annotated[
     str | None, typer.Option("--contact", metavar="TEXT", help="Who voters can ask for help.")
 ]
 LanguageOption = Annotated[
-    Language | None, typer.Option("--language", help="The language of letters and mail.")
+    Language | None, typer.Option("--language", help="Language for members without their own.")
 ]
 ZoneOption = Annotated[
     str | None,

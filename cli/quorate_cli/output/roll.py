@@ -129,6 +129,7 @@ def print_import(
         "with another address": len(plan.readdressed),
         "with another member number": len(plan.renumbered),
         "with another account": len(plan.other_account),
+        "with another language": len(plan.other_language),
         "with other keys": len(plan.rekeyed),
         "as before": len(plan.same),
         "removed": len(preview.removed),
@@ -172,6 +173,8 @@ def print_import(
     }
     if plan.other_account:
         document["other_account"] = [entry.name for _, entry in plan.other_account]
+    if plan.other_language:
+        document["other_language"] = [entry.name for _, entry in plan.other_language]
     if unit:
         document |= {"weight_unit": unit.text, "total_weight": preview.total_weight}
     console.print_result(document, *lines, as_json=as_json)
@@ -213,6 +216,7 @@ def _kinds(preview: Preview) -> list[tuple[str, list[str]]]:
             "~",
             [f"{e.display_name}: account {plan.accounts[e.name]}" for _, e in plan.other_account],
         ),
+        ("~", [f"{name}: language {tag or 'none'}" for name, tag in plan.languages.items()]),
         ("~", [f"{v.name}: other keys" for v, _ in plan.rekeyed]),
         ("-", [f"{v.name} ({v.group})" for v in preview.removed]),
         ("=", [f"{v.name} ({v.group})" for v in preview.left_alone]),

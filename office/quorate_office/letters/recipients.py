@@ -13,6 +13,7 @@ from quorate_client import Client
 from quorate_office.letters.mailing import LetterElection, Recipients, reasons_for
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.languages import language_of
 from quorate_office.roll.roll_copy import PAGE_SIZE, trait_hashes
 
 # ruff: noqa: S608 - only constants are put into statements
@@ -60,6 +61,10 @@ class AddressBook:
             return ""
         is_unique = all(name != letter.display_name for _, name in others)
         return letter.display_name if is_unique else letter.name
+
+    def language(self, letter: Letter) -> str:
+        """Return a voter's own language, or ""."""
+        return language_of(self.directory.letters, letter.name)
 
     def with_address(self, hashed: int | None) -> list[tuple[str, str]]:
         """Return the login ids and names of the present and former members, by `address_hash`."""

@@ -32,22 +32,25 @@ _LINE_CHARACTERS = 75
 
 
 def write_pages(
-    mailing: Mailing, letters: Iterable[Letter], *, language: str = "en", paper: str = "a4"
+    mailing: Mailing,
+    letters: Iterable[Letter],
+    *,
+    language: str = "en",
+    paper: str = "a4",
+    own: Mapping[str, str] | None = None,
 ) -> Iterator[str]:
-    """Yield the HTML in chunks, one sheet per voter. See `LANGUAGES` and `PAPERS`."""
+    """Yield the HTML in chunks, one sheet per voter. `own` has members' languages by login id."""
     environment = jinja2.Environment(
         autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
     )
     environment.filters.update(FILTERS)
     source = resources.files(__package__ or "").joinpath("letter.html").read_text("utf-8")
-    wording = Wording(language)
-    common = _common(mailing, wording) | {
-        "language": language,
-        "paper": PAPERS[paper],
-        "text": wording,
-    }
-    personal = (_personal(mailing, wording, letter) for letter in letters)
-    return environment.from_string(source).generate(common, letters=personal)
+    wordings = {tag: Wording(tag) for tag in {language, *(own or {}).values()}}
+    common = {tag: _common(mailing, it) | {"language": tag} for tag, it in wordings.items()}
+    tagged = (((own or {}).get(letter.name, language), letter) for letter in letters)
+    sheets = ({**common[tag], **_personal(mailing, wordings[tag], it)} for tag, it in tagged)
+    template = environment.from_string(source)
+    return template.generate(common[language], paper=PAPERS[paper], letters=sheets)
 
 
 def fits_letter(text: str) -> bool:
@@ -65,7 +68,7 @@ def has_room_for_words(mailing: Mailing, wording: Wording) -> bool:
 
 
 def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
-    """Return the template variables that all letters share."""
+    """Return the template variables that all letters of one language share."""
     ballot, pages = mailing.ballot, mailing.pages
     title = wording("letter.invitation") if ballot is None else ballot.title or ballot.name
     invitation = "meeting.text" if ballot and ballot.meeting else "mail.invitation.text"
@@ -81,6 +84,7 @@ def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
     return {
         "organisation": mailing.organisation,
         "title": title,
+        "text": wording,
         "own_words": own_words,
         "notes": _lines(loss, notes, agenda),
         "opening": opening,
@@ -115,10 +119,15 @@ COLUMNS = (
 _BOM = "\ufeff"  # by which spreadsheets know UTF-8
 
 
-def write_table(mailing: Mailing, letters: Iterable[Letter], list_unit: str = "") -> Iterator[str]:
+def write_table(
+    mailing: Mailing,
+    letters: Iterable[Letter],
+    list_unit: str = "",
+    languages: Mapping[str, str] | None = None,
+) -> Iterator[str]:
     """Yield CSV rows. The `link` column contains the code, and is suitable for a QR code.
 
-    Letters without an election have their shares in `list_unit`.
+    Letters without an election have their shares in `list_unit`. `languages` are by login id.
     """
     ballot, pages = mailing.ballot, mailing.pages
     times, title, e = ["", ""], "", ""
@@ -130,7 +139,7 @@ def write_table(mailing: Mailing, letters: Iterable[Letter], list_unit: str = ""
         ]
     has_shares = ballot is not None and (ballot.weighted or ballot.meeting)
     unit = WeightUnit(list_unit if ballot is None else ballot.weight_unit * bool(has_shares))
-    yield _BOM + _row((*COLUMNS, "share") if unit else COLUMNS)
+    yield _BOM + _row([*COLUMNS, *["share"] * bool(unit), *["language"] * bool(languages)])
     for letter in letters:
         code = letter.code and format_code(letter.code)
         personal = [
@@ -144,6 +153,7 @@ def write_table(mailing: Mailing, letters: Iterable[Letter], list_unit: str = ""
         link = mailing.link(letter) if code else ""
         later = [letter.email, letter.display_name, mailing.small_print_url]
         later += [unit.format(letter.weight)] if unit else []
+        later += [languages[letter.name]] if languages else []
         yield _row(escape_formulas([*personal, *common, " ".join(pages), link, *later]))
 
 

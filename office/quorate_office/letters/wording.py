@@ -175,6 +175,7 @@ TEXTS: Mapping[str, str] = {
         "shows an empty ballot, or you changed your vote in that time, please vote again. Nobody "
         "is counted twice."
     ),
+    "runoff.title": "{title}: run-off",
     "repeat.title": "Repeat: {title}",
     "repeat.subject": "Please vote again: {title}",
     "repeat.text": (

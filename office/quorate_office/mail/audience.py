@@ -5,7 +5,14 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
 
-from quorate_client import Client, ElectionDetails, ElectionState, GetResultsOutcome, NotFound
+from quorate_client import (
+    Client,
+    ElectionDetails,
+    ElectionState,
+    GetResultsOutcome,
+    NotFound,
+    SealedElection,
+)
 from quorate_client.errors import local_error
 from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.publishing.publication import Publication
@@ -39,6 +46,7 @@ class Audience:
         is_verified: false if somebody must compare a sealed election's fingerprint.
         only: the login ids that were looked at. None is everybody.
         on_paper: the login ids that are no longer asked to vote, because they are marked for paper.
+        sealed: the secret ballot that `publication` is about.
     """
 
     election: LetterElection
@@ -50,6 +58,7 @@ class Audience:
     is_verified: bool = True
     only: Collection[str] | None = None
     on_paper: frozenset[str] = frozenset()
+    sealed: SealedElection | None = None
 
     def occasion(self, kind: Kind) -> str:
         """Return the `identity` of a new batch. Each later end or restore gets its own mail."""
@@ -69,7 +78,7 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
     For a notice, `name` may also be a draft's, or the path of an election file.
     """
     identity, publication, is_verified = "", None, True
-    on_paper = frozenset[str]()
+    on_paper, sealed = frozenset[str](), None
     if kind == Kind.NOTICE:
         election = _planned_election(client, name)
     else:
@@ -78,6 +87,7 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
         _check_meeting(subject, kind)
         if kind == Kind.RESULTS:
             publication = _publication(client, name, language)
+            sealed = client.get_sealed_election(name, e=subject.sealed) if subject.sealed else None
             election = _announced(client, client.get_election_details(name))
         else:
             _check_open(subject, kind)
@@ -88,7 +98,9 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
             election, is_verified = election_from_cluster(client, name)
             if kind != Kind.INVITATION and subject.HasField("paper"):
                 on_paper = _marked(client, subject)
-    return Audience(election, identity, (), {}, None, publication, is_verified, (), on_paper)
+    return Audience(
+        election, identity, (), {}, None, publication, is_verified, (), on_paper, sealed
+    )
 
 
 def _marked(client: Client, election: Election) -> frozenset[str]:

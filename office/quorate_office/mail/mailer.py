@@ -73,6 +73,7 @@ from quorate_office.mail.smtp import SmtpTransport
 from quorate_office.organisation.mail_account import MailAccount, SettingError, parse_email
 from quorate_office.organisation.microsoft_account import SignIn
 from quorate_office.organisation.settings import Organisation, load_password
+from quorate_office.publishing import describe_sealed
 from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.renewal import check_renewal, renew_codes
@@ -103,7 +104,7 @@ class Plan:
         pending: the mails to send.
         estimate_s: how long they take, by the account's rate and daily limit.
         preview: the mail, for a sample voter with a code that does not work.
-        composer: writes each voter's mail.
+        composer: writes the mail of each voter who has no language of their own.
         renews_codes: sending begins by replacing the voters' codes.
         lacks_invitation: it is a reminder, and no invitation has been sent.
         unseen: the states of the voters whom a summary has not looked at.
@@ -267,12 +268,14 @@ class Mailer:
                     return Report(Ending.STOPPED, loop.progress, batch)
                 voters = self._refreshed(client, request, voters)
 
-    def composer(self, subject: Audience, kind: Kind, words: Words) -> Composer:
-        """Return what writes one kind of mail about an election."""
-        language = self.organisation.language
+    def composer(self, subject: Audience, kind: Kind, words: Words, language: str = "") -> Composer:
+        """Return what writes one kind of mail, by default in the organisation's language."""
+        language = language or self.organisation.language
         mailing = with_servers(self.organisation.mailing(subject.election))
         logo = self.organisation.logo and logo_part(self._folder / self.organisation.logo)
-        return Composer(mailing, kind, words, language, subject.publication, logo=logo)
+        if (result := subject.publication) and subject.sealed:
+            result = replace(result, about_sealed=(*describe_sealed(subject.sealed, language),))
+        return Composer(mailing, kind, words, language, result, logo=logo)
 
     def check_account(self, plan: Plan) -> None:
         """Raise LocalError if the plan needs a mail account, and none is set up."""
@@ -331,10 +334,11 @@ class Mailer:
     ) -> Iterator[tuple[str, Mail]]:
         """Yield each voter's invitation for `send_one`, as asked for at the portal."""
         subject, book = self._subject(client, Request(name))
-        composer = self.composer(subject, Kind.INVITATION, self.words(name, Kind.INVITATION))
+        words = self.words(name, Kind.INVITATION)
         for letter in book.recipients(logins).letters:
             if letter.email and book.is_current(letter):
                 to = book.addressee(letter)
+                composer = self.composer(subject, Kind.INVITATION, words, book.language(letter))
                 yield (
                     letter.name,
                     composer.compose(letter, letter.email, addressee=to, is_requested=True),
@@ -346,7 +350,7 @@ class Mailer:
         Without `address`, it goes to the sender.
         """
         election = plan.audience.election if plan else None
-        wording = Wording(self.organisation.language)
+        wording = Wording(self.organisation.for_officers.language)
         text = wording.plain("mail.test.text")
         mail = plan.preview if plan else Mail("", wording.plain("mail.test.title"), text, text)
         subject = wording.plain("mail.test.subject", subject=mail.subject)
@@ -360,7 +364,7 @@ class Mailer:
         with closing(self._transport(election)) as transport:
             sender = self._sender(election)
             mail = mail._replace(to=parse_email(mail.to or sender.address))
-            content = encode(mail, sender, new_token(), self.organisation.language)
+            content = encode(mail, sender, new_token(), self.organisation.for_officers.language)
             with MailQueue.open(self._folder) as queue:
                 outcome, reply = transport.send(
                     mail.to, content, lambda: queue.begin_sending("", time.time())
@@ -658,13 +662,16 @@ class Mailer:
                 Planner(queue, request, audience).differing(book, stored)
             letters = {letter.name: letter for letter in audience.letters}
             sender, account = self._sender(election), self._account(election)
+            words = Words(*queue.words(election.name, request.kind))
+            composer_in = cache(partial(self.composer, audience, request.kind, words))
 
             def write(delivery: Delivery) -> tuple[str, bytes] | None:
                 if not book.is_current(letter := letters[delivery.voter]):
                     return None
                 address = parse_email(delivery.address)
-                mail = plan.composer.compose(letter, address, addressee=book.addressee(letter))
-                return mail.to, encode(mail, sender, delivery.token, plan.composer.language)
+                composer = composer_in(own) if (own := book.language(letter)) else plan.composer
+                mail = composer.compose(letter, address, addressee=book.addressee(letter))
+                return mail.to, encode(mail, sender, delivery.token, composer.language)
 
             ledger = Ledger(queue, is_shared=is_shared)
             if is_shared and not plan.is_practice:

@@ -46,6 +46,12 @@ class Mail(NamedTuple):
         found = re.search(r'<a href="([^"]*)"', self.html)
         return found[1].replace("&amp;", "&") if found else ""
 
+    @property
+    def language(self) -> str:
+        """The language that its HTML states."""
+        found = re.search('<html lang="([a-z]+)"', self.html)
+        return found[1] if found else ""
+
 
 class Sender(NamedTuple):
     """The organisation's name, which may be empty, and its validated address."""
@@ -89,7 +95,7 @@ def encode(mail: Mail, sender: Sender, token: str, language: str) -> bytes:
         f"Date: {formatdate(usegmt=False, localtime=True)}",
         f"Message-ID: <quorate.{token}@{sender.address.rpartition('@')[2]}>",
         "Auto-Submitted: auto-generated",
-        f"Content-Language: {language}",
+        f"Content-Language: {mail.language or language}",
         "MIME-Version: 1.0",
         _multipart("alternative", f"=_{token}", _part("plain", mail.text), html),
         "",

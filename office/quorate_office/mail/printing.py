@@ -1,7 +1,7 @@
 """Prepares the letters that an officer asks for, with their warnings, and writes them."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, tzinfo
 from itertools import chain, count
 from pathlib import Path
@@ -33,6 +33,7 @@ from quorate_office.mail.queue import Kind
 from quorate_office.organisation.mail_account import check_line, checking
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.languages import has_languages, language_of
 from quorate_office.roll.shares.units import weight_unit
 from quorate_proto.signing.confusables import spellings
 
@@ -52,7 +53,7 @@ class Order:
         only: login ids as typed. Nobody else gets a letter.
         not_mailed: leave out the voters whom mail reaches.
         words: the organisation's own words, if not those of the invitation by mail.
-        language: one of `quorate_office.i18n.LANGUAGES`.
+        language: one of `quorate_office.i18n.LANGUAGES`, for members without their own.
         paper: one of `PAPERS`.
         zone: None for this machine's.
     """
@@ -80,6 +81,8 @@ class Letters:
     list_unit: str = ""
     printed: Printed | None = None
     """To save once the officer has the letters, if they are for an election of the cluster."""
+    languages: Mapping[str, str] = field(default_factory=dict[str, str])
+    """Each letter's language by login id, if any member has their own."""
 
     @property
     def is_practice(self) -> bool:
@@ -94,7 +97,8 @@ class Letters:
     @property
     def omits_words(self) -> bool:
         """Whether the organisation's own words are too long for a sheet, and are left out."""
-        return not has_room_for_words(self.mailing, Wording(self.order.language))
+        used = set(self.languages.values()) or {self.order.language}
+        return not all(has_room_for_words(self.mailing, Wording(each)) for each in used)
 
     @property
     def exceeds_frozen_roll(self) -> bool:
@@ -107,11 +111,13 @@ class Letters:
     def pages(self, part: Iterable[Letter] | None = None) -> Iterator[str]:
         """Yield all letters, or some of them, as HTML."""
         letters, order = self.found.letters if part is None else part, self.order
-        return write_pages(self.mailing, letters, language=order.language, paper=order.paper)
+        return write_pages(
+            self.mailing, letters, language=order.language, paper=order.paper, own=self.languages
+        )
 
     def table(self) -> Iterator[str]:
         """Yield the letters as CSV."""
-        return write_table(self.mailing, self.found.letters, self.list_unit)
+        return write_table(self.mailing, self.found.letters, self.list_unit, self.languages)
 
     def write_new_folder(self, codes: CodeList) -> Path:
         """Write the letters beside their code list, named after the time. Raises LocalError."""
@@ -192,7 +198,9 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
     if client is not None and name and isinstance(order.election, str):
         identity = identity_of(election_or_meeting(client, name))
         printed = Printed(name, identity, [each.name for each in found.letters])
-    return Letters(order, mailing, found, is_verified, weight_unit(codes).text, printed)
+    logins = [each.name for each in found.letters] if has_languages(codes) else []
+    languages = {login: language_of(codes, login) or order.language for login in logins}
+    return Letters(order, mailing, found, is_verified, weight_unit(codes).text, printed, languages)
 
 
 def _as_listed(codes: CodeList, typed: str) -> str:

@@ -23,7 +23,7 @@ from quorate_client.files.io import read_file, read_toml, write_file
 from quorate_common.files.writing import PUBLIC
 from quorate_common.messages import Message
 from quorate_office.accounts.store import AccountStore
-from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE
+from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, SOURCE_LANGUAGE
 from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
 from quorate_office.organisation.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_white
@@ -120,6 +120,11 @@ class Organisation:
     def save(self, folder: Path) -> None:
         """Replace all settings. To change some, use `change_settings`. Raises LocalError."""
         _save(folder, lambda: self)
+
+    @property
+    def for_officers(self) -> "Organisation":
+        """The settings for writing to officers and trustees: in one of the desk's languages."""
+        return self if self.language in DESK_LANGUAGES else replace(self, language=SOURCE_LANGUAGE)
 
     @property
     def public_settings(self) -> bytes:

@@ -8,6 +8,7 @@ In a meeting, only a member's first mark gets a mail. Their phone shows the late
 
 import time
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from functools import partial
 
 from quorate_client import LocalError
@@ -22,6 +23,7 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import counting, marking
 from quorate_office.paper.poll import Poll
 from quorate_office.relay.turn_mail import compose_note
+from quorate_office.roll.languages import language_of
 from quorate_office.store.locks import retrying
 
 RETRY_S = 300
@@ -47,21 +49,23 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
         members -= marking.marked_earlier(poll, meeting.votes)
     people = {each.member: each for each in marking.by_members(poll, members)}
     organisation = mailer.organisation
-    gettext = translations(organisation.language).gettext
     exposed = marking.exposed_weights(poll, poll.marks) if members else []
     for number in due:
         mail = None
         if number not in marks:
-            mail = _to_officer(poll, organisation, number)
+            mail = _to_officer(poll, organisation.for_officers, number)
         elif (person := people.get(marks[number].member)) and person.email:
             at_us, is_exposed = marks[number].at_us, marks[number].weight in exposed
+            language = language_of(poll.codes, person.login) or organisation.language
+            sender = replace(organisation, language=language)
+            gettext = translations(language).gettext
             texts = (
                 _in_meeting(gettext, person)
                 if meeting
                 else _in_election(gettext, poll, is_exposed=is_exposed)
             )
             title = meeting.terms.title if meeting else poll.title
-            mail = _to_member(organisation, one_line(title), person, at_us, texts)
+            mail = _to_member(sender, one_line(title), person, at_us, texts)
         if not retrying(partial(_claim, poll, number, pending[number])):
             continue
         try:

@@ -26,6 +26,7 @@ from quorate_office.paper.marking import Person
 from quorate_office.paper.poll import Poll
 from quorate_office.qr_code import qr_svg
 from quorate_office.roll.csv_table import format_roll_number
+from quorate_office.roll.languages import language_of
 from quorate_record import anonymity
 
 MAX_PAGES = 2000
@@ -95,7 +96,7 @@ def ballots(poll: Poll, organisation: Organisation, weights: Sequence[int]) -> b
 def slips(
     poll: Poll, organisation: Organisation, people: Sequence[Person], *, weighted: bool
 ) -> bytes:
-    """Return a return slip for each of these members."""
+    """Return a return slip for each of these members, in their own language."""
     codes = [
         (each, Markup(qr_svg(marking.slip_code(poll, each.member))))  # noqa: S704 - segno's own
         for each in people[:MAX_PAGES]
@@ -112,7 +113,7 @@ def marks(poll: Poll, organisation: Organisation) -> bytes:
 def _render(part: str, poll: Poll, organisation: Organisation, **variables: object) -> bytes:
     language = organisation.language
 
-    def time(at: datetime, *, brief: bool = False) -> str:
+    def time(at: datetime, language: str = language, *, brief: bool = False) -> str:
         return format_time(at.astimezone(organisation.zone), language, brief=brief)
 
     page = _template(language).render(
@@ -121,7 +122,9 @@ def _render(part: str, poll: Poll, organisation: Organisation, **variables: obje
         poll=poll,
         language=language,
         organisation=organisation,
-        share=lambda weight: poll.unit.format(weight, get_decimal_symbol(language)),
+        share=lambda weight, tag=language: poll.unit.format(weight, get_decimal_symbol(tag)),
+        language_of=lambda person: language_of(poll.codes, person.login) or language,
+        gettext_in=lambda tag: _template(tag).globals["gettext"],
         time=time,
         number=format_roll_number,
     )

@@ -16,6 +16,7 @@ def compose_turn(
     organisation: Organisation, title: str, turn: Turn, address: str, link: str
 ) -> Mail:
     """Return the mail for one turn."""
+    organisation = organisation.for_officers
     say, title = Wording(organisation.language).plain, one_line(title)
     paragraphs = [
         say("mail.greeting", name=one_line(turn.trustee)),
@@ -34,6 +35,7 @@ def compose_officer_turn(
     organisation: Organisation, title: str, task: str, trustee: str, desk: str
 ) -> Mail:
     """Return the mail for one of `Progress.officer_turns`. `desk` is a hosted one's address."""
+    organisation = organisation.for_officers
     say, title = Wording(organisation.language).plain, one_line(title)
     paragraphs = [say(f"officer.{task}", title=title, name=one_line(trustee))]
     subject = say("officer.subject", title=title)

@@ -56,6 +56,7 @@ FIELDS: Mapping[str, Sequence[str]] = {
     "login key": ("login key",),
     "ballot key": ("ballot key",),
     "roll number": ("roll number",),
+    "language": (),  # only the officer can map it
 }
 """The accepted headings of each field, in English and German, the preferred one first."""
 ACCOUNT = "account"
@@ -310,7 +311,7 @@ def _match(row: Row, named: Mapping[str, str]) -> Columns:
         places = [find_column(row, part) for part in text.split("+")] if whole is None else [whole]
         if None not in places:
             columns[field] = [place for place in places if place is not None]
-    taken = {place for field in columns.keys() - {"name"} for place in columns[field]}
+    taken = {place for field in columns.keys() - {"name", "language"} for place in columns[field]}
     for field in FIELDS.keys() - named.keys():
         places = [keys.index(key) for key in map(heading_key, FIELDS[field]) if key in keys]
         if free := [place for place in places if place not in taken]:

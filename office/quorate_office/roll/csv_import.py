@@ -51,6 +51,7 @@ from quorate_office.roll.csv_table import parse_tables
 from quorate_office.roll.eligibility import Filter, apply_filters, find_lapsed
 from quorate_office.roll.findings import Finding as Finding  # noqa: PLC0414
 from quorate_office.roll.findings import note
+from quorate_office.roll.languages import parse_language, unknown_language
 from quorate_office.roll.memberships import one_row_each, rows_by_owner
 from quorate_office.roll.shares.column import ColumnScale, Weights
 from quorate_office.roll.shares.reading import MAX_WEIGHT as MAX_WEIGHT  # noqa: PLC0414
@@ -130,6 +131,7 @@ class Entry(NamedTuple):
     """Other names under which an earlier release may have imported this line."""
     empty: tuple[str, ...] = ()
     """The fields that have a column, and nothing in it on this line."""
+    language: str = ""
 
     @property
     def display_name(self) -> str:
@@ -336,7 +338,8 @@ def _weights(header: Row, rows: Sequence[Row], columns: Columns, options: ListOp
 def _with_all_lines(
     entry: Entry, rows: Sequence[Row], columns: Columns, weights: Weights, findings: list[Finding]
 ) -> Entry:
-    """Return an entry with the weight of its owner's rows, and the first address among them."""
+    """Return an entry with the weight of its owner's rows, and their first address and language."""
+    entry = _with_language(entry, rows, columns.get("language", []), findings)
     if "weight" not in columns:
         return entry
     email = entry.email
@@ -345,6 +348,16 @@ def _with_all_lines(
     empty = tuple(each for each in entry.empty if each != "email" or not email)
     weight = weights.sum_of(entry.name, rows, findings)
     return entry._replace(weight=weight, email=email, empty=empty)
+
+
+def _with_language(entry: Entry, rows: Sequence[Row], at: list[int], notes: list[Finding]) -> Entry:
+    """Return an entry with the first language among its owner's rows."""
+    for row in rows if at else ():
+        if language := parse_language(text := row.text(at)):
+            return entry._replace(language=language)
+        if text:
+            notes.append(note(row.line, unknown_language(text)))
+    return entry
 
 
 def _with_all_numbers(entry: Entry, rows: Sequence[Row], columns: Columns) -> Entry:

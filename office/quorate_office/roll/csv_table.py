@@ -134,22 +134,25 @@ def voter_row(voter: Voter) -> list[str]:
 
 
 def roll_as_csv(
-    roll: Iterable[Voter], unit: WeightUnit | None = None, accounts: Mapping[str, str] | None = None
+    roll: Iterable[Voter],
+    unit: WeightUnit | None = None,
+    accounts: Mapping[str, str] | None = None,
+    languages: Mapping[str, str] | None = None,
 ) -> str:
     """Return the roll as CSV with a header. With a unit, `share` takes the place of `weight`.
 
-    If there are `accounts`, by login id, a last column has them.
+    If there are `accounts` or `languages`, by login id, further columns have them.
     """
     text = io.StringIO(newline="")
     rows = csv.writer(text)
-    titles = (*COLUMNS, "account") if accounts else COLUMNS
+    further = {title: it for title, it in (("account", accounts), ("language", languages)) if it}
+    titles = (*COLUMNS, *further)
     rows.writerow("share" if unit and title == "weight" else title for title in titles)
     for voter in roll:
         cells = voter_row(voter)
         cells[_NUMBER_COLUMN] = format_roll_number(voter.number) if voter.number else ""
         if unit:
             cells[COLUMNS.index("weight")] = unit.format(voter.weight or 1)
-        if accounts:
-            cells.append(accounts.get(voter.name, ""))
+        cells += (each.get(voter.name, "") for each in further.values())
         rows.writerow(escape_formulas(cells))
     return text.getvalue()

@@ -47,10 +47,11 @@ from quorate_office.roll.import_settings import (
     recall,
 )
 from quorate_office.roll.inspection import inspect_member_list
+from quorate_office.roll.languages import save_languages, stored_languages
 from quorate_office.roll.latecomers import Latecomers, find_latecomers
 from quorate_office.roll.matching import leaves_address
 from quorate_office.roll.members import changing_accounts
-from quorate_office.roll.plan import Plan, compare, compare_accounts
+from quorate_office.roll.plan import Plan, compare, compare_accounts, compare_languages
 from quorate_office.roll.shares import units
 from quorate_office.roll.shares.column import ColumnScale
 from quorate_office.roll.shares.reading import Scale, as_message
@@ -252,6 +253,8 @@ def preview_import(
         plan = _without_reread_names(plan)
     elif accounts:
         compare_accounts(plan, accounts, stored, undo_corrections=choices.undo_corrections)
+    if "language" in plan.columns:
+        compare_languages(plan, stored_languages(letters), undo=choices.undo_corrections)
     removed = plan.absent if choices.remove_absent else plan.left_out * choices.remove_left_out
     removing = replace(plan, absent=removed)
     if letters is not None:
@@ -378,9 +381,7 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
             end_corrections(letters, plan.ended_corrections)
         if letters is not None:
             with changing_accounts(client, letters, plan.accounts) as unlinked:
-                _save_accounts(
-                    letters, plan, is_refused=changes.outcome != PutRollBatchOutcome.DONE
-                )
+                _save_details(letters, plan, is_refused=changes.outcome != PutRollBatchOutcome.DONE)
             renewed += unlinked
             follow_roll(client, letters)  # everybody: an earlier attempt may have been killed
             _settle_unit(client, letters, preview, changes)
@@ -393,11 +394,13 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
     )
 
 
-def _save_accounts(letters: CodeList, plan: Plan, *, is_refused: bool) -> None:
-    """Store the plan's accounts, except of new members who have not got onto the roll."""
+def _save_details(letters: CodeList, plan: Plan, *, is_refused: bool) -> None:
+    """Store the accounts and languages, except of new members who have not got onto the roll."""
     refused = {e.name for e in plan.new if is_refused and letters.get(e.name) is None}
     if logins := [login for login in plan.accounts if login not in refused]:
         save_accounts(letters, ((login, Stored(plan.accounts[login])) for login in logins))
+    if languages := {login: tag for login, tag in plan.languages.items() if login not in refused}:
+        save_languages(letters, languages)
 
 
 def _settle_unit(client: Client, letters: CodeList, preview: Preview, changes: RollChanged) -> None:
@@ -462,6 +465,8 @@ def _check(
             f"{_count(plan.renamed, 'corrected name')}: give --codes FILE.csv, which has the "
             "names for the letters; nothing was done"
         )
+    if letters is None and plan.languages:
+        raise LocalError("give --codes FILE.csv, with which languages are kept; nothing was done")
     if refusal := _unit_refusal(client, letters, preview):
         raise refusal
     is_outdated = share_settings(letters) != preview.former_shares

@@ -3,6 +3,7 @@
 It lets an officer map and filter the columns by choosing from what the file has.
 """
 
+import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -35,6 +36,7 @@ from quorate_office.roll.columns import (
 from quorate_office.roll.csv_import import without_remarks
 from quorate_office.roll.csv_table import parse_rows, parse_tables
 from quorate_office.roll.eligibility import Filter, comparable, former_test, lapsed_test
+from quorate_office.roll.languages import parse_language
 
 SAMPLE_ROWS = 5
 MAX_VALUES = 12
@@ -46,6 +48,7 @@ HOSTED_LIMITS = TableLimits(
     lines=60_000, cells=600_000, unpacked_bytes=40 << 20, text_bytes=8 << 20
 )
 """A hosted desk's container has 512 MiB."""
+_LANGUAGE = re.compile(r"langu|\blang\b|sprache|idioma|l[ií]ngua|\btaal|j[eę]zyk|locale")
 
 
 class Value(NamedTuple):
@@ -63,6 +66,13 @@ class Column(NamedTuple):
     title: str
     sample: Sequence[str]
     values: Sequence[Value]
+
+    @property
+    def may_have_languages(self) -> bool:
+        """Whether its heading says so, or it names several."""
+        cells = (*self.sample, *(each.spellings[0] for each in self.values))
+        found = set(map(parse_language, cells)) - {""}
+        return bool(_LANGUAGE.search(self.title.lower())) or len(found) > 1
 
     def without(self, values: Iterable[Value]) -> list[Filter]:
         """Return the filters that leave out the rows with these values."""

@@ -94,6 +94,10 @@ class Plan:
     """New names of a whole list that need the answer too, because each may be one of `missing`."""
     missing: list[Person] = field(default_factory=list[Person])
     """Absent voters, and those who were removed during an unfinished election or meeting."""
+    languages: dict[str, str] = field(default_factory=dict[str, str])
+    """The languages to store, by login id."""
+    other_language: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
+    """Those of `known` with a new language, after the former one."""
 
     @property
     def needs_answer(self) -> bool:
@@ -109,7 +113,7 @@ class Plan:
     def corrections(self) -> int:
         """The number of changes that are not signed, and so are possible during a freeze."""
         kinds = self.renamed, self.readdressed, self.renumbered, self.other_account
-        return sum(map(len, kinds))
+        return sum(map(len, kinds)) + len(self.other_language)
 
     @property
     def wrong(self) -> list[Finding]:
@@ -290,6 +294,19 @@ def compare_accounts(
     members = known.union((it.name for it in plan.new), (it.name for it in plan.absent))
     plan.findings.extend(check_shared(after, {e.name: e.line for e in entries}, members))
     plan.findings.sort(key=lambda finding: finding.line)
+
+
+def compare_languages(plan: Plan, stored: Mapping[str, tuple[str, str]], *, undo: bool) -> None:
+    """Add the file's languages to a plan, by the rules of `languages`."""
+    plan.languages.update((e.name, e.language) for e in plan.new if e.language or e.name in stored)
+    for it in plan.known:
+        before, listed = stored.get(it.name, ("", ""))
+        if before != it.language == listed:
+            plan.by_hand.append(Correction(it.name, it.display_name, "language", before, listed))
+        if before != it.language and (undo or it.language != listed):
+            plan.languages[it.name] = it.language
+            plan.other_language.append((before, it))
+    plan.same[:] = (entry for entry in plan.same if entry.name not in plan.languages)
 
 
 def _sharing_texts(letters: Iterable[Letter], entries: Sequence[Entry]) -> Iterator[Letter]:

@@ -197,6 +197,7 @@ def compose_alert(
     commands: Commands | None = None,
 ) -> Mail:
     """Return the mail about troubles that are new, repeated or over. `others` go on."""
+    organisation = organisation.for_officers
     gettext = translations(organisation.language).gettext
     sections = [
         *(
@@ -216,6 +217,7 @@ def compose_alert(
 
 def compose_test(organisation: Organisation) -> Mail:
     """Return the mail that shows who gets alerts."""
+    organisation = organisation.for_officers
     gettext = translations(organisation.language).gettext
     title = gettext(_("Test of the alerts"))
     text = _(

@@ -52,8 +52,9 @@ class CommandLine:
 
     # Members
 
-    def import_list(self, file, _people, *, remove, replace_codes, are_new=True):
+    def import_list(self, file, people, *, remove, replace_codes, are_new=True):
         options = ["--remove-absent"] * remove + ["--replace-readdressed-codes"] * replace_codes
+        options += ["--map=language=Language"] * any(each.language for each in people)
         if unit := UNITS.get(self.world.notation.style):
             options.append(f"--weight-unit={unit}")
         self._type("roll", "import", file, CODES, "--yes", *["--new-people"] * are_new, *options)

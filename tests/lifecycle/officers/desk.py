@@ -109,7 +109,8 @@ class Desk(CommandLine):
             self._browser.post("/roll/upload", files={"file": (file.name, file.read_bytes())})
         )
         self._open("/roll/columns")
-        self._send("/roll/look", if_asked={"strike": _tick(remove)}, then=_PREVIEW)
+        column = {"column-language": "Language"} if any(it.language for it in people) else {}
+        self._send("/roll/look", column, if_asked={"strike": _tick(remove)}, then=_PREVIEW)
         if self._forms("/roll/look", answers="yes"):
             answers = {
                 f"line-{line}": f"is:{self._login(each)}" if self.world.knows(each) else "new"

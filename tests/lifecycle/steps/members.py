@@ -161,6 +161,9 @@ def found(world, choose):
     weights, people = choose.one("shares", [(1,), (1, 4), (2, 7), (1, 1, 5), (1, 1, 2, 9)]), []
     for at in range(FOUNDERS):
         people.append(newcomer(choose.about(at), people, people, weights))
+    if world.is_shared or choose.chance("languages", 1 / 3):
+        world.say("three members have their own language")
+        people[0].language, people[1].language, people[2].language = "de", "fr", "pl"
     world.say(f"{FOUNDERS} members, with the weights {sorted(each.weight for each in people)}")
     if world.club.has_offline_votes and len({each.weight for each in people}) > 1:
         world.notation = Notation(choose.one("style of shares", STYLES))

@@ -13,6 +13,7 @@ from lifecycle.steps.elections import begin_voting, bring_to_result, describe, t
 from lifecycle.steps.mail import catch_up
 from lifecycle.steps.meetings import end_meeting
 from lifecycle.steps.paper import mark_again
+from quorate_office.i18n import format_time
 from quorate_operations.backups.target import ENVIRONMENT
 from support.mail_server import text_of
 from support.off_site import webdav_server
@@ -107,7 +108,10 @@ def _tell(world, choose, election):
     online = (each for each in world.club.people if each not in election.marks)
     due = sorted(filter(world.post.reaches, filter(election.rights, online)), key=id)
     assert sorted((person for person, _ in mails), key=id) == due, f"not just {due} are told once"
-    for _, mail in mails:
+    for person, mail in mails:
+        if person.language:
+            assert format_time(election.ends, person.language) in text_of(mail), "another end"
+            continue
         assert "were lost" in text_of(mail), "the mail hides the loss"
         assert f"{election.ends.day} {election.ends:%B %Y, %H:%M}" in text_of(mail), "another end"
     turn_out(world, choose, election, 1)

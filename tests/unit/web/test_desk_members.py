@@ -14,6 +14,7 @@ from quorate_office.organisation.settings import Organisation, load_password
 from quorate_office.roll import importing
 from quorate_office.roll.accounts import exported_accounts, stored_accounts
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.languages import own_languages
 from quorate_proto.v1.election_pb2 import Election, ElectionState
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.desk.app import make_desk
@@ -451,3 +452,34 @@ def test_the_form_of_a_known_provider_needs_no_issuer(desk, monkeypatch, typed, 
     assert (checked[1].issuer, checked[1].name) == (issuer, name)
     refused = desk.post(path, data=form(page, path) | {"provider": "entra", "tenant": "common"})
     assert (refused.status_code, 'href="#tenant"' in refused.text) == (422, True)
+
+
+@pytest.mark.long
+def test_languages_are_mapped_once_corrected_exported_and_erased(desk, tmp_path):
+    def look(bob, **chosen):
+        upload(desk, f"Name,Sprache\nAda Ash,Polnisch\nBob Birch,{bob}\n")
+        return desk.post("/roll/look", data=form(desk.get("/roll/columns"), "/roll/look") | chosen)
+
+    def stored():
+        return own_languages(CodeList(tmp_path / "letters.csv"))
+
+    apply(desk, look("fr"))
+    assert not stored()
+    apply(desk, look("fr", **{"column-language": "Sprache"}))
+    filled = form(desk.get("/voter", params={"name": "Bob Birch"}), "/voter/save")
+    assert filled["spoken"] == ["fr"]
+    desk.post("/voter/save", data=filled | {"spoken": "it"})
+    assert "corrected to it, but your list has fr" in text(look("French"))
+    apply(
+        desk,
+        desk.post("/roll/look", files={"file": ("late.csv", "Name\nAda Ash\nCy Cedar")}),
+        absent="keep",
+    )
+    assert stored() == {"Ada Ash": "pl", "Bob Birch": "it"}
+    assert re.search("Ada Ash,.*,pl\r", desk.get("/roll.csv").text)
+    plan = look("Svenska")
+    assert "'Svenska' is not one of the languages" in text(plan)
+    apply(desk, plan, absent="keep")
+    assert stored() == {"Ada Ash": "pl"}
+    StoredPeople(tmp_path, ["letters.csv"], ()).erase("Ada Ash")
+    assert not stored()

@@ -29,7 +29,7 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
 from quorate_office import sharing
 from quorate_office.elections import practice
-from quorate_office.i18n import DESK_LANGUAGES
+from quorate_office.i18n import DESK_LANGUAGES, SOURCE_LANGUAGE, translations
 from quorate_office.lan import lan_url
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
@@ -137,6 +137,22 @@ class DeskContext(RequestContext):
     def shows_all(self) -> bool:
         """Whether the officer also wants the options that the organisation does not use."""
         return (self.query(_OPTIONS) or self.request.cookies.get(_OPTIONS)) == "all"
+
+    @property
+    def member_language(self) -> Language:
+        """The organisation's language, or the officer's until it has settings."""
+        known = self.desk.organisation
+        return known.language if known.name or known.language != SOURCE_LANGUAGE else self.language
+
+    @property
+    def document_language(self) -> Language:
+        """That of minutes, certificates and the projector: members', if the desk lacks it."""
+        is_offered = self.member_language in DESK_LANGUAGES
+        return self.language if is_offered or self.chosen else self.member_language
+
+    def for_members(self, text: str) -> str:
+        """Translate a text that is stored for members to read."""
+        return translations(self.member_language).gettext(text)
 
     def gettext(self, text: str) -> str:
         """Translate a text into the officer's language."""

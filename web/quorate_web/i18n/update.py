@@ -52,6 +52,7 @@ _FOR_VOTERS = re.compile(
     r"booth|counting/|letter:(?!trustee$|officer$)"
     r"|office/(i18n|letters|mail|meetings|paper|publishing)"
     r"|web/(site|server/(?!i18n/errors)|desk/portal/(?!templates/tested))"
+    r"|web/desk/meetings/templates/(projector|macros)"
 )
 """The places whose texts members read."""
 KEYWORDS = {"_": None, "gettext": None, "ngettext": (1, 2), "lazy": None, "translate": None}

@@ -114,7 +114,7 @@ def _write_sheet(folder: Path, definition: Definition, sheet: Path, words: str) 
     if not file.has_passphrase():
         file, used = with_passphrase(file, words)
         printed |= {} if words else {"passphrase": used}
-    language = Organisation.load(folder).language
+    language = Organisation.load(folder).for_officers.language
     write_file(sheet, write_sheet(file, definition.title, is_meeting=False, language=language))
     return printed
 

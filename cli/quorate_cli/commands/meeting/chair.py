@@ -35,8 +35,11 @@ from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, MeetingState, MeetingVote, VoteState
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.export import write_json
+from quorate_counting.publishing.sentences import Translate
 from quorate_office.elections.closing import Doubt
+from quorate_office.i18n import translations
 from quorate_office.meetings import chairing, guards, secret, votes
+from quorate_office.organisation.settings import Organisation
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList, open_codes
 
@@ -88,6 +91,10 @@ def open_(
             client, folder, name, vote_name(client, name, which), letters=letters, review=_review
         )
         _report(settings, opening)
+
+
+def _for_members(codes: Path | None) -> Translate:
+    return translations(Organisation.load(officer_folder(codes)).language).gettext
 
 
 def _review(lost: Mapping[int, str]) -> None:
@@ -246,6 +253,7 @@ def runoff(
                 officer_folder(codes),
                 name,
                 vote_name(client, name, which),
+                gettext=_for_members(codes),
                 letters=readable_codes(codes),
                 review=_review,
             ),
@@ -273,7 +281,9 @@ def repeat(
 
     Example: quorate meeting repeat agm 3
     """
-    repeat_vote = partial(votes.open_repeat, count_every_ballot=count_every_ballot)
+    repeat_vote = partial(
+        votes.open_repeat, gettext=_for_members(codes), count_every_ballot=count_every_ballot
+    )
     with settings.client() as client, repeat_hint(settings, name):
         _report(
             settings,

@@ -109,7 +109,7 @@ def key(  # noqa: PLR0913 - one argument per option
         lines.append("Each teller must follow their link once more, and accept the meeting.")
     if copies:
         content, passphrase = secret.key_backup(folder, terms, words)
-        file, language = read_backup(content), Organisation.load(folder).language
+        file, language = read_backup(content), Organisation.load(folder).for_officers.language
         page = write_sheet(file, terms.title, is_meeting=True, language=language)
         for kind, path in copies.items():
             write_file(path, page if kind == "sheet" else content)

@@ -68,5 +68,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # paper, shares, minutes and roles
     _add_missing_tables,  # accounts and sign-in
     _add_missing_tables,  # the scale of shares
+    _add_missing_tables,  # members' languages
 )
 """The one at index N leads from version N to N + 1. It gets the officer's folder."""

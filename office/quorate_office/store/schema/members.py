@@ -174,6 +174,18 @@ ACCOUNTS = Table(
     person="login",
     key=("login", "list"),
 )
+LANGUAGES = Table(
+    "member_languages",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE member_languages (  -- see `roll.languages`
+        list TEXT NOT NULL, login TEXT NOT NULL, language TEXT NOT NULL, listed TEXT NOT NULL,
+        UNIQUE (login, list)
+    );
+    """,
+    person="login",
+    key=("login", "list"),
+)
 
 TABLES = (
     CODE_LISTS,
@@ -185,4 +197,5 @@ TABLES = (
     MEMBER_COUNTS,
     MEMBERS,
     ACCOUNTS,
+    LANGUAGES,
 )

@@ -118,7 +118,7 @@ async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
         return await _fields_of_election(ctx, name)
     definition = replace(
         first.details.definition,
-        title=ctx.gettext("Repeat: %(title)s") % {"title": first.publication.title},
+        title=ctx.for_members("Repeat: %(title)s") % {"title": first.publication.title},
         questions=questions_to_repeat(first.publication),
     )
     statements = await long_statements(ctx, definition)

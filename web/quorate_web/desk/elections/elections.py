@@ -32,6 +32,7 @@ from quorate_office.elections.closing import closing_warnings, paper_deadline_af
 from quorate_office.elections.decisions import standing
 from quorate_office.elections.runoff import default_name
 from quorate_office.jobs.turnout import history
+from quorate_office.letters.wording import Wording
 from quorate_office.mail import Kind, Request
 from quorate_office.roll.directory import Member
 from quorate_office.roll.electorates.announced import Electorate
@@ -117,6 +118,7 @@ async def _show(
         trustee_page_hash=trustee_page_hash,
         quorums=_quorums(now),
         runoff=runoff,
+        runoff_title=Wording(ctx.member_language).plain("runoff.title", title=now.definition.title),
         share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
         standing=_standing(ctx, now),
         title=await _title(ctx, now),

@@ -18,7 +18,7 @@ from quorate_web.server.request import redirect
 async def result(ctx: DeskContext) -> Response:
     """Show a result with every round of its count. Until there is one, show the election."""
     name = ctx.query("name")
-    publication = await _publication(ctx, name)
+    publication = await _publication(ctx, name, ctx.language)
     if publication is None:
         return redirect("/election", name=name)
     questions = sections(publication, ctx.gettext)
@@ -29,16 +29,16 @@ async def result(ctx: DeskContext) -> Response:
 async def certificate(ctx: DeskContext) -> Response:
     """Show a result's certificate, in the organisation's name or in the one that was entered."""
     name = ctx.query("name")
-    publication = await _publication(ctx, name)
+    publication = await _publication(ctx, name, ctx.document_language)
     if publication is None:
         return redirect("/election", name=name)
     organisation = ctx.query("organisation")[:MAX_ORGANISATION_LENGTH] or ctx.desk.organisation.name
-    localizer = ctx.site.renderer.localizers[ctx.language]
+    localizer = ctx.site.renderer.localizers[ctx.document_language]
     words = word_certificate(
         await ctx.desk.run(partial(with_tellers, folder=ctx.desk.folder, publication=publication)),
         organisation,
         lambda microseconds: localizer.format_timestamp(from_microseconds(microseconds)),
-        ctx.gettext,
+        localizer.catalogue.gettext,
     )
     return ctx.render_desk(
         "elections/certificate.html",
@@ -46,8 +46,9 @@ async def certificate(ctx: DeskContext) -> Response:
         max_length=MAX_ORGANISATION_LENGTH,
         name=name,
         organisation=organisation,
+        written_in=localizer.language,
     )
 
 
-async def _publication(ctx: DeskContext, name: str) -> Publication | None:
-    return await ctx.desk.run(partial(find_publication, name=name, language=ctx.language))
+async def _publication(ctx: DeskContext, name: str, language: str) -> Publication | None:
+    return await ctx.desk.run(partial(find_publication, name=name, language=language))

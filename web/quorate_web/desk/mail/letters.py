@@ -58,7 +58,7 @@ async def letters(ctx: DeskContext) -> Response:
         "organisation": organisation.name,
         "contact": organisation.contact,
         "entrances": site_for(ctx.desk, organisation, groups),
-        "language": organisation.language if organisation.name else ctx.language,
+        "language": ctx.member_language,
     }
     return await _form(ctx, {field: [value] for field, value in fields.items()})
 
@@ -118,7 +118,7 @@ async def _prepare(desk: DeskSite, filled: FormFields) -> Letters:
         election=form_value(filled, "election") or None,
         only=[only.strip()] if only.strip() else [],
         not_mailed=not only.strip() and form_value(filled, "who") == "not-mailed",
-        language=language if language in LANGUAGES else "en",
+        language=language if language in LANGUAGES else desk.organisation.language,
         paper=paper if paper in PAPERS else "a4",
         zone=ZoneInfo(desk.settings.time_zone),
     )

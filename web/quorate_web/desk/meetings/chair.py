@@ -179,6 +179,7 @@ async def projector(ctx: DeskContext) -> Response:
 
 async def projector_page(ctx: DeskContext, name: str, *, read_only: bool = False) -> Response:
     """Respond with a meeting's projector page. A `read_only` one names nobody and starts no job."""
+    ctx.language = ctx.document_language
     meeting = await ctx.client.get_meeting(name)
     vote, url = _on_screen(ctx, meeting), lan_url(ctx.desk.folder)
     return ctx.render_desk(
@@ -306,14 +307,16 @@ async def casting_vote(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def runoff(ctx: DeskContext) -> None:
     """Add a vote's run-off, and open it."""
-    await _on_vote(ctx, partial(votes.open_runoff, gettext=ctx.gettext))
+    await _on_vote(ctx, partial(votes.open_runoff, gettext=ctx.for_members))
 
 
 @meeting_action("/meeting")
 async def repeat(ctx: DeskContext) -> None:
     """Add a vote once more, and open it for those who are present now."""
     every = bool(form_value(ctx.filled, "count_all"))
-    await _on_vote(ctx, partial(votes.open_repeat, gettext=ctx.gettext, count_every_ballot=every))
+    await _on_vote(
+        ctx, partial(votes.open_repeat, gettext=ctx.for_members, count_every_ballot=every)
+    )
 
 
 def _vote_name(ctx: DeskContext) -> str:

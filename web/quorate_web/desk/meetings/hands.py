@@ -81,7 +81,7 @@ async def enter(ctx: DeskContext) -> Response | None:
                 hands,
                 held_us=held_us,
                 seen=plan.vote.draft.digest.hex(),
-                gettext=ctx.gettext,
+                gettext=ctx.for_members,
                 letters=letters_of(ctx),
             )
         )

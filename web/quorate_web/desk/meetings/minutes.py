@@ -25,10 +25,10 @@ from quorate_web.server.request import redirect
 @desk_page
 async def minutes(ctx: DeskContext) -> Response:
     """Show the minutes so far, as a document to print or to save."""
-    name, gettext = meeting_name(ctx), ctx.gettext
+    name, gettext, language = meeting_name(ctx), ctx.gettext, ctx.document_language
 
     def read(client: Client) -> Minutes:
-        return read_minutes(client, ctx.desk.folder, ctx.desk.codes(), name, language=ctx.language)
+        return read_minutes(client, ctx.desk.folder, ctx.desk.codes(), name, language=language)
 
     found, query = await ctx.desk.run(read), urlencode({"name": name})
     links = [(gettext("Save as a file"), f"/meeting/minutes?{query}&download=yes")]
@@ -37,7 +37,7 @@ async def minutes(ctx: DeskContext) -> Response:
     page = write_minutes(
         found,
         organisation=ctx.desk.organisation.name,
-        language=ctx.language,
+        language=language,
         zone=ZoneInfo(ctx.zone),
         links=() if ctx.query("download") else links,
     )

@@ -14,6 +14,7 @@ from quorate_office.roll import members
 from quorate_office.roll.accounts import account_of, has_accounts, set_account
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.upkeep import Renewals
+from quorate_office.roll.languages import has_languages, language_of, set_language
 from quorate_office.roll.latecomers import find_latecomers, kept_ballots
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
@@ -67,6 +68,9 @@ async def _form(
             sign_in.get_attempt(it.letters, attempt_id) if attempt_id and not member else None,
         )
     )
+    uses_languages, spoken = await _with_codes(
+        ctx, lambda _, codes: (has_languages(codes), member and language_of(codes, member.login_id))
+    )
     groups = {name: n for name, n in counts.by_group.items() if name != practice.GROUP}
     missed = {each.election.name for each in late}
     elections = [each for each in await current_elections(ctx) if each.name not in missed]
@@ -83,6 +87,7 @@ async def _form(
         frozen_until=await frozen_until(ctx),
         groups=list(groups),
         has_accounts=uses_accounts or bool(ctx.desk.organisation.sign_in),
+        has_languages=uses_languages,
         has_lasting_codes=member and await uses_lasting_codes(ctx),
         has_weights=counts.is_weighted or bool(unit),
         is_mailed=bool(ctx.query("mailed")),
@@ -98,6 +103,7 @@ async def _form(
         scale=await ctx.desk.members(list_scale)
         if member and (unit or member.weight > 1)
         else None,
+        spoken=spoken or "",
         unit=unit.text,
         usual_group=max(groups, key=groups.__getitem__, default=DEFAULT_GROUP),
     )
@@ -131,6 +137,8 @@ async def save(ctx: DeskContext) -> Response:
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
         login, affected = edited.member.login_id, "\n".join(edited.elections)
+        spoken = form_value(ctx.filled, "spoken") if "spoken" in ctx.filled else None
+        await _with_codes(ctx, lambda _, codes: set_language(codes, login, spoken))
         is_new, unlinked = (
             not form_value(ctx.filled, "name"),
             await _save_account(ctx, edited.member),

@@ -12,6 +12,7 @@ from quorate_office.elections import practice
 from quorate_office.roll.accounts import account_of, exported_accounts
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.directory import Counts, Directory
+from quorate_office.roll.languages import language_of, own_languages
 from quorate_office.roll.members import Member
 from quorate_office.roll.shares.units import settled_unit, weight_unit
 from quorate_office.sealed.freezes import planned_ends
@@ -34,6 +35,7 @@ class _Listing(NamedTuple):
     page: TablePage[Member]
     unit: str
     total: int
+    spoken: dict[str, str]
 
 
 async def frozen_until(ctx: DeskContext) -> datetime | None:
@@ -67,7 +69,8 @@ async def roll(ctx: DeskContext) -> Response:
             weight * n for (of, weight), n in weights if of != practice.GROUP and group in {"", of}
         )
         accounts = {it.login_id: account_of(directory.letters, it.login_id) for it in page.rows}
-        return _Listing(accounts, directory.counts(), page, unit, total)
+        spoken = {it.login_id: language_of(directory.letters, it.login_id) for it in page.rows}
+        return _Listing(accounts, directory.counts(), page, unit, total, spoken)
 
     if ctx.is_unreachable:
 
@@ -95,6 +98,7 @@ async def export(ctx: DeskContext) -> Response:
     everybody = [each async for each in ctx.client.list_voters(page_size=PAGE_SIZE)]
     unit = await asyncio.to_thread(lambda: settled_unit(ctx.desk.codes()))
     accounts = await asyncio.to_thread(lambda: exported_accounts(ctx.desk.codes()))
-    written = roll_as_csv(everybody, unit, accounts).encode("utf-8-sig")  # Excel looks for the mark
+    own = await asyncio.to_thread(lambda: own_languages(ctx.desk.codes()))
+    written = roll_as_csv(everybody, unit, accounts, own).encode("utf-8-sig")  # the mark, for Excel
     headers = {"Content-Disposition": 'attachment; filename="member-list.csv"'}
     return Response(written, media_type="text/csv", headers=headers)

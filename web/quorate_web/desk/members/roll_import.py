@@ -58,6 +58,7 @@ FIELDS = {
     "weight": "column-weight",
     "member number": "column-number",
     "account": "column-account",
+    "language": "column-language",
 }
 """The form field that names the column of each field."""
 MAX_SHOWN = 200

@@ -1,13 +1,17 @@
 """Desk views that print ballot papers, return slips and the list of marks."""
 
+import asyncio
 from collections import Counter
+from dataclasses import replace
 
 from starlette.responses import Response
 
+from quorate_office.i18n import LANGUAGES
 from quorate_office.mail import Mailer
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import Poll, marking, printing
 from quorate_office.paper.marking import Person
+from quorate_office.roll.languages import has_languages
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.paper.paper_request import show, with_poll
@@ -31,9 +35,11 @@ async def page(ctx: DeskContext) -> Response:
         ctx,
         "print.html",
         poll,
+        has_languages=await asyncio.to_thread(has_languages, poll.codes),
         holders=sorted(Counter(each.weight for each in people).items()),
         rare=printing.rare_weights(poll, people),
         total=len(people),
+        usual_language=ctx.desk.organisation.language,
         without_mail=without_mail,
     )
 
@@ -67,8 +73,9 @@ def _named(poll: Poll, text: str) -> list[Person]:
 
 
 def _organisation(ctx: DeskContext) -> Organisation:
-    """Return the settings, with the time zone that the desk's pages use."""
-    return mailer_for(ctx.desk).organisation
+    """Return the settings, with the time zone of the desk's pages and the chosen language."""
+    known, chosen = mailer_for(ctx.desk).organisation, ctx.query("in")
+    return replace(known, language=chosen) if chosen in LANGUAGES else known
 
 
 @desk_page

@@ -58,8 +58,7 @@ async def settings(ctx: DeskContext) -> Response:
     stored = Organisation.load(ctx.desk.folder)
     filled = {field: [getattr(stored, field)] for field in _FIELDS} | {"time_zone": [ctx.zone]}
     filled["colour"] = [stored.colour or USUAL_COLOUR]
-    if not stored.name:
-        filled["language"] = [ctx.language]
+    filled["language"] = [ctx.member_language]
     return _form(ctx, filled)
 
 

@@ -82,6 +82,9 @@ TEXTS = {
         "Signing in with an account under %(column)s opens that member's ballot. If these "
         "are not their accounts, go back and change that."
     ),
+    "language-unknown": lazy(
+        "%(value)s is not one of the languages %(known)s. The organisation's language is used."
+    ),
     "email-column-unclear": lazy(
         "The addresses under %(column)s may be other people's, who would get the codes. Go back, "
         "and choose the column with the members' own addresses, or none."
