@@ -84,8 +84,8 @@ def test_every_mail_is_in_its_readers_language(client, officer, server):
     follow_up(client, club.HERE, lambda: mailer)
     assert server.to("vote@example.org")[-1]["Content-Language"] == "en"
     officer.type("paper", "enter", "roof", "--teller=Tia", "--teller=Tom", "--total=No=1", "--yes")
-    with officer_at_desk(Path.cwd()) as her:  # which counts
-        club.result_of(client, "roof")
+    officer.type("election", "open", "roof", "--yes")
+    with officer_at_desk(Path.cwd()) as her:
         assert 'class="card" lang="nl"' in her.browser.get("/certificate?name=roof").text
     officer.type("mail", "results", "roof", "--yes")
     check("results")
