@@ -10,6 +10,7 @@ from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.agenda import AgendaItem
 from quorate_office.letters.mailing import PAPERS, LetterElection, Mailing
 from quorate_office.letters.render import MAX_OWN_LINES, write_pages
+from quorate_office.letters.wording import Wording
 from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import Letter
 from quorate_record.meetings import MeetingTerms
@@ -59,6 +60,7 @@ def test_each_letter_is_printed_on_one_sheet(page, pictures, kind, language, pap
     words = "Our own words." if kind == "meeting" else words  # the agenda takes the rest
     mailing = Mailing("Sailing club", contact, SITES, UTC, ELECTIONS[kind], words)
     page.set_content("".join(write_pages(mailing, [ADA, ADA], language=language, paper=paper)))
-    assert (kind == "restored") == bool(re.search("were lost|verloren", page.content()))
+    lost, *_ = Wording(language).loss(replace(mailing, ballot=ELECTIONS["restored"]))
+    assert (kind == "restored") == (lost in page.text_content("body"))
     pdf = page.pdf(path=pictures / f"{kind}-{language}-{paper}.pdf", prefer_css_page_size=True)
     assert len(re.findall(rb"/Type\s*/Page\b", pdf)) == 2

@@ -469,7 +469,7 @@ def test_languages_are_mapped_once_corrected_exported_and_erased(desk, tmp_path)
     filled = form(desk.get("/voter", params={"name": "Bob Birch"}), "/voter/save")
     assert filled["spoken"] == ["fr"]
     desk.post("/voter/save", data=filled | {"spoken": "it"})
-    assert "corrected to it, but your list has fr" in text(look("French"))
+    assert "corrected to Italiano, but your list has Français" in text(look("French"))
     apply(
         desk,
         desk.post("/roll/look", files={"file": ("late.csv", "Name\nAda Ash\nCy Cedar")}),

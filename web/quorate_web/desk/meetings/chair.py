@@ -179,8 +179,8 @@ async def projector(ctx: DeskContext) -> Response:
 
 async def projector_page(ctx: DeskContext, name: str, *, read_only: bool = False) -> Response:
     """Respond with a meeting's projector page. A `read_only` one names nobody and starts no job."""
-    ctx.language = ctx.document_language
     meeting = await ctx.client.get_meeting(name)
+    ctx.language = ctx.document_language
     vote, url = _on_screen(ctx, meeting), lan_url(ctx.desk.folder)
     return ctx.render_desk(
         "meetings/projector.html",
