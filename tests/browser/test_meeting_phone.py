@@ -179,8 +179,8 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
         "the vote is opened",
     )
     expect(page.locator(".verdict")).to_contain_text("Adopted: 3 yes")
-    ballot.get_by_text("Check that it was counted").click()
-    expect(ballot).to_contain_text("The ballot is in the count, unchanged.")
+    expect(page.get_by_text("Your vote is in the count")).to_be_visible()
+    expect(page.get_by_text("The 2 votes that you cast as a proxy are in")).to_be_visible()
     assert not window.complaints
     window.context.close()
 

@@ -29,6 +29,15 @@ PHONE = """async ([vote, method, ...given]) => {
   const { openSecretVote } = await import("/booth/meeting/secret_vote.js");
   return openSecretVote(vote).then((it) => it[method](...given)).catch(({ code }) => ({ code }));
 }"""
+CHECK = """async ([vote, code]) => {
+  const { openSecretVote } = await import("/booth/meeting/secret_vote.js");
+  const { download } = await import("/booth/api/http.js");
+  const { checkRecord } = await import("/booth/audit/record.js");
+  const { summaryOf } = await import("/booth/views/verdict.js");
+  const ballots = await (await openSecretVote(vote)).ballots(code);
+  const record = await download("/sealed/record", { e: vote.e });
+  return Promise.all(ballots.map((each) => checkRecord(record, each, each.number).then(summaryOf)));
+}"""
 
 
 @pytest.fixture(scope="module")
@@ -91,7 +100,7 @@ def test_phones_vote_and_another_machine_takes_over(chromium, run, served, hall,
         assert phone("cast", "bob", [1], card=card) == {"outcome": "KEY_REPLACED"}
         assert phone("cast", "dan", [0]) == {"outcome": "NOT_ENTITLED"}
         assert phone("cast", "flo", [0]) == {"outcome": "COUNTED"}
-        assert phone("verify", "flo") == "not-yet"
+        assert page.evaluate(CHECK, [named, CODES["flo"]]) == ["found.so-far"]
         run(close, hall, vote)
         assert phone("cast", "bob", [0]) == {"outcome": "ELECTION_CLOSED"}
 
@@ -106,7 +115,8 @@ def test_phones_vote_and_another_machine_takes_over(chromium, run, served, hall,
         assert run(audited, hall, record, charter) == [2, 1, 0]
         address = f"{site}/sealed/record?e={named['e']}"
         eventually(lambda: page.request.get(address).body() == record, "the site has the record")
-        assert phone("verify", "ada", card=card) == phone("verify", "flo") == "counted"
+        assert page.evaluate(CHECK, [named, CODES["ada"]]) == ["found.all"] * 2
+        assert page.evaluate(CHECK, [named, CODES["flo"]]) == ["found.all"]
 
         page.goto(f"{site}/booth/?verify={named['e']}")
         page.get_by_text("in person or by proxy, never both").wait_for()

@@ -5,7 +5,7 @@ from urllib.parse import quote
 import pytest
 
 from quorate_office.roll.credentials import Letter
-from quorate_office.roll.links import personal_link
+from quorate_office.roll.links import checking_link, personal_link
 from quorate_proto.signing.codes import make_code
 from quorate_web.server.middleware.links import repair_link
 
@@ -25,6 +25,15 @@ def test_a_damaged_link_is_restored(which) -> None:
         f"{address}&{fragment}",
     ):
         assert repair_link(damaged) == link
+
+
+@pytest.mark.parametrize("token", ["", f"#t={'A' * 43}"])
+def test_a_damaged_link_to_a_result_is_restored(token) -> None:
+    link = checking_link(f"/result?name=Vote%20%232{token}", LETTER.code, bytes(32))
+    address, fragment = link.split("#")
+    for damaged in (f"%23{fragment}", f"%2523{fragment}?a=b", f"%23{quote(fragment, safe='')}"):
+        assert repair_link(address + damaged) == link
+    assert repair_link(address) == ""
 
 
 def test_the_link_of_a_printed_letter_is_restored() -> None:

@@ -3,6 +3,7 @@
 import { fetchAttachments } from "/booth/api/attachments.js";
 import { HALL_MS } from "/booth/api/back_off.js";
 import { postForm, preferServer, setHedgeDelay, Unavailable, withFailover } from "/booth/api/http.js";
+import { usePolicy } from "/booth/audit/worker_client.js";
 import { checkBrowser } from "/booth/crypto/onion.js";
 import { readVote } from "/booth/form/answers.js";
 import { ordersOf } from "/booth/form/offer.js";
@@ -11,14 +12,16 @@ import { toBase64 } from "/booth/formats/bytes.js";
 import { ballotWeights } from "/booth/formats/meeting.js";
 import { kindOf } from "/booth/formats/questions.js";
 import { openSecretVote } from "/booth/meeting/secret_vote.js";
-import { grouped, make, saveFile } from "/booth/ui/dom.js";
+import { grouped, make } from "/booth/ui/dom.js";
 import { errorMessage, loadCatalogues, localized, setLanguage, translate } from "/booth/ui/i18n.js";
 import { prose } from "/booth/ui/markdown.js";
 import { caveats, riskNotice, weightNotice } from "/booth/ui/notices.js";
 import { deriveLookup, readCode } from "/booth/voter/codes.js";
+import { resultChecks } from "/looks/meeting-check.js";
 
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
-export async function secretVotes({ member, fingerprint, servers, liveServer, texts }) {
+export async function secretVotes({ member, fingerprint, servers, liveServer, texts, policy }) {
+  usePolicy(policy);
   checkBrowser().catch(() => document.body.classList.add("cannot-seal")); // before any vote opens
   setHedgeDelay(HALL_MS);
   setLanguage(document.documentElement.lang);
@@ -87,13 +90,14 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
         member.code = code;
         for (const field of document.querySelectorAll("#meeting [name=code]")) field.closest("p").remove();
       }
-      return { outcome, extra: outcome === "COUNTED" ? verification(vote, voter) : "" };
+      return { outcome };
     } catch (error) {
       return invalid(problem(error));
     }
   }
 
-  return { show, cast };
+  const check = resultChecks((e) => votes.has(e), async (e) => (await open(e)).ballots(member.code));
+  return { show, cast, check };
 }
 
 /** Replace the server's words above the ballots with the signed ones. Several questions stand in the forms. */
@@ -104,24 +108,6 @@ function showWording({ description, questions }) {
   ]);
   const words = make("div", { class: questions.length > 1 && "several" }, asked);
   document.querySelector("#meeting > .wording")?.replaceChildren(description ? prose(description) : "", words);
-}
-
-/** Return a button that looks for the ballot in the record. The styles show it once there is a result. */
-function verification(vote, voter) {
-  const made = document.getElementById("verify").content.firstElementChild.cloneNode(true);
-  const [button, verdict, save] = made.children;
-  button.addEventListener("click", async () => {
-    Object.assign(verdict, { className: "hint", textContent: document.body.dataset.busy });
-    const found = await vote.verify(voter).catch((error) => {
-      if (!(error instanceof Unavailable)) return "missing";
-      return error.isGone ? "deleted" : "not-yet";
-    });
-    verdict.className = { counted: "done", missing: "flaw" }[found] ?? "hint";
-    verdict.textContent = verdict.dataset[found] ?? verdict.dataset.later;
-    save.hidden = found !== "missing";
-  });
-  save.addEventListener("click", async () => saveFile("meeting.ballot", await vote.ballotFile(voter)));
-  return made;
 }
 
 /** Return whether a code is another voter's. A ballot that is kept under it would be in their way. */

@@ -16,7 +16,7 @@ const offline = document.getElementById("offline");
 const agendaBox = document.getElementById("agenda");
 const texts = root.dataset;
 const query = new URLSearchParams({ name: texts.name, language: document.documentElement.lang });
-const markup = globalThis.trustedTypes?.createPolicy("quorate", { createHTML: (html) => html });
+const markup = globalThis.trustedTypes?.createPolicy("quorate", { createHTML: (html) => html, createScriptURL: () => "/booth/audit/worker.bundle.js" });
 const sources = new WeakMap(); // the markup that each child of `root` came with
 const member = { session: "", name: "", number: 0, code: "", readToken: "" };
 const fingerprint = keptFingerprint();
@@ -115,6 +115,7 @@ function item({ at, html }) {
   if (old?.querySelector("details[open]")) made.querySelector("details")?.setAttribute("open", "");
   if (old) old.replaceWith(made);
   else list.append(made);
+  checkResults();
 }
 
 function agenda({ items }) {
@@ -150,6 +151,7 @@ function view(now) {
   }
   if (shownStep !== step && now.state === "open" && now.ballots.length) reconnect();
   shownStep = step;
+  checkResults();
 }
 
 /** Browsers drop idle connections during a debate. Open one for the ballot while the member reads. */
@@ -334,7 +336,7 @@ function showOutcome(section, answer) {
   const named = answer.outcome.toLowerCase().replace(/_(.)/g, (_, letter) => letter.toUpperCase());
   const outcome = outcomeLine(isCounted, answer.message ?? (isCounted ? texts.cast : (texts[named] ?? texts.refused)));
   section.dataset.outcome = answer.outcome;
-  section.querySelector(".apart, form")?.replaceWith(outcome, answer.file ? receipt(section, answer) : (answer.extra ?? ""));
+  section.querySelector(".apart, form")?.replaceWith(outcome, answer.file ? receipt(section, answer) : "");
 }
 
 const outcomeLine = (isCounted, textContent) =>
@@ -353,12 +355,18 @@ function receipt(section, { voter, ballot, file }) {
 /** Return the script for secret votes. Browsers remember a failed import, so each try has its own address. */
 function loadSecrets() {
   secrets ??= import(`${texts.secretScript}#${imports++}`)
-    .then((module) => module.secretVotes({ member, fingerprint, servers, liveServer: () => server, texts }))
+    .then((module) => module.secretVotes({ member, fingerprint, servers, liveServer: () => server, texts, policy: markup }))
     .catch((error) => {
       secrets = null;
       throw error;
     });
   return secrets;
+}
+
+async function checkResults() {
+  if (!document.querySelector("[data-result]")) return;
+  await greeted;
+  (await loadSecrets().catch(() => null))?.check(); // else the next event tries again
 }
 
 async function showSecret(form) {

@@ -5,9 +5,12 @@
 const form = /** @type {HTMLFormElement} */ (document.getElementById("read-link"));
 
 function send() {
-  const token = new URLSearchParams(location.hash.slice(1)).get("t");
+  const fields = new URLSearchParams(location.hash.slice(1));
+  const token = fields.get("t");
   if (!token) return;
   history.replaceState(null, "", location.pathname + location.search);
+  fields.delete("t");
+  if (fields.has("ballot")) form.action = `/read#${fields}`; // the redirect keeps it, for result.js
   form.link.value = token;
   form.closest("main")?.setAttribute("hidden", "");
   form.submit();

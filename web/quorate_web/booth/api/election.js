@@ -90,10 +90,13 @@ export const fetchStatus = ({ e }) => getJson("/sealed/now", { e: toBase64(e) })
  * to the page that recounts the result.
  *
  * @param {Definition} definition
+ * @param {Record<string, string>} [stored] the `link` of the ballot that the result's page shall check
  */
-export function resultAddress({ e }) {
+export function resultAddress({ e }, stored) {
   const name = names.get(toBase64(e));
-  return readLink(name ? `/result?${new URLSearchParams({ name })}` : `/booth/?verify=${toBase64(e)}`);
+  if (!name) return readLink(`/booth/?verify=${toBase64(e)}`);
+  const address = readLink(`/result?${new URLSearchParams({ name })}`);
+  return stored ? `${address}${readTokenOf() ? "&" : "#"}${new URLSearchParams(stored)}` : address;
 }
 
 /** Return an address of the latest election, with its read token if it has one. @param {string} address */

@@ -14,6 +14,7 @@ import { inTurn } from "./server_order.js";
 
 const TIMEOUT_MS = 30_000; // a web server gives up on the nodes after 20 seconds
 const DOWNLOAD_TIMEOUT_MS = 600_000;
+const LARGE_RECORD_MB = 5;
 
 /** No web server has answered, or each has refused. `status`: of the last answer; 0 for none. */
 export class Unavailable extends Error {
@@ -108,14 +109,23 @@ const anonymous = (token) => ({ credentials: "omit", headers: token ? { Authoriz
  * @param {string} path
  * @param {Record<string, string>} query
  * @param {(bytes: Uint8Array) => Promise<boolean>} [isRight] if not, the next server is asked
+ * @param {AbortSignal} [signal]
  */
-export const download = (path, query, isRight = async () => true) =>
+export const download = (path, query, isRight = async () => true, signal = undefined) =>
   withFailover(async (server) => {
     const address = `${path}?${new URLSearchParams(query)}`;
-    const bytes = await request(server, address, anonymous(readTokenOf(query.e)), readBytes, DOWNLOAD_TIMEOUT_MS);
+    const bytes = await request(server, address, { ...anonymous(readTokenOf(query.e)), signal }, readBytes, DOWNLOAD_TIMEOUT_MS);
     if (await isRight(bytes)) return bytes;
     throw new Unavailable(0);
   }, DOWNLOAD_TIMEOUT_MS); // a second copy would only slow the first
+
+/** Return a record's size if the voter must agree to its download, and else 0. Throws Unavailable. @param {string} e */
+export async function largeRecordMegabytes(e) {
+  const options = { ...anonymous(readTokenOf(e)), method: "HEAD" };
+  const read = async (/** @type {Response} */ { headers }) => Number(headers.get("content-length")) / 1e6;
+  const size = await withFailover((server) => request(server, `/sealed/record?e=${e}`, options, read, DOWNLOAD_TIMEOUT_MS));
+  return size > LARGE_RECORD_MB ? Math.ceil(size) : 0;
+}
 
 /**
  * Post a form to one web server, and return the JSON of its answer. Throws Unavailable, also for a refusal.
@@ -160,6 +170,8 @@ const readBytes = async (response) => new Uint8Array(await response.arrayBuffer(
 async function request(server, path, options, read, timeoutMs = TIMEOUT_MS) {
   const abort = new AbortController(); // Safari 15 has no AbortSignal.timeout
   const timer = setTimeout(() => abort.abort(), timeoutMs);
+  if (options.signal?.aborted) abort.abort();
+  options.signal?.addEventListener("abort", () => abort.abort());
   const attempt = () =>
     fetch(server + path, { ...options, signal: abort.signal, cache: "no-store", redirect: "manual" });
   try {
@@ -170,6 +182,7 @@ async function request(server, path, options, read, timeoutMs = TIMEOUT_MS) {
     preferServer(server);
     return result;
   } catch (error) {
+    if (options.signal?.aborted) throw error; // no server has failed
     const failure = error instanceof Unavailable ? error : new Unavailable(0);
     if (!failure.status || failure.status >= 502) onFailure();
     throw failure;

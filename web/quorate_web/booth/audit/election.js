@@ -79,7 +79,7 @@ export async function auditElection(record, progress = () => {}) {
     await auditArchive(reader, steps, record);
     const audited = await auditRules(reader, steps, (part) => progress(AFTER_LISTS + part * (AFTER_BALLOTS - AFTER_LISTS), "ballots"));
     progress(AFTER_BALLOTS, "count");
-    const results = audited.outcome && (await recount(reader, audited));
+    const results = audited.outcome && (await recount(reader, audited, headcount([...audited.electorate.values()])));
     return findings.length ? refused : { ...refused, audited, results: audited.outcome?.act ? results : null };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;

@@ -8,7 +8,7 @@
  * Rule 2. A party is blamed only by its own valid signatures. A copy that differs from what was
  * signed was altered, and blames nobody.
  *
- * `election.js` adds the rest of the audit: the other signatures, the rules and the count.
+ * `election.js` adds the rest of the audit: the other signatures and the rules.
  */
 
 import { CodedError } from "../errors.js";
@@ -22,6 +22,7 @@ import { checkAbstention, findBallot, listedKeyOf, paperOf, unacceptedOf } from 
 import { readLayers } from "./layers.js";
 import { readFinalAttestation, readOutcome } from "./outcome.js";
 import { RecordReader } from "./reader.js";
+import { checkCount } from "./recount.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 
@@ -44,15 +45,17 @@ import { RecordReader } from "./reader.js";
  * @param {Ballot | null} ballot null: check only whether the board has a ballot under the number
  * @param {number} number the voter's
  * @param {(part: number, step: string) => void} [progress] `part` runs from 0 to 1
+ * @param {string} [shown] see `checkCount`
  * @returns {Promise<Verdict>}
  */
-export async function checkRecord(record, ballot, number, progress = () => {}) {
+export async function checkRecord(record, ballot, number, progress = () => {}, shown = undefined) {
   const reader = await openRecord(record, progress);
   const { definition } = reader;
   const { e } = definition;
   if (ballot && !equal(ballot.definition.e, e)) throw new CodedError("record-other");
 
   const found = await readSteps(reader);
+  if (ballot && found.outcome?.act && !reader.findings.length) await checkCount(reader, found, shown);
   const { checks, evidence } = ballot
     ? findBallot(reader, found, ballot, number)
     : { checks: [checkAbstention(reader, found.board, number)], evidence: null };

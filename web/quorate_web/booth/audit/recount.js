@@ -16,14 +16,15 @@ const SPACE = 0x20;
  *
  * @param {import("./reader.js").RecordReader} reader
  * @param {import("./election.js").Audited} audited with an outcome
+ * @param {import("../counting/count.js").Headcount} electorate
  * @returns {Promise<Record<string, any>[]>} each question's result
  */
-export async function recount(reader, { board, electorate, history, lists }) {
+export async function recount(reader, { board, history, lists }, electorate) {
   const { e, meeting, questions, version } = reader.definition;
   const published = reader.json("outcome.json", (value) => /** @type {any} */ (value));
   const { votes, invalid, duplicates } = readVotes(reader.definition, lists[lists.length - 1]);
   const presence = meeting && presenceOf(meeting);
-  const [entitled, voted] = [presence?.voting ?? headcount([...electorate.values()]), headcount(board.rows)];
+  const [entitled, voted] = [presence?.voting ?? electorate, headcount(board.rows)];
   const withheld = [...new Set(board.rows.map(({ weight }) => weight))].filter((weight) => !board.weights.includes(weight));
   const facts = { duplicates, invalid, withheld: withheld.sort((a, b) => a - b), ...(version >= 3 && { electorate: entitled, voted }) };
   const isSame = (/** @type {unknown} */ own, /** @type {unknown} */ other) => equal(toJson(own), toJson(other ?? ""));
@@ -46,6 +47,29 @@ export async function recount(reader, { board, electorate, history, lists }) {
     results.push(result);
   }
   return results;
+}
+
+/**
+ * Check that the published lists give the signed outcome, and that a page shows that outcome.
+ * The electorate and the withdrawals are taken as the nodes signed them: the audit checks those.
+ *
+ * @param {import("./reader.js").RecordReader} reader
+ * @param {import("./election.js").Steps} steps with an outcome
+ * @param {string} [shown] the result's JSON, as in `GetResultsResponse`
+ */
+export async function checkCount(reader, { board, lists, outcome }, shown) {
+  const { e, questions } = reader.definition;
+  const { electorate = { voters: 0, weight: 0 }, voted } = outcome;
+  const withdrawn = new Map(questions.map(({ id }, at) => [id, outcome.questions[at]?.withdrawn]));
+  const entitled = { voters: BigInt(electorate.voters), weight: BigInt(electorate.weight) };
+  await recount(reader, { board, lists, history: { withdrawn, castingVotes: new Map() } }, entitled);
+  if (shown === undefined) return;
+  const page = JSON.parse(shown);
+  // A result that uses no weights states heads in their place.
+  const turnouts = ["weight", "voters"].map((unit) => [electorate.voters, electorate[unit], voted?.[unit]].join());
+  const isTurnout = !page.electorate || !voted || turnouts.includes([page.electorate.voters, page.electorate.weight, page.voted_weight].join());
+  const isCount = equal(toJson([page.definition, page.questions, page.voted]), toJson([toBase64(e), outcome.questions, board.rows.length]));
+  if (!isCount || !isTurnout) reader.report("result-other");
 }
 
 /** @param {import("../formats/meeting.js").Meeting} meeting @returns {import("../counting/count.js").Presence} */

@@ -2,14 +2,36 @@
 /** Checking a record in a worker, so that the page stays responsive while 100,000 ballots are hashed. */
 
 import { CodedError } from "../errors.js";
+import { writeBallotFile } from "../voter/ballot_file.js";
+import { checkRecord } from "./record.js";
 
 /** @type {{createScriptURL: (url: string) => string} | undefined} */
 let policy;
 
+/** A page can make its policy only once. Use the one that it has. @param {typeof policy} own */
+export const usePolicy = (own) => void (policy = own);
+
+/**
+ * Return what `checkRecord` returns.
+ *
+ * @param {() => Promise<Uint8Array>} fetchRecord returns a copy that may be used up
+ * @param {{ballot: import("../voter/ballot_file.js").Ballot | null, number: number, shown?: string}} subject
+ * @param {(part: number, step: string) => void} [progress]
+ * @returns {Promise<import("./record.js").Verdict>}
+ */
+export async function checkInWorker(fetchRecord, { ballot, number, shown }, progress) {
+  const file = ballot && (await writeBallotFile(ballot));
+  return runInWorker({ task: "ballot", record: await fetchRecord(), file, number, shown }, progress).catch(async (error) => {
+    if (error instanceof CodedError) throw error;
+    // A worker's script comes only from this page's own server, which may be gone by now.
+    return checkRecord(await fetchRecord(), ballot, number, progress, shown);
+  });
+}
+
 /**
  * Return what `checkRecord` (task "ballot") or `verifyElection` (task "election") returns.
  *
- * @param {{task: "ballot" | "election", record: Uint8Array, file?: Uint8Array | null, number?: number}} request
+ * @param {{task: "ballot" | "election", record: Uint8Array, file?: Uint8Array | null, number?: number, shown?: string}} request
  *   `record` is transferred to the worker; `file` is the ballot file
  * @param {(part: number, step: string) => void} [progress]
  * @returns {Promise<any>}

@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * A secret vote of a meeting, on a member's phone: checking it, sealing, casting and verifying.
+ * A secret vote of a meeting, on a member's phone: checking it, sealing and casting.
  *
  * Rule 1. A ballot is sealed only to a vote whose charter has the fingerprint in the member's link,
  * and which the charter's chair and a majority of its nodes have signed.
@@ -10,14 +10,13 @@
 
 import { sendBallot } from "../api/cast.js";
 import { fetchDefinition } from "../api/election.js";
-import { addServers, download, Unavailable } from "../api/http.js";
-import { checkRecord } from "../audit/record.js";
+import { addServers, Unavailable } from "../api/http.js";
 import { equal } from "../formats/bytes.js";
 import { toJson } from "../formats/canonical_json.js";
 import { formatFingerprint, readFingerprint } from "../formats/definition.js";
 import { ballotWeights, cardName, charterHash, charterOf } from "../formats/meeting.js";
-import { makeBallot, writeBallotFile } from "../voter/ballot_file.js";
-import { openBallotStore } from "../voter/ballot_store.js";
+import { makeBallot } from "../voter/ballot_file.js";
+import { openBallotStore, storedBallots } from "../voter/ballot_store.js";
 import { deriveCardCode, deriveVoterKeys, readCode } from "../voter/codes.js";
 import { OUTCOMES, Quorum } from "../voter/quorum.js";
 import { VoterError } from "../voter/voter_error.js";
@@ -45,19 +44,17 @@ export async function openSecretVote({ e, fingerprint, servers = [], readToken =
   const hash = await charterHash(charterOf(definition));
   const pinned = fingerprint ? readFingerprint(fingerprint) : new Uint8Array(0);
   if (!equal(hash.subarray(0, pinned.length), pinned)) throw new VoterError("meeting-other");
-  return new SecretVote(e, definition, formatFingerprint(hash));
+  return new SecretVote(definition, formatFingerprint(hash));
 }
 
 class SecretVote {
-  #e;
   /** By number, for browsers that keep nothing. @type {Map<number, Ballot>} */
   #ballots = new Map();
   /** One cast at a time, so that a double tap cannot seal two ballots. @type {Promise<unknown>} */
   #queue = Promise.resolve();
 
-  /** @param {string} e @param {Definition} definition @param {string} fingerprint the meeting's */
-  constructor(e, definition, fingerprint) {
-    this.#e = e;
+  /** @param {Definition} definition @param {string} fingerprint the meeting's */
+  constructor(definition, fingerprint) {
     this.definition = definition;
     this.fingerprint = fingerprint;
   }
@@ -100,32 +97,11 @@ class SecretVote {
     return Object.entries(OUTCOMES).find(([, value]) => value === result.outcome)?.[0] ?? "VOTE_INVALID";
   }
 
-  /**
-   * Look for this browser's ballot in the whole record. Throws Unavailable and CodedError.
-   *
-   * `none`: this browser has no ballot with a receipt. `not-yet`: the ballots are not all opened.
-   * `withheld`: so few had its weight that they stay sealed. `missing`: see `ballotFile`.
-   *
-   * @param {Caster} caster
-   * @returns {Promise<"counted" | "none" | "not-yet" | "withheld" | "missing">}
-   */
-  async verify(caster) {
-    const { kept, number } = await this.#find(caster);
-    if (!kept?.signers.length) return "none";
-    const { checks, findings, vote } = await checkRecord(await download("/sealed/record", { e: this.#e }), kept, number);
-    if (findings.length || checks.some(({ state }) => state === "missing")) return "missing";
-    if (checks.some(({ what }) => what === "withheld")) return "withheld";
-    return vote ? "counted" : "not-yet";
-  }
-
-  /**
-   * Return the file for `quorate verify` and `quorate complain`, or null. It shows the vote.
-   *
-   * @param {Caster} caster
-   */
-  async ballotFile(caster) {
-    const { kept } = await this.#find(caster);
-    return kept ? writeBallotFile(kept) : null;
+  /** Return the ballots that a member has sent from this browser. @param {string} code "" if it is not known */
+  async ballots(code) {
+    await this.#queue;
+    const stored = code ? await storedBallots(code, this.definition) : [];
+    return [...this.#ballots.values(), ...stored.filter(({ number }) => !this.#ballots.has(number))];
   }
 
   /** Return the entry of the roll that casts, and its ballot so far. @param {Caster} caster */

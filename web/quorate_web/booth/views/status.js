@@ -7,9 +7,8 @@
  */
 
 import { fetchStatus, resultAddress } from "../api/election.js";
-import { download } from "../api/http.js";
-import { checkRecord } from "../audit/record.js";
-import { runInWorker } from "../audit/worker_client.js";
+import { download, largeRecordMegabytes } from "../api/http.js";
+import { checkInWorker } from "../audit/worker_client.js";
 import { CodedError } from "../errors.js";
 import { toBase64 } from "../formats/bytes.js";
 import { button, buttonRow, fold, hint, paragraph, successBox, title } from "../ui/components.js";
@@ -19,10 +18,9 @@ import { keyFor, keyForReason, localized, translate } from "../ui/i18n.js";
 import { showFinalStep } from "../ui/navigation.js";
 import { headingOf, paperHelp } from "../ui/notices.js";
 import { isVoteHidden } from "../ui/session.js";
-import { writeBallotFile } from "../voter/ballot_file.js";
 import { showDeleted } from "./deleted.js";
 import { nextLinks } from "./next.js";
-import { renderVerdict } from "./verdict.js";
+import { isInCount, renderVerdict } from "./verdict.js";
 
 const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
 const HAS_RECORD = new Set(["OPENING", "COUNTED", "PROVISIONAL", "FINAL", "ANNULLED"]);
@@ -65,6 +63,7 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
     heading,
     verbatim("p", headingOf(definition), { class: "lead" }),
     notice,
+    monitor.summary,
     monitor.resultLink,
     isOnPaper && [paragraph("paper.only"), paperHelp()],
     ballot && isFresh && !store && buttonRow(button("done.save", () => saveBallot(ballot))),
@@ -94,9 +93,11 @@ class Monitor {
   #stage = make("p", { role: "status" });
   #progress = make("progress", { max: 1, value: 0, hidden: true, "aria-labelledby": "status" });
   #verdict = make("div", { "aria-live": "polite" });
+  summary = make("div", { class: "vote-check" });
   resultLink = make("a", { class: "button", hidden: true }, localized("watch.result"));
   #checkedRecord = "";
   #isFinished = false;
+  #mayBeLarge = false;
   /** @type {Promise<void>} */
   #queue = Promise.resolve();
 
@@ -104,7 +105,7 @@ class Monitor {
   constructor(subject, onAlarm) {
     this.#onAlarm = onAlarm;
     this.#subject = subject;
-    this.resultLink.href = resultAddress(subject.definition);
+    this.resultLink.href = resultAddress(subject.definition, subject.isVoteHidden ? undefined : subject.store?.link);
     this.#heading.append(localized(subject.ballot || subject.hasVoted || subject.isOnPaper ? "watch.fate" : "watch.nobody"));
     this.element = make(
       "section",
@@ -155,7 +156,17 @@ class Monitor {
     });
     this.resultLink.hidden = !HAS_RESULT.has(status.stage);
     if (!HAS_RECORD.has(status.stage) || status.record === this.#checkedRecord) return;
+    const size = this.#mayBeLarge ? 0 : await largeRecordMegabytes(toBase64(this.#subject.definition.e));
+    if (size) {
+      const agree = () => {
+        this.#mayBeLarge = true;
+        return this.#refresh();
+      };
+      if (!this.summary.querySelector("button")) this.summary.replaceChildren(hint("check.large", { size }), buttonRow(button("check.go", agree)));
+      return;
+    }
     const verdict = await this.#check();
+    this.summary.replaceChildren(isInCount(verdict) ? make("p", { class: "done" }, localized("check.counted")) : "");
     this.#checkedRecord = status.record;
     this.#isFinished = verdict.reached === "final" || verdict.reached === "annulled";
     this.#verdict.replaceChildren(renderVerdict(this.#subject, verdict));
@@ -169,12 +180,7 @@ class Monitor {
     try {
       const fetchRecord = () => download("/sealed/record", { e: toBase64(definition.e) });
       const progress = (/** @type {number} */ part) => void (this.#progress.value = part);
-      const file = ballot && (await writeBallotFile(ballot));
-      const verdict = await runInWorker({ task: "ballot", record: await fetchRecord(), file, number }, progress).catch(async (error) => {
-        if (error instanceof CodedError) throw error;
-        // A worker's script comes only from this page's own server, which may be gone by now.
-        return checkRecord(await fetchRecord(), ballot, number, progress);
-      });
+      const verdict = await checkInWorker(fetchRecord, { ballot, number }, progress);
       if (toBase64(verdict.e) !== toBase64(definition.e)) throw new CodedError("record-other");
       return verdict;
     } finally {

@@ -14,6 +14,21 @@ import { keyFor, localized } from "../ui/i18n.js";
 const LOOKED_FOR = new Set(["ballot-not-on-board", "ballot-dropped"]);
 const SIGNS = Object.freeze({ found: "✓", "not-yet": "…", missing: "✗" });
 
+/** Return the key of the heading for a ballot's checks. @param {Verdict} verdict */
+export function summaryOf({ checks, findings, reached, unaccepted, vote }) {
+  // Other flaws in the record, or a key that is not the voter's, are still an alarm.
+  const isRestSound = findings.every(({ code }) => LOOKED_FOR.has(code)) && checks[0].state === "found";
+  if (unaccepted && isRestSound) return "unaccepted.title";
+  if (checks.some(({ state }) => state === "missing")) return "found.missing";
+  if (findings.length) return "found.doubt";
+  if (reached === "annulled") return "found.annulled";
+  if (checks.some(({ state }) => state === "not-yet")) return "found.so-far";
+  return vote ? "found.all" : "found.withheld";
+}
+
+/** Return whether the published result counts the ballot's vote. @param {Verdict} verdict */
+export const isInCount = (verdict) => summaryOf(verdict) === "found.all" && ["outcome", "final"].includes(verdict.reached);
+
 /**
  * Return the result of a voter's checks. Its heading sums it up.
  *
@@ -23,16 +38,10 @@ const SIGNS = Object.freeze({ found: "✓", "not-yet": "…", missing: "✗" });
 export function renderVerdict(subject, verdict) {
   const { ballot, definition, isVoteHidden } = subject;
   if (!ballot) return renderWithoutSeed(subject, verdict);
-  const { checks, findings, vote, tracker, paper, unaccepted } = verdict;
-  // Other flaws in the record, or a key that is not the voter's, are still an alarm.
-  const isRestSound = findings.every(({ code }) => LOOKED_FOR.has(code)) && checks[0].state === "found";
-  if (unaccepted && isRestSound) return neverAccepted(unaccepted, paper);
-  const isMissing = checks.some(({ state }) => state === "missing");
-  const isAtEnd = checks.every(({ state }) => state === "found");
-  let heading = verdict.reached === "annulled" ? "found.annulled" : "found.so-far";
-  if (isAtEnd && verdict.reached !== "annulled") heading = vote ? "found.all" : "found.withheld";
-  if (findings.length) heading = "found.doubt";
-  if (isMissing) heading = "found.missing";
+  const { checks, vote, tracker, paper, unaccepted } = verdict;
+  const heading = summaryOf(verdict);
+  if (heading === "unaccepted.title") return neverAccepted(unaccepted, paper);
+  const isMissing = heading === "found.missing";
   const lines = checks.map(({ what, who = "", state }) =>
     make(
       "li",
@@ -114,7 +123,7 @@ function renderFindings(definition, { findings, evidence }, isMissing) {
     readers === undefined ? "wrong.no-vote" : readers ? "wrong.readers" : "wrong.shows-vote";
   return [
     make("ul", {}, items),
-    paragraph(keyFor(definition, "wrong.do")),
+    paragraph(definition.meeting ? "wrong.chair" : keyFor(definition, "wrong.do")),
     evidence && [
       paragraph(secret, { readers: readers ?? "" }),
       button("wrong.save", () => saveFile(`${fileName(definition.title)}.evidence.json`, evidence)),

@@ -5,12 +5,14 @@
  * Rule 1. The entry's name and key derive from the voter's code and the election. Without the code,
  * an entry shows only that this browser has held a ballot.
  * Rule 2. The entry's length does not depend on the vote.
+ * Rule 3. A link to the result has the name and the key, but not the code. See `checking_link` in links.py.
  */
 
 import { derive, tag } from "../crypto/encoding.js";
-import { concat, fromUtf8, toHex, utf8 } from "../formats/bytes.js";
+import { concat, fromBase64, fromUtf8, toBase64, toHex, utf8 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
 import { readBallotFile, writeBallotFile } from "./ballot_file.js";
+import { deriveCardCode, readCode } from "./codes.js";
 import { readEntry, removeEntry, writeEntry } from "./storage.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
@@ -23,7 +25,24 @@ import { readEntry, removeEntry, writeEntry } from "./storage.js";
  */
 export async function openBallotStore(code, definition) {
   const secret = (/** @type {string} */ purpose) => derive(utf8(code.slice(0, -1)), definition.e, tag(purpose));
-  return new BallotStore(definition, `quorate-ballot-${toHex(await secret("storage-name"))}`, await secret("storage-key"));
+  return new BallotStore(definition, toHex(await secret("storage-name")), await secret("storage-key"));
+}
+
+/** Return the place that a link names, or null if it is damaged. @param {URLSearchParams} link @param {Definition} definition */
+export function linkedBallotStore(link, definition) {
+  try {
+    return new BallotStore(definition, link.get("ballot") ?? "", fromBase64(link.get("key") ?? ""));
+  } catch {
+    return null;
+  }
+}
+
+/** Return the kept ballots of a voter: their own, and those for their proxies. @param {string} typed their code @param {Definition} definition */
+export async function storedBallots(typed, definition) {
+  const code = await readCode(typed);
+  const cards = (definition.meeting?.entitled.proxies ?? []).map(([, , card]) => deriveCardCode(code, card));
+  const ballots = await Promise.all([code, ...cards].map(async (each) => (await openBallotStore(await each, definition)).load()));
+  return ballots.filter((ballot) => ballot !== null);
 }
 
 export class BallotStore {
@@ -34,8 +53,10 @@ export class BallotStore {
   /** @param {Definition} definition @param {string} name @param {Uint8Array} key */
   constructor(definition, name, key) {
     this.#definition = definition;
-    this.#name = name;
+    this.#name = `quorate-ballot-${name}`;
     this.#key = key;
+    /** What a link to the result has behind the #. */
+    this.link = { e: toBase64(definition.e), ballot: name, key: toBase64(key) };
   }
 
   /**

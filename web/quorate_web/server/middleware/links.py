@@ -16,6 +16,9 @@ from quorate_record.formats.booth_manifest import PATH
 _PAGES = ("/", f"/{PATH}")
 _ESCAPED_FRAGMENT = re.compile(r"%(?:25)?23(?=(?:name|code)(?:=|%3[Dd]|%253[Dd]))")
 _QUERY_FIELDS, _FRAGMENT_FIELDS = ("link", "next", "meeting"), ("name", "code", "number", "e", "m")
+_RESULT_LINK = re.compile(
+    r"(/result\?name=[\w.~%+-]+)%(?:25)?23([te][\w=&%-]{44,120}ballot[\w=&%-]{110,130})"
+)
 _MAX_ESCAPES = 2
 
 
@@ -30,13 +33,15 @@ class LinkRepairMiddleware:
         link = ""
         if scope["type"] == "http" and scope["method"] in ("GET", "HEAD"):
             path, query = scope.get("raw_path", b"").partition(b"?")[0], scope["query_string"]
-            if b"code" in path or b"code" in query:
+            if b"code" in path or b"code" in query or path == b"/result":
                 link = repair_link((path + b"?" + query).decode("latin-1").rstrip("?"))
         await (RedirectResponse(link, 303) if link else self._app)(scope, receive, send)
 
 
 def repair_link(target: str) -> str:
     """Return the personal link that a request's path and query stand for, or ""."""
+    if found := _RESULT_LINK.match(target):
+        return f"{found[1]}#{quote(unquote(unquote(found[2])), safe='=&')}"
     address, *rest = _ESCAPED_FRAGMENT.split(target, maxsplit=1)
     page, _, query = address.partition("?")
     fragment = "".join(rest).replace("?", "&")  # a rewriter may append a query of its own

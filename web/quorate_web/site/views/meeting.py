@@ -35,6 +35,7 @@ from quorate_client import (
     CastBallotOutcome,
     CheckInOutcome,
     MeetingState,
+    MeetingVote,
     NotDone,
     NotFound,
     QuorateError,
@@ -46,6 +47,7 @@ from quorate_client import (
 from quorate_client.files.ballot_file import SavedBallot, encode_ballot
 from quorate_counting.answers import Answer
 from quorate_counting.paper import complete
+from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.members import door_code
@@ -181,6 +183,7 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
     gettext = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
     paper = scene.election.election.paper if scene.election else None
     counted = scene.publication and CountedVote(scene.publication, scene.sealed)
+    is_deleted = scene.sealed and scene.sealed.is_deleted
     return {
         "meeting": snapshot.meeting,
         "election": election and election.election,
@@ -196,7 +199,16 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
         "irregularities": describe_remarks(counted, gettext) if counted else [],
         "statements": scene.statements,
         "results": sections(scene.publication, gettext) if scene.publication else (),
+        "to_check": {} if is_deleted else _to_check(vote, scene.publication),
     }
+
+
+def _to_check(vote: MeetingVote | None, result: Publication | None) -> dict[str, str]:
+    """Return the attributes by which `meeting-check.js` finds a secret vote's result."""
+    if not (vote and vote.sealed and result):
+        return {}
+    e, content = to_base64(vote.sealed), result.content.decode()
+    return {"data-e": e, "data-result": content, "data-title": vote.draft.title}
 
 
 def _subject(draft: VoteDraft) -> str:
@@ -217,6 +229,7 @@ def _agenda(ctx: RequestContext, snapshot: Snapshot) -> Agenda:
             found = scene.outcomes.get(vote.name)
             outcomes = sections(found, gettext) if found else ()
             variables = {"vote": vote, "number": numbers[vote.name], "outcomes": outcomes}
+            variables["to_check"] = _to_check(vote, found)
             items.append(renderer.render("meeting_item.html", ctx.language, variables))
         news = [_event("item", at=at, html=html) for at, html in enumerate(items)]
         scene.agenda[ctx.language] = Agenda(items, [*news, _event("agenda", items=len(items))])

@@ -410,8 +410,8 @@ async def now(ctx: RequestContext) -> Response:
 
 @page
 async def record(ctx: RequestContext) -> Response:
-    """Return the whole record, as it is now."""
-    if not ctx.allows(ctx.site.settings.limits.records):
+    """Return the whole record, as it is now. Pages first ask for its size, with HEAD."""
+    if ctx.request.method == "GET" and not ctx.allows(ctx.site.settings.limits.records):
         return rate_limited(ctx)
     cached = await find_election(ctx, ctx.query("e"))
     if await cached.is_deleted():

@@ -1,0 +1,279 @@
+"""Reading a secret ballot's result checks the reader's vote: from the mail, and in a meeting."""
+
+import json
+import re
+from contextlib import chdir
+from functools import partial
+from pathlib import Path
+from urllib.parse import parse_qsl, urlencode
+
+import pytest
+from playwright.sync_api import expect
+
+from quorate_office.meetings import secret
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
+from quorate_office.sealed.key_holder import open_and_publish
+from quorate_record.crypto.onion import open_layer
+from quorate_record.trustees import decrypt
+from release.user import User
+from support.cluster import eventually
+from support.mail_server import MailServer, text_of
+from support.pages.accessibility import barriers
+from support.pages.council import Council
+from support.pages.meeting import Assembly
+from support.pages.window import Window
+from support.paper_club import import_club, vote_online
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+COUNTED, RECORD = "Your vote is in the count", "**/sealed/record?*"
+SMALL = {"width": 375, "height": 667}
+DESK = 'codes = "election"\naudience = "members"\nweighted = false\nmin_cast = 1'
+FILE = """\
+name = "{name}"
+groups = ["members"]
+ends = 2090-01-01T00:00:00Z
+close_by_hand = true
+key_holder = "officer"
+{terms}
+
+[[questions]]
+text = "Shall the fee rise to 60 euros?"
+method = "motion"
+"""
+
+
+def replacing(*given, **more):
+    """Open the ballots, and turn the one "No" into a "Yes"."""
+    opened = open_layer(*given, **more)
+    return opened._replace(entries=tuple(of.replace(b"[[1]]", b"[[0]]") for of in opened.entries))
+
+
+def leaving_unopened(*given, **_):
+    """Open the ballots, and book the one "No" as unopened."""
+    *layer, inputs = given
+    [no] = [each for each in inputs if b"[[1]]" in open_layer(*layer, [each]).entries[0]]
+    return open_layer(*layer, [each for each in inputs if each != no])._replace(unopened=(no.box,))
+
+
+class Club:
+    """Eight members, of whom the first four have a weight of 2."""
+
+    def __init__(self, chromium, council, server):
+        self.chromium, self.council, self.server = chromium, council, server
+        self.run = User(Path.cwd()).run
+        mail = MailAccount(server=server.url, sender="vote@example.org", rate=0)
+        Organisation("Club", contact="Ida", site=council.site_urls[0], mail=mail).save(Path())
+        rows = (f"Member {n},members,m{n}@example.org,{2 - n // 4}\n" for n in range(8))
+        import_club("name,group,email,weight\n" + "".join(rows))
+
+    def invite(self, name, terms=DESK):
+        Path(f"{name}.toml").write_text(FILE.format(name=name, terms=terms))
+        self.run("election", "announce", f"{name}.toml", "--yes")
+        self.run("mail", "invite", name, "--yes")
+
+    def link(self, member):
+        return re.search(r"http\S+", text_of(self.server.to(f"m{member}@example.org")[-1]))[0]
+
+    def vote(self, member, choice):
+        window = Window(self.chromium, "", viewport=SMALL)
+        page = window.open(self.link(member))
+        page.get_by_label(choice, exact=True).check()
+        for button in ("Check my ballot", "Cast my ballot"):
+            page.get_by_role("button", name=button).click()
+        page.get_by_role("heading", name="Your ballot is cast").wait_for()
+        page.goto("about:blank")
+        window.context.clear_cookies()
+        window.sent.clear()
+        return window
+
+    def count(self, name):
+        self.run("election", "close", name, "--yes")
+        self.council.office(lambda of: open_and_publish(of, Path(), name, "", never_opened=False))
+        self.run("mail", "results", name, "--yes")
+
+
+@pytest.fixture(scope="module")
+def club(chromium, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("club")
+    with chdir(folder), Council(folder, 0) as council, MailServer() as server:
+        yield Club(chromium, council, server)
+
+
+@pytest.fixture(scope="module")
+def honest(club):
+    club.invite("Fees")
+    invitation, window = club.link(0), club.vote(0, "No")
+    club.count("Fees")
+    return window, club.link(0), invitation
+
+
+@pytest.fixture
+def voter(honest):
+    """The browser that voted in an honest election, its result link, and its invitation."""
+    honest[0].open("about:blank").unroute_all()
+    honest[0].sent.clear()
+    return honest
+
+
+def says(page, text, *, alarm=False):
+    expect(page.locator(".vote-check")).to_contain_text(text)
+    assert (COUNTED in page.inner_text("main")) == (text == COUNTED)
+    assert page.locator(".problem:visible").count() == alarm
+
+
+def downloads(window):
+    return sum("/sealed/record" in each.url and each.method == "GET" for each in window.sent)
+
+
+def test_the_result_mail_checks_the_vote_and_tells_no_server(voter):
+    window, link, invitation = voter
+    page = window.open(link)
+    says(page, COUNTED)
+    expect(page.locator(".vote-check")).to_have_text(COUNTED)
+    expect(page.locator(".outcome")).to_be_in_viewport(ratio=1)
+    assert not barriers(page, "check/counted", "phone")
+    fields = dict(parse_qsl(link.partition("#")[2]))
+    assert list(fields) == ["t", "e", "ballot", "key"]
+    told = [(each.url.partition("#")[0], each.post_data, each.headers) for each in window.sent]
+    assert fields["ballot"] not in str(told)
+    assert fields["key"] not in str(told) + str(window.context.storage_state())
+    page.evaluate("document.querySelector('[hreflang=de]').click()")
+    expect(page.locator(".vote-check")).to_have_text("Ihre Stimme ist mitgezählt")
+    window.context.clear_cookies()
+
+    says(window.open(invitation), COUNTED)
+    page.get_by_role("link", name="See the result").click()
+    page.locator(".outcome").wait_for()
+    says(page, COUNTED)
+    assert not window.complaints
+
+
+def test_another_browser_or_a_changed_link_points_to_the_invitation(chromium, voter):
+    window, link, _ = voter
+    other = Window(chromium, "", viewport=SMALL)
+    says(other.open(link), "This browser cannot check")
+    expect(other.page.locator(".outcome")).to_be_in_viewport(ratio=1)
+    assert not barriers(other.page, "check/elsewhere", "phone")
+    for changed, text in {
+        link.partition("&e=")[0]: "open your invitation",
+        link[:-2]: "This browser cannot check",
+        link.replace("&e=", "&e=A"): "another election",
+    }.items():
+        window.open("about:blank")
+        says(window.open(changed), text)
+    assert downloads(window) == downloads(other) == 0
+
+
+def test_a_result_that_the_checked_list_does_not_give_is_an_alarm(voter):
+    def falsify(route):
+        true = route.fetch()
+        route.fulfill(response=true, body=true.text().replace("[0,1,0]", "[1,0,0]"))
+
+    window, link, _ = voter
+    says(window.open(link), COUNTED)
+    window.page.route("**/result?*", falsify)
+    window.page.reload()
+    says(window.page, "not the one that the published ballots give", alarm=True)
+
+
+def test_a_failed_download_is_no_alarm_and_no_success(voter):
+    window, link, _ = voter
+    window.page.route(RECORD, lambda route: route.abort())
+    says(window.open(link), "could not be checked yet")
+    window.page.route(RECORD, lambda route: route.fulfill(body="Log in to this Wi-Fi"))
+    window.page.get_by_role("button", name="Try again").click()
+    says(window.page, "could not be checked yet")
+    window.page.unroute_all()
+    window.page.get_by_role("button", name="Try again").click()
+    says(window.page, COUNTED)
+    window.complaints.clear()
+
+
+@pytest.mark.parametrize("mail", [1, 2], ids=["result", "invitation"])
+def test_a_large_record_is_downloaded_only_on_request(voter, mail):
+    def enlarge(route):
+        if route.request.method != "HEAD":
+            return route.continue_()
+        size = int(route.fetch().headers["content-length"])
+        return route.fulfill(headers={"Content-Length": str(5_000_000 + size)})
+
+    window = voter[0]
+    window.page.route(RECORD, enlarge)
+    says(window.open(voter[mail]), "a download of 6 MB")
+    assert downloads(window) == 0
+    window.page.get_by_role("button", name="Check my vote").click()
+    says(window.page, COUNTED)
+
+
+@pytest.mark.parametrize(
+    ("cheat", "terms"),
+    [(replacing, DESK), (leaving_unopened, "weighted = false\nmin_cast = 1")],
+    ids=["replaced", "unopened, with lasting codes"],
+)
+def test_a_dishonest_key_holder_is_caught_by_the_voter(club, monkeypatch, cheat, terms):
+    club.invite(cheat.__name__, terms)
+    invitation, cheated, other = club.link(0), club.vote(0, "No"), club.vote(1, "Yes")
+    monkeypatch.setattr(decrypt, "open_layer", cheat)
+    club.count(cheat.__name__)
+    says(other.open(club.link(1)), COUNTED)
+    page = cheated.open(club.link(0))
+    says(page, "your vote is missing", alarm=True)
+    assert not barriers(page, "check/alarm", "phone")
+    with page.expect_download() as saved:
+        page.get_by_role("button", name="Save the evidence").click()
+    assert json.loads(saved.value.path().read_bytes())["kind"] == "layer"
+    expect(cheated.open(invitation).locator(".problem h3")).to_be_in_viewport()
+
+
+@pytest.mark.extended
+def test_a_withheld_ballot_raises_no_alarm(club):
+    club.invite("few", 'codes = "election"\nweighted = true\nmin_class = 2\nmin_cast = 2')
+    alone, other = club.vote(0, "No"), club.vote(4, "Yes")
+    assert club.council.office(partial(vote_online, name="few", login="Member 5", vote=[[0]]))
+    club.count("few")
+    says(alone.open(club.link(0)), "they stay locked and do not count")
+    says(other.open(club.link(4)), COUNTED)
+
+
+def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp_path, monkeypatch):
+    meeting, holder, away = Assembly(council), council.someone(), council.someone()
+
+    def chair(step, *vote):
+        return council.office(lambda client: step(client, tmp_path, meeting.name, *vote))
+
+    chair(secret.prepare)
+    meeting.admit(holder, council.someone(), council.someone())
+    meeting.give_proxy(away, holder)
+    window, held = Window(chromium, holder.site_url, viewport=SMALL), []
+    page = window.open(f"/?{urlencode({'link': 1, 'meeting': meeting.name})}#code={holder.code}")
+    vote = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
+    chair(secret.open_secret_vote, vote)
+    for at, choice in enumerate(("Yes", "No")):
+        ballot = page.locator(".ballot").nth(at)
+        ballot.get_by_label(choice, exact=True).check()
+        ballot.get_by_role("button").click()
+        expect(ballot).to_contain_text("The secret ballot is cast.")
+    council.close(vote)
+    page.reload()
+    page.route(RECORD, lambda of: held.append(of) if of.request.method == "GET" else of.continue_())
+    monkeypatch.setattr(decrypt, "open_layer", replacing)
+    with page.expect_request(lambda of: "/sealed/record" in of.url and of.method == "GET"):
+        eventually(lambda: chair(secret.advance_secret_vote, vote).done, "the vote is opened")
+    assert not barriers(page, "check/meeting", "phone")
+    with page.expect_event("requestfailed", lambda of: "/sealed/record" in of.url):
+        following = meeting.open()
+    page.unroute_all()
+    page.locator(".all-ballots").get_by_label("Yes").check()
+    page.get_by_role("button", name="Cast for all").click()
+    expect(page.get_by_text("Ballots cast: 2 of 2")).to_be_visible()
+    assert downloads(window) == 1
+    with page.expect_worker():
+        council.close(following)
+    expect(page.locator("#alarms")).to_contain_text(re.compile(f"as a proxy.*missing.*{COUNTED}"))
+    expect(page.locator("#alarms h3")).to_be_in_viewport()
+    assert not barriers(page, "check/meeting-alarm", "phone")
+
+    window.open(f"/result?{urlencode({'name': vote})}")  # as from the agenda
+    expect(page.get_by_role("alert")).to_contain_text("Tell the chair now.")

@@ -1,0 +1,99 @@
+// @ts-check
+/**
+ * Checking this browser's ballots beside a result: on its page, and on a phone in a meeting.
+ *
+ * Rule 1. A vote is "in the count" only if it is in the published list, and that list gives the
+ * result that the page shows.
+ * Rule 2. A record that can't be had, or that has no result yet, is no alarm and no success.
+ * Rule 3. Neither the vote nor its tracker is put on the page.
+ */
+
+import { download, largeRecordMegabytes } from "../api/http.js";
+import { checkInWorker } from "../audit/worker_client.js";
+import { CodedError } from "../errors.js";
+import { toBase64 } from "../formats/bytes.js";
+import { button, hint, paragraph } from "../ui/components.js";
+import { make, saveFile } from "../ui/dom.js";
+import { keyFor, localized } from "../ui/i18n.js";
+import { isInCount, renderVerdict, summaryOf } from "./verdict.js";
+
+/** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
+/** @typedef {import("../ui/dom.js").Child} Child */
+/** Runs a task that downloads, when it is this phone's turn. @typedef {<T>(task: (signal?: AbortSignal) => Promise<T>) => Promise<T>} Schedule */
+
+/**
+ * Run the check, and show its course in a box. Never throws.
+ *
+ * @param {HTMLElement} box
+ * @param {string} shown the JSON from which the page's result is rendered
+ * @param {() => Promise<Ballot[]>} findBallots
+ * @param {Schedule} [schedule] does not hold up a check that the voter asks for
+ */
+export function checkResult(box, shown, findBallots, schedule = (task) => task()) {
+  const show = (/** @type {Child[]} */ content) => box.replaceChildren(make("div", {}, content));
+  let mayBeLarge = false;
+
+  /** @param {Schedule} inTurn */
+  async function run(inTurn = (task) => task()) {
+    show([hint("check.busy")]);
+    try {
+      const ballots = await findBallots();
+      show(ballots.length ? await inTurn((signal) => check(ballots, signal)) : [hint("check.elsewhere")]);
+    } catch {
+      show([hint("check.failed"), button("verify.again", run, "plain")]);
+    }
+  }
+
+  /** @param {Ballot[]} ballots @param {AbortSignal} [signal] @returns {Promise<Child[]>} */
+  async function check(ballots, signal) {
+    const [{ definition }] = ballots;
+    const e = toBase64(definition.e);
+    const size = mayBeLarge ? 0 : await largeRecordMegabytes(e);
+    mayBeLarge = true;
+    if (size) return [hint("check.large", { size }), button("check.go", run, "plain")];
+    const record = await download("/sealed/record", { e }, undefined, signal);
+    try {
+      return await report(record, ballots, shown);
+    } catch (error) {
+      if (!(error instanceof CodedError && error.code === "record-other")) throw error;
+      const texts = [paragraph("error.record-other"), paragraph(keyFor(definition, "wrong.do"))];
+      return [make("div", { class: "problem", role: "alert" }, texts, keep(record))];
+    }
+  }
+
+  return run(schedule);
+}
+
+/** @param {Uint8Array} record @param {Ballot[]} ballots @param {string} shown @returns {Promise<Child[]>} */
+async function report(record, ballots, shown) {
+  /** @type {Child[]} */
+  const others = [];
+  const counted = { own: 0, proxies: 0 };
+  for (const ballot of ballots) {
+    const { definition, number } = ballot;
+    const verdict = await checkInWorker(async () => record.slice(), { ballot, number, shown });
+    const summary = summaryOf(verdict);
+    const isProxy = Boolean(definition.meeting?.entitled.proxies.some(([, , card]) => card === number));
+    const whose = isProxy && hint("check.proxy");
+    const rendered = renderVerdict({ ballot, definition, number }, { ...verdict, vote: null });
+    if (summary === "found.doubt" || summary === "found.missing") {
+      for (const passed of rendered.querySelectorAll(".looks > :not(.flaw)")) passed.remove();
+      rendered.className = "problem";
+      rendered.setAttribute("role", "alert");
+      if (!verdict.evidence) rendered.append(...keep(record));
+      if (summary === "found.doubt") return [rendered]; // it holds for every ballot
+      others.push(whose, rendered);
+    } else if (isInCount(verdict)) counted[isProxy ? "proxies" : "own"]++;
+    else if (summary === "found.withheld") others.push(whose, ...withheld(definition));
+    else if (summary === "unaccepted.title") others.push(whose, rendered);
+    else throw new Error("the record has no result");
+  }
+  const done = (/** @type {string} */ key, /** @type {number} */ count) => count > 0 && make("p", { class: "done" }, localized(key, { count }));
+  return [...others, done("check.counted", counted.own), done("check.proxies", counted.proxies)];
+}
+
+/** @param {Ballot["definition"]} definition */
+const withheld = ({ classes, min_cast }) => [paragraph("found.withheld"), hint(classes.length > 1 ? "about.withheld" : "about.withheld-all", { least: min_cast })];
+
+/** @param {Uint8Array} record */
+const keep = (record) => [paragraph("check.keep"), button("verify.record", () => saveFile("election.qrecord", record))];
