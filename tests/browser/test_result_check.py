@@ -23,7 +23,7 @@ from support.pages.accessibility import barriers
 from support.pages.council import Council
 from support.pages.meeting import Assembly
 from support.pages.window import Window
-from support.paper_club import import_club, vote_online
+from support.paper_club import import_club, mark_and_close, vote_online
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -90,6 +90,9 @@ class Club:
 
     def count(self, name):
         self.run("election", "close", name, "--yes")
+        self.publish(name)
+
+    def publish(self, name):
         self.council.office(lambda of: open_and_publish(of, Path(), name, "", never_opened=False))
         self.run("mail", "results", name, "--yes")
 
@@ -235,6 +238,21 @@ def test_a_withheld_ballot_raises_no_alarm(club):
     club.count("few")
     says(alone.open(club.link(0)), "they stay locked and do not count")
     says(other.open(club.link(4)), COUNTED)
+
+
+@pytest.mark.extended
+def test_a_replaced_code_and_added_paper_raise_no_alarm(club):
+    club.invite("paper", f"{DESK}\npaper = true")
+    former = club.link(0)
+    club.run("election", "replace-code", "paper", "Member 0")
+    assert club.link(0) != former
+    window = club.vote(0, "No")
+    club.council.office(lambda client: mark_and_close(client, "paper", "Member 1"))
+    tellers = ("--teller", "Tia", "--teller", "Tom")
+    club.run("paper", "enter", "paper", "--total", "Yes=1", *tellers, "--yes")
+    club.publish("paper")
+    says(window.open(club.link(0)), COUNTED)
+    expect(window.page.locator(".outcome")).to_contain_text("1 yes, 1 no")
 
 
 def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp_path, monkeypatch):
