@@ -7,21 +7,21 @@ import { hint } from "/booth/ui/components.js";
 import { loadCatalogues, setLanguage } from "/booth/ui/i18n.js";
 import { checkResult } from "/booth/views/result_check.js";
 import { linkedBallotStore, storedBallots } from "/booth/voter/ballot_store.js";
-import { hasSeveralVoters, recallCode } from "/booth/voter/remembered_code.js";
+import { hasSeveralVoters, recallLetter } from "/booth/voter/remembered_code.js";
 
 const box = /** @type {HTMLElement} */ (document.querySelector(".vote-check"));
-const { e = "", result = "", token } = box.dataset;
+const { e = "", name = "", result = "", token } = box.dataset;
 const link = new URLSearchParams(location.hash.slice(1));
 
 /** Return the code of the browser's only voter, or "". Evidence can show the vote. */
 async function loginCode() {
   if (!document.body.dataset.owner) return "";
   const { logins, storage_key, voter } = await getSite();
-  return hasSeveralVoters(logins.length > 1) ? "" : recallCode(storage_key, voter);
+  return hasSeveralVoters(logins.length > 1) ? "" : (await recallLetter(storage_key, voter, name)).code;
 }
 
 async function start() {
-  const isLinked = ["e", "ballot", "key"].every((name) => link.get(name));
+  const isLinked = ["e", "ballot", "key"].every((field) => link.get(field));
   const code = isLinked ? "" : await loginCode();
   if (!isLinked && !code) return;
   setLanguage(document.documentElement.lang);
