@@ -245,6 +245,7 @@ def test_a_replaced_code_and_added_paper_raise_no_alarm(club):
     club.invite("paper", f"{DESK}\npaper = true")
     former = club.link(0)
     club.run("election", "replace-code", "paper", "Member 0")
+    club.run("mail", "invite", "paper", "--yes")
     assert club.link(0) != former
     window = club.vote(0, "No")
     club.council.office(lambda client: mark_and_close(client, "paper", "Member 1"))

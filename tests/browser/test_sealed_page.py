@@ -382,7 +382,8 @@ def test_a_returning_voter_is_told_at_once_with_or_without_the_seed(
     ada.follow_personal_link(**LETTER)
     ada.sees("Your vote was counted")
     link = ada.page.get_by_role("link", name="See the result")
-    expect(link).to_have_attribute("href", "/result?name=Board+2027")
+    address = r"^/result\?name=Board\+2027#e=[\w-]{43}&ballot=[0-9a-f]{64}&key=[\w-]{43}$"
+    expect(link).to_have_attribute("href", re.compile(address))
 
 
 def test_a_slip_finds_her_vote_when_all_is_published(
