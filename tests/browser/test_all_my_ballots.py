@@ -259,6 +259,19 @@ def test_a_receipt_leads_to_a_meeting_with_its_code_and_fingerprint(campus, phon
 
 
 @pytest.mark.extended
+def test_a_result_on_her_list_checks_her_vote(campus, phone):
+    announce(campus, "dean", HELD, f'{USUAL}\nsmall = "accept"', group="staff")
+    announce(campus, "parking", group="staff")
+    sign_in(campus, phone, "kim", "dean")
+    vote(phone)
+    for step in ("close dean --yes", "open dean --yes", "result dean --wait"):
+        campus.run(f"election {step}")
+    sign_in(campus, phone, "kim")
+    phone.click("a[href='/result?name=dean']")
+    sees(phone, "Your vote is in the count")
+
+
+@pytest.mark.extended
 def test_the_most_ballots_fit_and_two_tabs_keep_their_logins(campus, phone):
     for number in range(MAX_BALLOTS + 1):
         announce(campus, f"seat.{number}", group="music")
