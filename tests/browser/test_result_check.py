@@ -290,7 +290,7 @@ def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp
     assert downloads(window) == 1
     with page.expect_worker():
         council.close(following)
-    expect(page.locator("#alarms")).to_contain_text(re.compile(f"as a proxy.*missing.*{COUNTED}"))
+    expect(page.locator("#alarms")).to_contain_text(re.compile(f"{COUNTED}.*as a proxy.*missing"))
     expect(page.locator("#alarms h3")).to_be_in_viewport()
     assert not barriers(page, "check/meeting-alarm", "phone")
 

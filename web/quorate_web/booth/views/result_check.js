@@ -89,7 +89,7 @@ async function report(record, ballots, shown) {
     else throw new Error("the record has no result");
   }
   const done = (/** @type {string} */ key, /** @type {number} */ count) => count > 0 && make("p", { class: "done" }, localized(key, { count }));
-  return [...others, done("check.counted", counted.own), done("check.proxies", counted.proxies)];
+  return [done("check.counted", counted.own), done("check.proxies", counted.proxies), ...others];
 }
 
 /** @param {Ballot["definition"]} definition */
