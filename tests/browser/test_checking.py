@@ -11,7 +11,7 @@ from quorate_record import evidence
 from quorate_record.audit.audit import audit
 from quorate_record.crypto.onion import LayerOutput
 from quorate_record.evidence import verify_evidence
-from quorate_record.formats import archive, signed_messages
+from quorate_record.formats import archive, signed_messages, tally
 from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_record.voters.verify import complaint as complaint_of
@@ -277,3 +277,15 @@ def test_whatever_bytes_come_there_is_a_verdict_or_an_error(booth: Booth) -> Non
         records=[bytes(each) for each in records],
     )
     assert all(found)
+
+
+def test_a_voter_notices_a_signed_outcome_that_the_list_does_not_give(booth, monkeypatch) -> None:
+    def miscount(*given, count=tally.count):
+        result = count(*given)
+        return replace(result, counts=(result.counts[0] + 1, *result.counts[1:]))
+
+    monkeypatch.setattr(tally, "count", miscount)
+    election = SealedElection()
+    election.run({"ada": ([0],)})
+    verdict = check(booth, election, file_of(election, "ada", [0]))
+    assert [each["code"] for each in verdict["findings"]] == ["count-wrong"]
