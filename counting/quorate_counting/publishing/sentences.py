@@ -86,12 +86,11 @@ def capitalized(text: str) -> str:
 
 def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> str:
     """Format a non-negative amount whose last digits are decimals."""
-    digits = f"{amount:0{decimals + 1}}"
+    units, rest = divmod(amount, 10**decimals)
+    whole = f"{units:,}".replace(",", gettext("{thousands}{units}").format(thousands="", units=""))
     if not decimals:
-        return digits
-    return gettext("{whole}.{decimals}").format(
-        whole=digits[:-decimals], decimals=digits[-decimals:]
-    )
+        return whole
+    return gettext("{whole}.{decimals}").format(whole=whole, decimals=f"{rest:0{decimals}}")
 
 
 def format_weight(
@@ -100,7 +99,7 @@ def format_weight(
     """Format a weight as its share, if there is a unit. Its last `decimals` digits are decimals."""
     denominator = WeightUnit(weight_unit).value.denominator
     if "/" in weight_unit:
-        return f"{decimal(weight, decimals, gettext)}/{denominator}"
+        return f"{decimal(weight, decimals, gettext)}/{decimal(denominator, 0, gettext)}"
     return decimal(weight, decimals + len(str(denominator)) - 1, gettext)
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from quorate_counting.publishing.figures import describe_figures
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.publishing.sentences import CountWording, display_names
+from quorate_counting.publishing.sentences import CountWording, decimal, display_names
 from quorate_counting.publishing.verdict import quorum_reasons
 from quorate_office import i18n
 from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, read_catalogue, translations
@@ -97,6 +97,8 @@ def test_dates_and_numbers_are_those_of_the_language():
     assert i18n.format_time(at, "fr") == "samedi 2 janvier 2027, 20:00 UTC"
     assert i18n.format_time(at, "es", brief=True) == "2 de enero de 2027, 20:00"
     assert percentage(1, 8, (), translations("fr").gettext).split() == ["12,5", "%"]
+    assert decimal(1234505, 2, translations("pl").gettext).split() == ["12", "345,05"]
+    assert decimal(1234505, 2) == "12345.05"
     assert Wording("it").number(12345) == "12.345"
 
 

@@ -19,7 +19,7 @@ from babel import Locale, localedata
 from babel.messages.catalog import Catalog, Message
 from babel.messages.extract import extract
 from babel.messages.pofile import write_po
-from babel.numbers import format_percent, get_decimal_symbol
+from babel.numbers import format_percent, get_decimal_symbol, get_group_symbol
 from jinja2.ext import babel_extract
 
 from quorate_office.i18n import (
@@ -164,6 +164,7 @@ def _cldr_formats(language: str) -> dict[str, str]:
             r"\by\b", "yyyy", Locale(language).date_formats["full"].pattern
         ),
         "{whole}.{decimals}": f"{{whole}}{get_decimal_symbol(language)}{{decimals}}",
+        "{thousands}{units}": f"{{thousands}}{get_group_symbol(language)}{{units}}",
         "{}%": format_percent(0, locale=language).replace("0", "{}"),
     }
 

@@ -106,6 +106,7 @@ function template(key, values) {
  *
  * @param {string} text
  * @param {string | number | Values} values
+ * @returns {string}
  */
 export const inflect = (text, values) =>
   text.replace(/\{(\w+), plural,((?: \w+ \{[^{}]*\})+)\}/g, (_all, name, listed) => {
