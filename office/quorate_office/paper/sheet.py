@@ -210,7 +210,7 @@ def _is_marked(column: str, cell: str) -> bool:
 def _read_cell(question: Question, text: str, withdrawn: Sequence[int]) -> typed.Given:
     if text and question.kind != "scoring" and (ranks := typed.named_choices(question, text)):
         return _from_ranks(question, ranks, withdrawn)
-    text = _unformatted(text)
+    text = typed.as_sign(question, _unformatted(text))
     if _DECIMAL.fullmatch(text):  # a spreadsheet saves 2,10 as 2.1
         raise LocalError("it looks like a decimal number; separate numbers with spaces")
     is_word = typed.is_spoilt(text) or typed.is_blank(text)
@@ -222,6 +222,7 @@ def _read_cell(question: Question, text: str, withdrawn: Sequence[int]) -> typed
 
 def _read_names(question: Question, cells: Sequence[str], withdrawn: Sequence[int]) -> typed.Given:
     """Return the answer whose choices stand in a cell each, the best first."""
+    cells = [typed.as_sign(question, cell) for cell in cells]
     found = [typed.named_choices(question, cell) for cell in cells]
     for cell, named in zip(cells, found, strict=True):
         if not named and typed.is_spoilt(cell):

@@ -29,7 +29,6 @@ from quorate_record.offline_votes import MAX_MARKS, Papers
 Given = Answer | Literal[0]
 """An answer, or `SPOILT`."""
 MAX_TYPED_CHARS = 2000
-_SEPARATORS = re.compile(r"[\s,;+]+")
 _NUMBER = re.compile(r"[0-9]{1,9}")
 _USUAL_ANSWERS = {
     fold(word): answer
@@ -41,6 +40,27 @@ _USUAL_ANSWERS = {
     for word in words.split(",")
 }
 """English and German initials, and the words on papers in the other languages."""
+_PHRASES = "|".join(each for each in _USUAL_ANSWERS if " " in each)
+_ENTRY = re.compile(rf"(?:{_PHRASES})(?![^\s,;+])|[^\s,;+]+")
+_SIGNS = {
+    word: sign
+    for sign, words in {
+        "-": "blanc,blanco,en blanco,branco,em branco,bianco,bianca,in bianco,pusty,pusta",
+        "/": "nul,nulo,nula,nullo,nulla,ongeldig,nieważny,nieważna,niewazny,niewazna",
+    }.items()
+    for word in words.split(",")
+}
+
+
+def as_sign(question: Question, text: str) -> str:
+    """Return `-` or `/` for another language's word for blank or spoilt, or else the text.
+
+    A word that is part of a name on the ballot stays: "Blanc" may mean Marie Blanc.
+    """
+    if (word := fold(text)) not in _SIGNS:
+        return text
+    names = map(fold, (*question.choices, *question.grades))
+    return text if any(re.search(rf"\b{word}\b", name) for name in names) else _SIGNS[word]
 
 
 def is_blank(text: str) -> bool:
@@ -55,10 +75,10 @@ def is_spoilt(text: str) -> bool:
 
 def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) -> Given:
     """Return the answer that a teller has typed. Raises LocalError."""
-    word = fold(text[:MAX_TYPED_CHARS])
+    word = fold(as_sign(question, text[:MAX_TYPED_CHARS]))
     if is_spoilt(word):
         return SPOILT
-    parts = [each for each in _SEPARATORS.split(word) if each]
+    parts = _ENTRY.findall(word)
     if not parts:
         raise local_error(
             "type the answer, or - for blank, or / for spoilt", code="paper-no-answer"

@@ -7,7 +7,7 @@ import pytest
 from quorate_client import LocalError
 from quorate_counting.answers import SPOILT, check
 from quorate_counting.definition import Definition
-from quorate_counting.questions import Question
+from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.paper import Poll, typed
 from quorate_office.paper.counting import answers_of
 from quorate_proto.v1.election_pb2 import Election
@@ -26,6 +26,10 @@ def asking(method, **more):
         (asking("plurality"), "-", ()),
         (asking("plurality", blank=False), "/", SPOILT),
         (asking("irv"), "Ungültig", SPOILT),
+        (asking("irv"), "Nieważny", SPOILT),
+        (asking("plurality"), "en blanco", ()),
+        (asking("plurality", choices=["Rouge", "Blanc"]), "blanc", (1,)),
+        (asking("plurality", choices=["Bon", "Nul"]), "nul", (1,)),
         (asking("irv"), "2 - 1", ((2,), (0,))),
         (asking("irv"), "- - -", ()),
         (asking("schulze"), "1 1 3", ((0, 1), (2,))),
@@ -43,6 +47,7 @@ def test_a_paper_is_typed_as_it_looks(question, text, answer):
     [
         (asking("plurality"), "", "type the answer"),
         (asking("plurality"), ",", "type the answer"),
+        (asking("plurality", choices=["Ann", "Marie Blanc"]), "Blanc", "from 1 to 2"),
         (asking("plurality"), "12", "from 1 to 3"),
         (asking("plurality"), "0", "from 1 to 3"),
         (asking("plurality"), "1 2", "only one"),
@@ -87,3 +92,9 @@ def test_totals_of_several_votes_become_valid_papers(votes, valid):
 def test_impossible_totals_are_refused(votes, valid):
     with pytest.raises(LocalError, match="cannot have these totals"):
         expand(asking("plurality", seats=2), votes, valid)
+
+
+@pytest.mark.parametrize("text", ["Za,Wstrzymuję się,Przeciw", "a favor a en contra"])
+def test_an_answer_of_two_words_is_one_entry(text):
+    question = asking("majority-judgment", grades=list(YES_NO_GRADES))
+    assert typed.read_answer(question, text) == typed.read_answer(question, "yes abstain no")
