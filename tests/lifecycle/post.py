@@ -26,7 +26,7 @@ def _english_subject(mail):
     subject, language = " ".join(mail["Subject"].split()), mail["Content-Language"]
     marked = "%(name)s votes on paper: %(title)s"
     forms = {keyed_form(translations(language).gettext(marked)): keyed_form(marked)}
-    for key in filter(re.compile(r"mail\.\w+\.subject").fullmatch, TEXTS):
+    for key in filter(re.compile(r"(mail\.\w+|repeat)\.subject").fullmatch, TEXTS):
         forms[translate_keyed(language, f"letter:{key}", TEXTS[key])] = TEXTS[key]
     for form in sorted(forms, key=len, reverse=True) if language != "en" else ():
         pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>.*)", re.escape(" ".join(form.split())))

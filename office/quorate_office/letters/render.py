@@ -64,7 +64,8 @@ def fits_letter(text: str) -> bool:
 
 def has_room_for_words(mailing: Mailing, wording: Wording) -> bool:
     """Return whether the organisation's words fit, after what a restore has lost."""
-    return fits_letter(_lines(" ".join(wording.loss(mailing)), mailing.text))
+    text, _ = wording.reworded(mailing.text)
+    return fits_letter(_lines(" ".join(wording.loss(mailing)), text))
 
 
 def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
@@ -74,7 +75,8 @@ def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
     invitation = "meeting.text" if ballot and ballot.meeting else "mail.invitation.text"
     opening = "" if ballot is None else wording(invitation, title=title)
     loss = " ".join(wording.loss(mailing))
-    own_words = mailing.text if has_room_for_words(mailing, wording) else ""
+    words, _ = wording.reworded(mailing.text)
+    own_words = words if has_room_for_words(mailing, wording) else ""
     notes = "" if ballot is None else ballot.notes
     notes = notes if fits_letter(_lines(loss, own_words, notes).strip()) else ""
     above = [each for each in (own_words, notes) if each]

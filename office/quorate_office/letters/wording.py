@@ -377,6 +377,20 @@ class Wording:
         """Return the text with this key without markup, for the text part of a mail."""
         return self._text(key).format(**values)
 
+    def reworded(self, text: str, subject: str = "") -> tuple[str, str]:
+        """Return an invitation's text and subject: in this language, if they are ours for a repeat.
+
+        Those are stored like an officer's own words, which stay as they are.
+        """
+        for stored in map(Wording, LANGUAGES if text else ()):
+            before, _, after = stored.plain("repeat.text", title="\0").partition("\0")
+            if text.startswith(before) and text.endswith(after):
+                title = text.removeprefix(before).removesuffix(after)
+                if subject == stored.plain("repeat.subject", title=title):
+                    subject = self.plain("repeat.subject", title=title)
+                return self.plain("repeat.text", title=title), subject
+        return text, subject
+
     def period(self, mailing: Mailing) -> str:
         """Return the sentence on when to vote, without markup."""
         ballot = mailing.ballot

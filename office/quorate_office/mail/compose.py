@@ -83,8 +83,9 @@ class Composer:
         self._say = cache(self._wording.plain)
         self._title = one_line(mailing.ballot.title or mailing.ballot.name)
         about = "meeting" if mailing.ballot.meeting else f"mail.{kind}"
-        self._subject = words.subject.strip() or self._say(f"{about}.subject", title=self._title)
-        own = [each.strip("\n") for each in words.text.split("\n\n") if each.strip()]
+        text, subject = self._wording.reworded(words.text, words.subject)
+        self._subject = subject.strip() or self._say(f"{about}.subject", title=self._title)
+        own = [each.strip("\n") for each in text.split("\n\n") if each.strip()]
         self._foot = (
             [*map(one_line, publication.about_sealed[:_SMALL_LINES])] if publication else []
         )

@@ -11,6 +11,8 @@ from hypothesis import strategies as st
 
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import LetterElection, Mailing
+from quorate_office.letters.render import write_pages
+from quorate_office.letters.wording import Wording
 from quorate_office.mail import Kind, Mailer, Words
 from quorate_office.mail.compose import Composer
 from quorate_office.mail.message import MAX_LOGO_BYTES, Sender, encode, logo_part
@@ -145,3 +147,20 @@ def test_a_result_elects_nobody_unless_the_question_asks_who():
     composer = Composer(MAILING, Kind.RESULTS, Words(), "en", result)
     letter = Letter(10**11, "Ada", "members", 1, "", "")
     assert "Chosen: Pizza." in composer.compose(letter, "ada@example.org").text
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("stored", "own"), [*zip(LANGUAGES, reversed(LANGUAGES), strict=True)])
+def test_our_words_for_a_repeat_are_in_the_readers_language_unless_changed(stored, own):
+    words, wanted = (
+        Words(*(Wording(tag).plain(f"repeat.{it}", title="A {b}") for it in ("subject", "text")))
+        for tag in (stored, own)
+    )
+    changed = replace(words, text=f"{words.text} Grace")
+    renamed = (replace(each, subject="Again!") for each in (words, wanted))
+    for given_words, shown in ((words, wanted), (changed, changed), renamed):
+        mail = Composer(MAILING, Kind.INVITATION, given_words, own).compose(ADA, "a@example.org")
+        assert mail.subject.split() == shown.subject.split()
+        assert shown.text in mail.text
+        mailing = replace(MAILING, text=given_words.text)
+        assert shown.text in "".join(write_pages(mailing, [ADA], language=stored, own={"ada": own}))
