@@ -23,6 +23,7 @@ from quorate_office.meetings.minutes import read_minutes
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
+from quorate_office.sealed.restored import REASON
 from quorate_office.store.database import Store
 from quorate_proto.v1.meeting_pb2 import RollCallVote
 from quorate_record.offline_votes import Hands, Papers, PaperStack
@@ -219,6 +220,13 @@ def test_the_minutes_say_when_hands_were_entered_afterwards(owners):
     assert b"were entered afterwards: " in minutes_page.write_minutes(found._replace(votes=votes))
 
 
+@in_thread
+def test_the_minutes_translate_why_a_restore_annulled_a_vote(owners):
+    found = read_minutes(owners.client, owners.folder, owners.letters, "agm")
+    votes = [found.votes[0]._replace(publication=None, annulled_because=REASON)]
+    assert b"une panne" in minutes_page.write_minutes(found._replace(votes=votes), language="fr")
+
+
 def test_programs_get_the_names_and_notes_with_whole_weights(owners):
     document = json.loads(owners.run("meeting minutes agm --json"))
     assert (document["chair"], len(document["members"])) == ("Ada Abel", 11)
@@ -324,6 +332,8 @@ def test_the_form_saves_only_what_this_officer_changed(owners, chromium):
         page.emulate_media(media="print")
         assert "Save as a file" not in page.inner_text("body")
         page.emulate_media(media="screen")
+        page = desk.open("/meeting/minutes?name=agm&language=en")
+        assert page.get_attribute("text=Save as a file", "href").endswith("&language=en")
         assert "Ended early" not in desk.open("/election?name=agm-1").inner_text("main")
         assert desk.complaints == []
         desk.context.close()

@@ -29,6 +29,7 @@ from quorate_office.meetings.minutes_votes import (
     roll_call_lines,
 )
 from quorate_office.meetings.weighting import describe_weighting
+from quorate_office.sealed.restored import REASON
 
 
 def write_minutes(
@@ -108,6 +109,7 @@ def write_minutes(
         language=language,
         links=links,
         meeting=meeting,
+        restore_reason=REASON,
         members=presence.members,
         moment=moment,
         names=distinct_names(minutes.attendance),

@@ -31,7 +31,8 @@ async def minutes(ctx: DeskContext) -> Response:
         return read_minutes(client, ctx.desk.folder, ctx.desk.codes(), name, language=language)
 
     found, query = await ctx.desk.run(read), urlencode({"name": name})
-    links = [(gettext("Save as a file"), f"/meeting/minutes?{query}&download=yes")]
+    chosen = f"&language={language}" if ctx.chosen else ""
+    links = [(gettext("Save as a file"), f"/meeting/minutes?{query}&download=yes{chosen}")]
     if not found.meeting.is_attendance_deleted:
         links.insert(0, (gettext("Enter the officers' names and notes"), f"/meeting/notes?{query}"))
     page = write_minutes(
