@@ -87,6 +87,7 @@ def test_every_mail_is_in_its_readers_language(client, officer, server):
     officer.type("election", "open", "roof", "--yes")
     with officer_at_desk(Path.cwd()) as her:
         assert 'class="card" lang="nl"' in her.browser.get("/certificate?name=roof").text
+    assert '<html lang="nl"' in officer.type("election", "certificate", "roof")
     officer.type("mail", "results", "roof", "--yes")
     check("results")
     for tag in SPOKEN:

@@ -1,11 +1,14 @@
 """Options for the language and time zone of printed documents."""
 
 from enum import StrEnum
+from pathlib import Path
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 import typer
 
-from quorate_office.i18n import LANGUAGES
+from quorate_client import LocalError
+from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE
+from quorate_office.organisation.settings import Organisation
 
 Language = StrEnum("Language", LANGUAGES)  # type: ignore[misc] # one member for each catalogue
 """The language of a document."""
@@ -19,3 +22,11 @@ def check_zone(value: str | None) -> str | None:
         except (ZoneInfoNotFoundError, ValueError, OSError):
             raise typer.BadParameter(f"unknown time zone {value!r}; try Europe/Berlin") from None
     return value
+
+
+def document_language(folder: Path) -> str:
+    """Return the language of titles and documents. Unreadable settings stop no command."""
+    try:
+        return Organisation.load(folder).document_language()
+    except LocalError:
+        return SOURCE_LANGUAGE

@@ -21,6 +21,7 @@ from quorate_office.election_toml import (
 from quorate_office.elections import runoff
 from quorate_office.elections.drafting import require_free_name, require_future_end
 from quorate_office.elections.refusals import Refused
+from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import find_publication
 
 
@@ -103,8 +104,14 @@ def _questions(client: Client, name: str, question_id: str | None) -> Sequence[Q
     return found
 
 
-def plan_runoff(
-    client: Client, first: str, *, ends: datetime, name: str = "", title: str = ""
+def plan_runoff(  # noqa: PLR0913 - what an officer may choose
+    client: Client,
+    first: str,
+    *,
+    ends: datetime,
+    name: str = "",
+    title: str = "",
+    language: str = SOURCE_LANGUAGE,
 ) -> WrittenElection:
     """Return the run-off of the election `first`. Raises LocalError.
 
@@ -117,8 +124,10 @@ def plan_runoff(
         raise Refused("NO_RUNOFF", Message(problem, code="no-runoff", name=first))
     e = client.get_election(first).sealed
     sealed = client.get_sealed_election(first, e=e) if e else None
-    name = name or runoff.default_name(first)
-    planned = runoff.plan_runoff(publication, name=name, ends=ends, title=title, sealed=sealed)
+    name = name or runoff.default_name(first, language, is_sealed=bool(e))
+    planned = runoff.plan_runoff(
+        publication, name=name, ends=ends, title=title, sealed=sealed, language=language
+    )
     require_future_end(client, planned.definition)
     try:
         parse_election_table(parse_toml(_as_file(planned)))  # checks the name and the title

@@ -113,7 +113,8 @@ def _next_repeat(client: Client, folder: Path, first: Election, wording: Wording
     """Return the first of its names that no election from before the restore has."""
     stem = f"repeat-{first.name}"
     if first.sealed:  # members read its name as its title
-        stem = wording.plain("repeat.title", title=first.name)
+        typable = wording.plain("repeat.title", title="{}").replace("\N{NO-BREAK SPACE}", " ")
+        stem = typable.format(first.name)
     stem, restored_us = _shortened(stem, room=8), first.restore.restore_time.ToMicroseconds()
     name, numbers = stem, count(2)
     while (there := drafting.election_or_empty(client, name)).name:

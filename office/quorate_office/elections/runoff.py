@@ -16,6 +16,8 @@ from quorate_counting.decision import runoff_candidates, runoff_question, with_c
 from quorate_counting.definition import MEMBERS, PUBLIC, Definition, DefinitionError
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
+from quorate_office.i18n import SOURCE_LANGUAGE
+from quorate_office.letters.wording import Wording
 from quorate_office.roll.shares.weighting import with_one_vote_each
 from quorate_record.formats.definition import Definition as SealedDefinition
 
@@ -32,18 +34,21 @@ def require_runoff(publication: Publication) -> None:
         raise local_error(text, code="no-runoff", name=publication.name)
 
 
-def default_name(election: str) -> str:
-    """Return a name for an election's run-off."""
+def default_name(election: str, language: str = SOURCE_LANGUAGE, *, is_sealed: bool = False) -> str:
+    """Return a name for an election's run-off. Members read a sealed one's name as its title."""
+    if is_sealed and language != SOURCE_LANGUAGE:  # with plain spaces, for officers to type
+        return " ".join(Wording(language).plain("runoff.title", title=election).split())
     return f"{election} run-off" if " " in election else f"{election}-runoff"
 
 
-def plan_runoff(
+def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     publication: Publication,
     *,
     name: str,
     ends: datetime,
     title: str = "",
     sealed: SealedElection | None = None,
+    language: str = SOURCE_LANGUAGE,
 ) -> WrittenElection:
     """Return the run-off, which opens when it is announced. Raises LocalError.
 
@@ -53,13 +58,15 @@ def plan_runoff(
         ends: when it ends.
         title: the default follows the first round's. A sealed election's title is its name.
         sealed: the first round, if it was sealed.
+        language: that of the default title.
     """
     require_runoff(publication)
     first = publication.definition
-    has_title = first.title != publication.name
+    has_title = first.title != publication.name or language != SOURCE_LANGUAGE
     definition = replace(
         first,
-        title=title or (f"{first.title}: run-off" if has_title else name),
+        title=title
+        or (Wording(language).plain("runoff.title", title=first.title) if has_title else name),
         questions=tuple(
             runoff_question(question, result)
             for question, result in publication.counted

@@ -121,6 +121,10 @@ class Organisation:
         """Replace all settings. To change some, use `change_settings`. Raises LocalError."""
         _save(folder, lambda: self)
 
+    def document_language(self, officers: str = SOURCE_LANGUAGE) -> str:
+        """Return the language of titles and documents: ours if the desk lacks it, or `officers`."""
+        return officers if self.language in DESK_LANGUAGES else self.language
+
     @property
     def for_officers(self) -> "Organisation":
         """The settings for writing to officers and trustees: in one of the desk's languages."""

@@ -11,6 +11,7 @@ from quorate_counting import Context, Headcount, Majority, Quorum, Threshold, co
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import format_election_file, read_election_file
 from quorate_office.elections.runoff import default_name, plan_runoff, questions_to_repeat
+from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from support.actions import CHAIR, define
 from support.results import counted, published
@@ -110,3 +111,21 @@ def test_a_repeat_has_the_undecided_questions_without_those_who_withdrew() -> No
     clear, close = counted("motion", {"0": 9}), counted("plurality", {"0": 1}, withdrawn=[1])
     [question] = questions_to_repeat(published(clear, close).withholding(Headcount(2, 2)))
     assert (question.id, question.choices) == ("q1", ("Ann", "Cyn", "Dan"))
+
+
+@pytest.mark.parametrize(
+    ("own", "name", "title"),
+    [
+        ("en", "board-runoff", "Board: run-off"),
+        ("de", "board-runoff", "Board: run-off"),
+        ("fr", "board : second tour", "Board : second tour"),
+    ],
+)
+def test_only_a_language_that_the_desk_lacks_changes_titles(
+    own: str, name: str, title: str
+) -> None:
+    language = Organisation(language=own).document_language()
+    assert default_name("board", language) == "board-runoff"
+    assert default_name("board", language, is_sealed=True) == name
+    runoff = plan_runoff(first_round(25, 45, 30), name=name, ends=ENDS, language=language)
+    assert runoff.definition.title.split() == title.split()

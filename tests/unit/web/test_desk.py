@@ -31,6 +31,7 @@ from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
 from quorate_counting.rules import Majority
 from quorate_office.election_toml import read_election_file
+from quorate_office.elections.runoff import default_name
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
@@ -731,6 +732,20 @@ def miss_the_majority(cluster: OfficeStandIn) -> str:
     cluster.results = Results(GetResultsOutcome.AVAILABLE, (), "", counted)
     cluster.sealed.response.outcome = member("outcome.json")
     return name
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_english", [True, False])
+def test_a_sealed_runoff_is_offered_in_french_and_found_by_either_name(
+    desk: TestClient, cluster: OfficeStandIn, tmp_path: Path, *, is_english: bool
+) -> None:
+    Organisation("Club", language="fr").save(tmp_path)
+    name = miss_the_majority(cluster)
+    page, french = desk.get("/election", params={"name": name}).text, f"{name} : second tour"
+    assert f'value="{french}"' in page
+    assert "Hold another run-off" not in page
+    cluster.elections[default_name(name) if is_english else french] = cluster.elections[name]
+    assert "Hold another run-off" in desk.get("/election", params={"name": name}).text
 
 
 def test_a_result_with_trustees_is_called_a_secret_ballot(

@@ -147,12 +147,16 @@ class DeskContext(RequestContext):
     @property
     def document_language(self) -> Language:
         """That of minutes, certificates and the projector: members', if the desk lacks it."""
-        is_offered = self.member_language in DESK_LANGUAGES
-        return self.language if is_offered or self.chosen else self.member_language
+        return self.language if self.chosen else self.title_language
+
+    @property
+    def title_language(self) -> Language:
+        """That of titles and reasons that are stored for members to read."""
+        return self.desk.organisation.document_language(self.language)
 
     def for_members(self, text: str) -> str:
         """Translate a text that is stored for members to read."""
-        return translations(self.member_language).gettext(text)
+        return translations(self.title_language).gettext(text)
 
     def gettext(self, text: str) -> str:
         """Translate a text into the officer's language."""

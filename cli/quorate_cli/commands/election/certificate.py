@@ -7,7 +7,7 @@ from zoneinfo import ZoneInfo
 import typer
 
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
-from quorate_cli.options.locale import Language, check_zone
+from quorate_cli.options.locale import Language, check_zone, document_language
 from quorate_cli.output import console
 from quorate_cli.output.results import require_available
 from quorate_client.files.io import write_file
@@ -38,8 +38,12 @@ def certificate(  # noqa: PLR0913 - one argument per option
         ),
     ] = "",
     language: Annotated[
-        Language, typer.Option("--language", help="Language of the certificate.")
-    ] = Language["en"],
+        Language | None,
+        typer.Option(
+            "--language",
+            help="Language of the certificate. Default: the organisation's; English if German.",
+        ),
+    ] = None,
     zone: Annotated[
         str | None,
         typer.Option(
@@ -60,15 +64,16 @@ def certificate(  # noqa: PLR0913 - one argument per option
     """
     if settings.json:
         raise typer.BadParameter("a certificate is HTML; for JSON, use `quorate election result`")
+    tag = language.value if language else document_language(Path())
     with settings.client() as client:
         results = client.get_results(name)
         require_available(results)
-        publication = fetch_publication(client, name, results, language=language.value)
+        publication = fetch_publication(client, name, results, language=tag)
         publication = with_tellers(client, Path(), publication)
     page = write_certificate(
         publication,
         organisation=organisation,
-        language=language.value,
+        language=tag,
         zone=None if zone is None else ZoneInfo(zone),
     )
     if to is None:

@@ -29,6 +29,8 @@ from quorate_cli.options.common import (
     name_option,
     with_settings,
 )
+from quorate_cli.options.locale import document_language
+from quorate_cli.options.meeting import officer_folder
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import with_names
@@ -179,8 +181,9 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
     with settings.client() as client:
         ends = future_end_time(client, end, duration)
         require_available(client.get_results(name))
+        language = document_language(officer_folder(codes))
         planned = decisions.plan_runoff(
-            client, name, ends=ends, name=new_name or "", title=title or ""
+            client, name, ends=ends, name=new_name or "", title=title or "", language=language
         )
         if planned.sealed is None and output is None:
             letters = load_codes(codes) if planned.definition.has_electorate(sealed=False) else None

@@ -12,6 +12,7 @@ import typer
 
 from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, name_argument, with_settings
+from quorate_cli.options.locale import document_language
 from quorate_cli.options.meeting import (
     CodesOption,
     MeetingArgument,
@@ -39,7 +40,6 @@ from quorate_counting.publishing.sentences import Translate
 from quorate_office.elections.closing import Doubt
 from quorate_office.i18n import translations
 from quorate_office.meetings import chairing, guards, secret, votes
-from quorate_office.organisation.settings import Organisation
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList, open_codes
 
@@ -93,8 +93,9 @@ def open_(
         _report(settings, opening)
 
 
-def _for_members(codes: Path | None) -> Translate:
-    return translations(Organisation.load(officer_folder(codes)).language).gettext
+def for_members(codes: Path | None) -> Translate:
+    """Return the translator of texts that are stored for members to read."""
+    return translations(document_language(officer_folder(codes))).gettext
 
 
 def _review(lost: Mapping[int, str]) -> None:
@@ -253,7 +254,7 @@ def runoff(
                 officer_folder(codes),
                 name,
                 vote_name(client, name, which),
-                gettext=_for_members(codes),
+                gettext=for_members(codes),
                 letters=readable_codes(codes),
                 review=_review,
             ),
@@ -282,7 +283,7 @@ def repeat(
     Example: quorate meeting repeat agm 3
     """
     repeat_vote = partial(
-        votes.open_repeat, gettext=_for_members(codes), count_every_ballot=count_every_ballot
+        votes.open_repeat, gettext=for_members(codes), count_every_ballot=count_every_ballot
     )
     with settings.client() as client, repeat_hint(settings, name):
         _report(

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.meeting.chair import readable_codes, repeat_hint, show_result
+from quorate_cli.commands.meeting.chair import for_members, readable_codes, repeat_hint, show_result
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.meeting import (
     CodesOption,
@@ -139,6 +139,7 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             held_us=held_us,
             seen=plan.vote.draft.digest.hex(),
             shown=preview,
+            gettext=for_members(codes),
             letters=readable_codes(codes),
         )
         vote, outcome = entered.vote, "DONE" if entered.is_new else "UNCHANGED"

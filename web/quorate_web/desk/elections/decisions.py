@@ -56,7 +56,8 @@ async def runoff(ctx: DeskContext) -> Response:
     plan = partial(decisions.plan_runoff, first=form_value(ctx.filled, "name"), name=name)
     try:
         end = parse_time(moment_of("runoff_ends", ends, zone))
-        planned = await ctx.desk.run(partial(plan, ends=end, title=title))
+        language = ctx.desk.organisation.document_language()
+        planned = await ctx.desk.run(partial(plan, ends=end, title=title, language=language))
         if planned.sealed is not None:
             path = file_for(ctx.desk.folder, name)
             await ctx.desk.run(partial(decisions.write_runoff, planned=planned, file=path))

@@ -85,7 +85,11 @@ async def _show(
     )
     relay = relay_of(ctx.desk, found.sealed) if found.next_step == "trustees" else None
     site = site_for(ctx.desk, ctx.desk.organisation, now.election.groups).rstrip("/")
-    runoff = await _runoff(ctx, publication) if publication and found.needs_runoff else None
+    runoff = (
+        await _runoff(ctx, publication, is_sealed=bool(found.sealed))
+        if publication and found.needs_runoff
+        else None
+    )
     opens_runoff = runoff and not found.sealed and not found.has_runoff and not now.election.meeting
     here = f"/election?{urlencode({'name': name})}"
     has_link = "extend" in found.allowed and not now.election.meeting
@@ -118,7 +122,7 @@ async def _show(
         trustee_page_hash=trustee_page_hash,
         quorums=_quorums(now),
         runoff=runoff,
-        runoff_title=Wording(ctx.member_language).plain("runoff.title", title=now.definition.title),
+        runoff_title=Wording(ctx.title_language).plain("runoff.title", title=now.definition.title),
         share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
         standing=_standing(ctx, now),
         title=await _title(ctx, now),
@@ -239,10 +243,10 @@ class RunoffOffer(NamedTuple):
     most_votes_win: bool
 
 
-async def _runoff(ctx: DeskContext, first: Publication) -> RunoffOffer:
+async def _runoff(ctx: DeskContext, first: Publication, *, is_sealed: bool) -> RunoffOffer:
     questions = (runoff_question(*each) for each in first.counted if runoff_candidates(*each))
     return RunoffOffer(
-        default_name(first.name),
+        default_name(first.name, ctx.desk.organisation.document_language(), is_sealed=is_sealed),
         usual_end(await ctx.client.cluster_clock(), ctx.zone),
         all(each.counting_method.most_votes_win for each in questions),
     )

@@ -145,8 +145,14 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
         mail=await mail_state(ctx, election),
         has_page_changed=state in {"ANNOUNCED", "OPEN"} and await _has_page_changed(ctx, sealed),
         signs_in=bool(ctx.desk.organisation.sign_in),
-        has_runoff=wants_runoff and await find_election(ctx, default_name(name)) is not None,
+        has_runoff=wants_runoff and await _has_runoff(ctx, name, is_sealed=bool(sealed)),
     )
+
+
+async def _has_runoff(ctx: DeskContext, first: str, *, is_sealed: bool) -> bool:
+    own = default_name(first, ctx.desk.organisation.document_language(), is_sealed=is_sealed)
+    found = [await find_election(ctx, name) for name in sorted({own, default_name(first)})]
+    return any(each is not None for each in found)
 
 
 async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> bool:
