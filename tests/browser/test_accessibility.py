@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser
 
+from quorate_office.i18n import LANGUAGES
 from quorate_operations.recovery.recover import restore
 from support.cluster import LocalCluster
 from support.levels import first_in_gate
@@ -34,7 +35,7 @@ def held(council: Council) -> Elections:
     return hold_elections(council)
 
 
-@pytest.mark.parametrize("locale", first_in_gate(LOCALES))
+@pytest.mark.parametrize("locale", first_in_gate([*LOCALES, *LANGUAGES[2:]]))
 def test_no_page_keeps_anybody_out(
     council: Council, chromium: Browser, held: Elections, locale: str
 ) -> None:
@@ -42,7 +43,7 @@ def test_no_page_keeps_anybody_out(
     titles: dict[str, str] = {}
     for number, name in enumerate(tour(council, window, held), 1):
         page = window.page
-        assert not LOCALES[locale](page, f"{locale}/{number:02} {name}"), name
+        assert not LOCALES.get(locale, too_wide)(page, f"{locale}/{number:02} {name}"), name
         assert page.locator("h1").count() == 1, name
         assert page.get_attribute("html", "lang") == locale[:2]
         titles[name] = page.title()

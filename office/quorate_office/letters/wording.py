@@ -30,6 +30,7 @@ from quorate_record.meetings import guest_name
 
 TEXTS: Mapping[str, str] = {
     "locale": "en_GB",
+    "colon": ":",
     "letter.invitation": "Your voting code",
     "letter.period": "You can vote from {opens} until {ends}.",
     "letter.until": "You can vote until {ends}.",
@@ -469,7 +470,8 @@ class Wording:
             facts.append(("letter.weight", str(self.number(letter.weight))))
         if not (letter.code and ballot is not None and ballot.codes == ELECTION_CODES):
             facts.append(("letter.login", visible(letter.name)))
-        return [*advice, *(f"{self.plain(key)}: {value}" for key, value in facts)]
+        colon = self.plain("colon")
+        return [*advice, *(f"{self.plain(key)}{colon} {value}" for key, value in facts)]
 
     def number(self, amount: int) -> Markup:
         """Format a number with thousands separators."""

@@ -129,11 +129,11 @@ class Composer:
         blocks = (
             greeting,
             *self._opening,
-            link and f"{button}:\n{link}",
-            "\n".join(f"{label}: {value}" for label, value in facts),
+            link and f"{button}{say('colon')}\n{link}",
+            "\n".join(f"{label}{say('colon')} {value}" for label, value in facts),
             *notes,
             organisation,
-            small_print and f"{say('letter.small_print')}:\n{small_print}",
+            small_print and f"{say('letter.small_print')}{say('colon')}\n{small_print}",
             "\n".join(reference),
         )
         html = html_template().render(

@@ -12,6 +12,7 @@ from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
 from quorate_common.address import client_network
+from quorate_office.i18n import LANGUAGES
 from quorate_proto.signing.codes import make_code
 from quorate_proto.signing.encoding import to_base64
 from quorate_web.server import request
@@ -246,7 +247,7 @@ def test_another_language_is_on_the_same_site(method: str, path: str) -> None:
     with browser() as client:
         page = client.request(method, HERE + path, headers={"Origin": HERE}).text
     ways = re.findall(r'(?:href|action|formaction)="([^"]*language=[^"]*)"', page)
-    assert len(ways) == 2
+    assert len(ways) == len(LANGUAGES)
     assert all(re.match(r"/[^/\\]", way) for way in ways), ways
 
 
