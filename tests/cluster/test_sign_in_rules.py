@@ -266,6 +266,15 @@ def test_attempts_are_bounded_and_erasure_takes_them_with_the_pin(office, monkey
     assert (sign_in.pin_of(office.codes, "Lea"), sign_in.count_attempts(office.codes)) == (None, 0)
 
 
+def test_an_unsigned_secret_ballot_is_only_left_out(office, monkeypatch):
+    office.announce("unsigned", HELD)
+    gaps = "quorate_client.sealed.verify_election.announcement_gaps"
+    monkeypatch.setattr(gaps, lambda *_: ["n1 has not signed"])
+    [(link, _)] = office.desks[0].deliver([office.identity("ada")], "council")
+    assert "next=council" in link
+    assert "unsigned" not in link
+
+
 def test_one_portal_finishes_once_what_another_has_begun(office):
     asyncio.run(use_two_portals(office))
 

@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import quote
 
-from quorate_client import Client, ElectionState, LocalError, NotFound, QuorateError
+from quorate_client import Client, ElectionState, LocalError, NotFound, QuorateError, Untrusted
 from quorate_client.errors import local_error
 from quorate_counting.definition import ELECTION_CODES, MEMBERS
 from quorate_office.letters.mailing import LetterElection, election_or_meeting
@@ -164,7 +164,7 @@ class Deliverer:
             client, codes = self._opened()
             target, others = _Target(ALL) if name == ALL else self._target(name), list[_Target]()
             for other in _current(client):
-                with suppress(LocalError):
+                with suppress(LocalError, Untrusted):
                     others += [self._target(other)] * (other != target.name)
             retrying(partial(_settle, client, codes, [target, *others], sign_ins))
             return [_delivery(codes, target, each) for each in sign_ins]
