@@ -505,3 +505,8 @@ def test_desks_share_a_sign_in_to_microsoft_and_its_renewals(a, b, tmp_path):
         sign_out(b)
         assert Mailer(a).sign_in_problem().code == "microsoft-signed-out"
         assert not any(files_with(token, a, b) for token in microsoft.issued)
+
+
+@pytest.mark.usefixtures("a")
+def test_a_desk_without_settings_publishes_that_it_sends_no_mail(client):
+    assert Branding.FromString(client.get_public_record() or b"").lacks_mail

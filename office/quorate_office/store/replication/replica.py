@@ -229,7 +229,8 @@ class Replica:
         self._save(theirs._replace(revision=page.revision, digest=0))
         rows.log_all(self._database)
         outgoing = Outgoing(self._database, self.key)
-        clearing = pb.StoreChanges(clear=bool(page.revision), public_record=b"")
+        unset = pb.Branding(lacks_mail=True).SerializeToString()  # any settings replace it
+        clearing = pb.StoreChanges(clear=bool(page.revision), public_record=unset)
         request = self._upload(clearing.SerializeToString(), outgoing.serialize())
         amendment = Amendment(
             lambda head: _in_service(head, passed), None if theirs.recipient else b""
