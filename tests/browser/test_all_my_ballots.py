@@ -1,7 +1,9 @@
 """A student signs in once at a real provider, and casts all her ballots."""
 
 import re
+import sqlite3
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -16,6 +18,7 @@ from support.electorates import HELD, PLAIN, USUAL, announce_file, write_electio
 from support.glewlwyd import CLIENT_ID, USER_NAMES, log_in
 from support.pages.accessibility import barriers
 from support.pages.campus import Campus
+from support.pages.chromium import FULL_BROWSER, launch_options
 from support.pages.window import Window
 from support.programs import kill_group
 
@@ -24,6 +27,8 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 GROUPS = dict.fromkeys(("ada", "ben", "cyn", "dan", "eve", "fay", "gus"), "law")
 GROUPS |= {"hal": "arts", "ida": "alumni", "lea": "music"}
 GROUPS |= dict.fromkeys(("jo", "kim", "max"), "staff")
+GROUPS |= dict.fromkeys(("ned", "oda", "pia", "ray", "sue"), "law")
+GROUPS |= dict.fromkeys(("tom", "una", "val"), "tutors")
 HERS = ["Senate 2027 & Co.", "The budget vote", "law"]
 AGENDA = f"""\
 name = "assembly"
@@ -104,13 +109,13 @@ def sign_in(campus, page, user, to=ALL):
     log_in(page, user)
 
 
-def vote(page, *, shared=False):
+def vote(page, *, shared=False, outcome="Your ballot is (cast|counted)"):
     page.get_by_role("radio", name="Ann").check()
     page.get_by_role("button", name="Check my ballot", exact=True).click()
     if shared:
         page.check("[name=shared]")
     page.get_by_role("button", name="Cast my ballot", exact=True).click()
-    sees(page, re.compile("Your ballot is (cast|counted)"))
+    sees(page, re.compile(outcome))
 
 
 def listed(page, section="now"):
@@ -256,6 +261,103 @@ def test_a_receipt_leads_to_a_meeting_with_its_code_and_fingerprint(campus, phon
     assert "Compare these characters" not in phone.inner_text("main")
     phone.locator(".ballot").get_by_role("button").click()
     sees(phone, "The secret ballot is cast")
+
+
+@pytest.mark.extended
+def test_after_an_hour_a_meetings_login_opens_no_other_ballot(campus, phone):
+    announce(campus, "mentor", HELD, group="tutors")
+    agenda = AGENDA.replace('"assembly"', '"circle"').replace('"staff"', '"tutors"')
+    (campus.folder / "desk1/circle.toml").write_text(agenda)
+    for step in ("create circle.toml", "key circle --backup circle.key", "begin circle"):
+        campus.run(f"meeting {step}")
+    campus.run("meeting check-in circle Tom Una Val")
+    campus.run("meeting open circle 1")
+    sign_in(campus, phone, "tom", "mentor")
+    sees(phone, "Who shall chair")
+    phone.clock.set_system_time(datetime.now(UTC) + timedelta(minutes=50))
+    phone.locator("a[href='/elections']").dispatch_event("click")  # it stores the codes again
+    sees(phone, "Is an election missing?")
+    phone.clock.set_system_time(datetime.now(UTC) + timedelta(minutes=70))
+    phone.goto(f"{campus.site}/meeting?name=circle")
+    phone.get_by_label("Yes", exact=True).check()
+    phone.locator(".ballot").get_by_role("button").click()
+    sees(phone, "The secret ballot is cast")
+    for query in ("?name=mentor", ""):
+        phone.goto(f"{campus.site}/booth/{query}")
+        sees(phone, "Sign in with Uni Login")
+
+
+@pytest.mark.extended
+def test_a_lasting_code_opens_elections_announced_after_the_sign_in(campus, phone):
+    announce(campus, "rooms", group="tutors")
+    announce(campus, "hours", settings='codes = "lasting"', group="tutors")
+    sign_in(campus, phone, "una", "rooms")
+    sees(phone, "The rooms vote")
+    for name, kind in (("pay", PLAIN), ("speaker", HELD)):
+        announce(campus, name, kind, 'codes = "lasting"', group="tutors")
+        phone.goto(f"{campus.site}/ballot?name={name}")
+        vote(phone)
+
+
+@pytest.mark.extended
+def test_a_shared_device_is_left_even_if_no_server_answers(campus, phone):
+    sign_in(campus, phone, "ned", "law")
+    phone.route(re.compile("/sealed/(cast|logout)"), lambda _: None)
+    vote(phone, shared=True, outcome="Still sending")
+    tab = phone.context.new_page()
+    phone.close()
+    tab.goto(f"{campus.site}/ballot?name=budget")
+    sees(tab, "Sign in with Uni Login")
+
+
+@pytest.mark.extended
+def test_her_mailed_link_takes_nothing_from_an_earlier_sign_in(campus, phone):
+    sign_in(campus, phone, "oda")
+    listed(phone).to_have_text(HERS)
+    campus.run("code reissue Oda --codes letters.csv")
+    phone.goto(campus.sign_in("oda", "law").partition(ALONE)[0])
+    sees(phone, "Who shall chair")
+    phone.reload()
+    sees(phone, "Who shall chair")
+    phone.locator("a[href='/elections']").dispatch_event("click")
+    listed(phone).to_have_text(["law"])
+    assert not keeps_logins(phone)
+    phone.get_by_role("link", name="law").click()
+    vote(phone)
+
+
+@pytest.mark.extended
+def test_an_ended_login_says_that_signing_in_keeps_no_answers(campus, phone):
+    sign_in(campus, phone, "pia", "budget")
+    phone.get_by_role("radio", name="Ann").check()
+    phone.context.clear_cookies()
+    phone.get_by_role("button", name="Check my ballot", exact=True).click()
+    sees(phone, "fill in your ballot again and cast it", "ended")
+    assert "ballot is kept" not in phone.inner_text("main")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("user", "to"), [("ray", "law"), ("sue", "budget")])
+def test_the_history_opens_none_of_her_other_ballots(campus, chromium, tmp_path, user, to):
+    def browser():
+        return chromium.browser_type.launch_persistent_context(
+            tmp_path, **launch_options(FULL_BROWSER), ignore_https_errors=True, locale="en-GB"
+        )
+
+    with browser() as context:
+        sign_in(campus, page := context.new_page(), user, to)
+        vote(page)
+        sees(page, "Next: ")
+        page.get_by_role("button", name="Log out").click()
+        sees(page, "Sign in with Uni Login")
+    with closing(sqlite3.connect(tmp_path / "Default/History")) as history:
+        [(link,)] = history.execute("SELECT url FROM urls WHERE url LIKE '%#name=%'")
+    codes = re.findall(r"also=([\w-]+)", campus.sign_in(user, to))
+    assert [each for each in codes if each in link] == codes[:1]
+    with browser() as context:
+        (page := context.new_page()).goto(link)
+        expect(page.get_by_role("button", name="Log out")).to_be_visible()
+        assert not keeps_logins(page)
 
 
 @pytest.mark.extended

@@ -39,7 +39,7 @@ if (/^#[0-9a-f]{6}$/i.test(site.colour))
   document.documentElement.style.setProperty("--ours", site.colour);
 renderFrame();
 if (await endLoginsForLink(site.logins ?? [])) Object.assign(site, { voter: "", logins: [], storage_key: "" });
-const hasSignedIn = readInvitations();
+const hasSignedIn = await readInvitations();
 const letter = startSession(site.voter ?? "", site.logins ?? []);
 
 try {

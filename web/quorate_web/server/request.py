@@ -119,6 +119,12 @@ _OTHER_CODE_KEPT = lazy(
     "You are logged in with a code that is not for this election. Enter the code in your "
     "invitation to this one: your ballot is kept."
 )
+_KEPT = (_ENDED, _ENDED_SENT, _ELSEWHERE, _OTHER_CODE_KEPT)
+_KEPT_WITH_CODE = lazy(
+    "Your vote is not confirmed, because you are not logged in to this election. If you sign in "
+    "with your account, fill in your ballot again and cast it. Only a code keeps your answers."
+)
+"""Replaces those where members can sign in: no ballot goes along to the portal."""
 _REPEATED = lazy("For your safety a login form works only once. Enter your code again.")
 
 
@@ -166,8 +172,13 @@ class RequestContext:
         return [KeptLogin(active, key), *(e for e in others if e.session.voter != active.voter)]
 
     def choose_login(self, name: str) -> None:
-        """Act with the login for this election or meeting, if the member has signed in to it."""
-        if self.signed_in and (session := self.signed_in.get(short_tag(name))):
+        """After a sign-in, act with the login for this election or meeting, or a lasting one."""
+        if not (self.signed_in and name):
+            return
+        lasting = next((each for each in self.signed_in.values() if not each.electorate), None)
+        meeting, _, number = name.rpartition("-")  # a meeting's vote is named so
+        other = self.signed_in.get(short_tag(meeting), lasting) if number.isdigit() else lasting
+        if session := self.signed_in.get(short_tag(name), other):
             self.session, self.reader.login = session, session.token
 
     def logins_beside(self, session: Session | None) -> list[KeptLogin]:
@@ -355,7 +366,9 @@ class RequestContext:
 
         Unless it answers a form, it offers the logins that the browser has.
         """
-        self.session = None
+        self.session, settings = None, self.site.settings
+        if settings.sign_in and settings.portal_url and error in _KEPT:
+            error = _KEPT_WITH_CODE
         return self.render(
             "login.html",
             status,

@@ -8,7 +8,7 @@ const fields = ["name", "code"].map((name) => form?.elements.namedItem(name));
 const query = new URLSearchParams(location.search);
 const isLink = query.has("link");
 
-function fillIn() {
+async function fillIn() {
   const given = new URLSearchParams(location.hash.slice(1));
   if (given.get("e")) {
     location.replace(`/booth/${isLink ? "?link=1" : ""}${location.hash}`); // a sealed election has its own page
@@ -17,7 +17,7 @@ function fillIn() {
   document.getElementById("link-incomplete").hidden = !isLink || Boolean(given.get("code"));
   if (!given.get("name") && !given.get("code")) return;
   for (const field of fields) field.value = given.get(field.name) || "";
-  readInvitations();
+  await readInvitations();
   query.delete("link");
   // A meeting's fingerprint is no secret. It stays behind the #, where no server can change it.
   const kept = given.get("m") ? `#${new URLSearchParams({ m: given.get("m") })}` : "";

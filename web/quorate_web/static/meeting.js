@@ -76,7 +76,7 @@ function leave() {
 
 async function hello({ session, voter, number, read_token = "", storage_key }) {
   Object.assign(member, { session, name: voter, number, readToken: read_token });
-  const letter = await recallLetter(storage_key, voter, texts.name).catch(() => ({ code: "" }));
+  const letter = await recallLetter(storage_key, voter, texts.name, true).catch(() => ({ code: "" }));
   member.code ||= letter.code;
   member.fingerprint = letter.e; // of a sign-in
   greet();

@@ -17,7 +17,7 @@ const link = new URLSearchParams(location.hash.slice(1));
 async function loginCode() {
   if (!document.body.dataset.owner) return "";
   const { logins, storage_key, voter } = await getSite();
-  return hasSeveralVoters(logins.length > 1) ? "" : (await recallLetter(storage_key, voter, name)).code;
+  return hasSeveralVoters(logins.length > 1) ? "" : (await recallLetter(storage_key, voter, name, "meeting" in box.dataset)).code;
 }
 
 async function start() {

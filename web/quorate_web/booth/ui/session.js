@@ -193,13 +193,20 @@ async function leave() {
 }
 
 /** End the logins to the plain pages, while this page stays as it is. */
-export const leavePlainPages = () => endPlainLogins().then(followHandover);
+export async function leavePlainPages() {
+  markAsLeft(WEEK_S); // the tab may be closed before a server answers
+  if ((await endPlainLogins()) === location.origin) markAsLeft(0);
+  await followHandover();
+}
+
+/** @param {number} lifetimeS */
+const markAsLeft = (lifetimeS) => void (document.cookie = `left=1; path=/; max-age=${lifetimeS}; samesite=strict`);
 
 /** Return the web server that has ended them, or null. */
 async function endPlainLogins() {
   const server = await endPlainLogin().catch(() => null);
   // This host's own server is gone, and the cookie voids its login instead: see session.py.
-  if (server !== location.origin) document.cookie = `left=1; path=/; max-age=${WEEK_S}; samesite=strict`;
+  if (server !== location.origin) markAsLeft(WEEK_S);
   return server;
 }
 

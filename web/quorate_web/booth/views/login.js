@@ -13,7 +13,7 @@ import { comparison, headingOf, newLink, signInLink } from "../ui/notices.js";
 import { admit, endOtherLogins, identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
 import { rememberBoothLogin } from "../voter/remembered_code.js";
-import { invitationsOf } from "../voter/sign_in.js";
+import { dropInvitationsUnless, invitationsOf } from "../voter/sign_in.js";
 import { showBallot } from "./ballot.js";
 import { castBallot } from "./cast.js";
 import { showDeleted } from "./deleted.js";
@@ -107,6 +107,7 @@ async function begin(typed, chosen, isRemembered) {
     throw error;
   });
   const others = await admit(voter.letter.name);
+  await dropInvitationsUnless(voter.code, isRemembered);
   if (!isRemembered && invitationsOf(voter.letter.name).length) await logInToPlainPages(voter).catch(() => {}); // its links try again
   const elections = electionsOf(voter, chosen);
   const show = elections.length === 1 ? await prepare(elections[0], voter) : () => showElections(elections, voter);

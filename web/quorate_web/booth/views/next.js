@@ -7,11 +7,27 @@ import { toBase64 } from "../formats/bytes.js";
 import { make } from "../ui/dom.js";
 import { _, localized, withName } from "../ui/i18n.js";
 import { leavePlainPages } from "../ui/session.js";
-import { isDeviceShared } from "../voter/remembered_code.js";
-import { invitationsOf } from "../voter/sign_in.js";
+import { treatDeviceAsShared } from "../voter/remembered_code.js";
+import { invitationsOf, isSignedIn } from "../voter/sign_in.js";
 
 /** @type {import("../api/login.js").Voter | null} */
 let loggedIn = null;
+/** @type {Promise<{title?: string, address?: string}> | undefined} */
+let foundEarly;
+let leaving = Promise.resolve();
+
+const findNext = (/** @type {Uint8Array} */ e) => getNextBallot(toBase64(e)).catch(() => ({}));
+
+/** Find the next ballot while the login lasts. @param {{e: Uint8Array}} definition */
+export function prepareToLeave({ e }) {
+  if (isSignedIn()) foundEarly ??= findNext(e);
+}
+
+/** Forget the codes, and end a sign-in. Only this page's links bring it back. */
+export function leaveSharedDevice() {
+  treatDeviceAsShared();
+  if (isSignedIn()) leaving = leavePlainPages();
+}
 
 export const isLoggedIn = () => loggedIn !== null;
 
@@ -23,13 +39,13 @@ export async function openPlainPage(event) {
   if (!loggedIn || event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
   const { href } = /** @type {HTMLAnchorElement} */ (event.currentTarget);
+  await leaving;
   await logInToPlainPages(loggedIn).catch(() => {}); // then that page asks for the code
   location.assign(href);
 }
 
 /**
  * Return the links to the next ballot and to the list, for a member who has signed in.
- * On a shared device the login then ends, and only these links bring it back.
  *
  * @param {{e: Uint8Array}} definition of the election that they come from
  */
@@ -40,9 +56,6 @@ export function nextLinks({ e }) {
     const words = withName((values) => _("Next: %(name)s", values), () => title);
     if (address) list.before(make("a", { class: "button", id: "next", href: address, onclick: openPlainPage }, words), " ");
   };
-  getNextBallot(toBase64(e)).catch(() => ({})).then(async (found) => {
-    if (isDeviceShared()) await leavePlainPages();
-    offer(found);
-  });
+  leaving.then(() => foundEarly ?? findNext(e)).then(offer);
   return make("p", { class: "buttons" }, list);
 }

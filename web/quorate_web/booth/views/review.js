@@ -7,8 +7,8 @@ import { make } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
 import { makeBallot } from "../voter/ballot_file.js";
-import { treatDeviceAsShared } from "../voter/remembered_code.js";
 import { castBallot } from "./cast.js";
+import { leaveSharedDevice, prepareToLeave } from "./next.js";
 import { continueWith } from "./restore.js";
 
 /**
@@ -23,6 +23,7 @@ export function showReview(visit, vote) {
     type: "checkbox",
     name: "shared",
     "aria-describedby": "storage",
+    oninput: () => prepareToLeave(definition),
     onchange: () => storage.replaceChildren(shared.checked ? localized("review.shared-how") : ""),
   });
   const storage = make("p", { class: "hint", id: "storage", "aria-live": "polite" });
@@ -46,7 +47,7 @@ export function showReview(visit, vote) {
  */
 async function sealAndCast({ deadline, definition, store, voter }, vote, isShared) {
   const { keys, number, weight } = voter;
-  if (isShared) treatDeviceAsShared();
+  if (isShared) leaveSharedDevice();
   const ballot = await makeBallot({ definition, number, weight, signer: keys.ballot, vote });
   // Another tab may have sent a ballot meanwhile. That one may count, so its seed must survive.
   const earlier = await store.load();

@@ -54,13 +54,19 @@ export async function rememberCode(storageKey, name, code, invitations = []) {
  * @param {string} storageKey
  * @param {string} name
  * @param {string} election the name of an election or a meeting
+ * @param {boolean} isMeeting only a meeting's code outlasts a sign-in, as its login does
  * @returns {Promise<{code: string, number?: string, e?: string, invitations: Invitation[]}>}
  */
-export async function recallLetter(storageKey, name, election) {
+export async function recallLetter(storageKey, name, election, isMeeting = false) {
   for (const each of storageKey ? ENTRIES : []) {
     const entry = await readEntry(each, fromBase64(storageKey));
-    const [owner, code, invitations = []] = entry ? JSON.parse(fromUtf8(entry)) : [];
-    if (owner === name) return { code, invitations, ...invitations.find((/** @type {Invitation} */ it) => it.election === election) };
+    /** @type {[string?, string?, Invitation[]?]} */
+    const [owner, code = "", invitations = []] = entry ? JSON.parse(fromUtf8(entry)) : [];
+    if (owner !== name) continue;
+    const own = invitations.find((it) => it.election === election);
+    if (!(isMeeting && own) && invitations.some((it) => it.until <= Date.now())) return { code: "", invitations };
+    const lasting = election ? invitations.find((it) => !it.electorate) : undefined;
+    return { code: lasting?.code ?? code, invitations, ...own };
   }
   return { code: "", invitations: [] };
 }
@@ -148,8 +154,6 @@ function setTabKey(key, lifetimeS) {
   document.cookie = "booth=; path=/booth/; max-age=0"; // where version 0.4 kept it
   document.cookie = `booth=${key}; path=/; max-age=${lifetimeS}; samesite=lax${secure}`;
 }
-
-export const isDeviceShared = () => isShared;
 
 /** Forget the code, and keep none for as long as this page is open. */
 export function treatDeviceAsShared() {

@@ -39,12 +39,16 @@ export async function writeEntry(name, key, plaintext, area = "localStorage") {
  */
 export async function readEntry(name, key, area = "localStorage") {
   try {
-    const stored = fromBase64(globalThis[area].getItem(name) ?? "");
-    const algorithm = { name: "AES-GCM", iv: stored.subarray(0, NONCE_BYTES) };
-    return new Uint8Array(await crypto.subtle.decrypt(algorithm, await importKey(key), stored.subarray(NONCE_BYTES)));
+    return await decrypt(fromBase64(globalThis[area].getItem(name) ?? ""), key);
   } catch {
     return null;
   }
+}
+
+/** Throws if the key is wrong. @param {Uint8Array} stored nonce and ciphertext @param {Uint8Array} key */
+export async function decrypt(stored, key) {
+  const algorithm = { name: "AES-GCM", iv: stored.subarray(0, NONCE_BYTES) };
+  return new Uint8Array(await crypto.subtle.decrypt(algorithm, await importKey(key), stored.subarray(NONCE_BYTES)));
 }
 
 /** @param {string} name @param {Area} area */

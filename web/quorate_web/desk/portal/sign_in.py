@@ -31,6 +31,7 @@ from quorate_office.sign_in.flow import (
 from quorate_office.sign_in.identity import Identity
 from quorate_office.sign_in.settings import Settings
 from quorate_office.sign_in.trial import is_ticket
+from quorate_web.desk.portal.link_lock import lock_link, set_probe
 from quorate_web.desk.portal.request import Visit, portal_page
 from quorate_web.desk.portal.sign_in_service import SignInService
 from quorate_web.server.i18n.errors import error_text
@@ -155,6 +156,7 @@ async def start(visit: Visit) -> Response:
     if _OTHERS_COOKIE in earlier:
         step.set_cookie(response, _OTHERS_COOKIE)
     step.set_cookie(response, flow.id, flow.seal(settings.key))
+    set_probe(visit.request, response, visit.desk.served_site)
     return response
 
 
@@ -216,7 +218,9 @@ async def _deliver(step: _Step, settings: Settings, identity: Identity) -> Respo
         return response
     if refusal:
         return step.refuse(refusal, identity.shown)
-    return RedirectResponse(link, 303, _NO_REFERRER)
+    response = RedirectResponse(link, 303, _NO_REFERRER)
+    lock_link(step.visit.request, response)
+    return response
 
 
 async def _failed(step: _Step, settings: Settings, error: SignInError | TimeoutError) -> Response:

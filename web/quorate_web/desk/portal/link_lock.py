@@ -1,0 +1,43 @@
+"""Keeps a member's further codes out of the browser's history, which records every fragment.
+
+They are encrypted under a key in a cookie for the domain above the portal and the voting site.
+sign_in.js deletes that cookie as it reads it. Other servers may see the key, but never a fragment.
+Browsers refuse cookies for a public suffix, so a probe comes first. Without it, a link stays plain.
+"""
+
+import os
+from urllib.parse import urlsplit
+
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from starlette.requests import Request
+from starlette.responses import Response
+
+from quorate_office.sign_in.flow import FLOW_S
+from quorate_proto.signing.encoding import to_base64
+
+_PROBE_COOKIE, _KEY_COOKIE, _KEY_S = "link-probe", "link-key", 120
+
+
+def set_probe(request: Request, response: Response, site: str) -> None:
+    """Find out whether a browser takes a cookie that the voting site can read."""
+    if "text/html" in request.headers.get("accept", "") and (domain := _domain(request, site)):
+        response.set_cookie(_PROBE_COOKIE, domain, 2 * FLOW_S, domain=domain, httponly=True)
+
+
+def lock_link(request: Request, response: Response) -> None:
+    """Encrypt the further codes in a redirect's address, if the probe has come back."""
+    link, mark, codes = response.headers["Location"].partition("&also=")
+    if codes and request.cookies.get(_PROBE_COOKIE) == (domain := _domain(request, link)):
+        key, nonce, secure = os.urandom(32), os.urandom(12), link.startswith("https:")
+        locked = nonce + AESGCM(key).encrypt(nonce, (mark + codes).encode(), None)
+        response.headers["Location"] = f"{link}&locked={to_base64(locked)}"
+        value = f"{to_base64(key)}.{domain}"
+        response.set_cookie(_KEY_COOKIE, value, _KEY_S, domain=domain, secure=secure)
+
+
+def _domain(request: Request, site: str) -> str:
+    """Return the longest domain that has both the portal and the site, or ""."""
+    domain, other = request.url.hostname or "", urlsplit(site).hostname
+    while domain and not f".{other}".endswith(f".{domain}"):
+        domain = domain.partition(".")[2]
+    return domain
