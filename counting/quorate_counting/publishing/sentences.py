@@ -86,7 +86,7 @@ def capitalized(text: str) -> str:
 
 def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> str:
     """Format a non-negative amount whose last digits are decimals."""
-    units, rest = divmod(amount, 10**decimals)
+    units, rest = amount // 10**decimals, amount % 10**decimals
     whole = f"{units:,}".replace(",", gettext("{thousands}{units}").format(thousands="", units=""))
     if not decimals:
         return whole
