@@ -372,6 +372,14 @@ def test_a_result_on_her_list_checks_her_vote(campus, phone):
     phone.click("a[href='/result?name=dean']")
     sees(phone, "Your vote is in the count")
 
+    phone.goto(f"{phone.url}#e=spoilt&ballot=by&key=mail")
+    sees(phone, "Your link is for another election", "result")
+    phone.get_by_role("link", name="Sign in with Uni Login").click()
+    phone.context.clear_cookies()
+    phone.click("a[href*='/sign-in/start']")
+    log_in(phone, "kim")
+    sees(phone, "Your vote is in the count")
+
 
 @pytest.mark.extended
 def test_the_most_ballots_fit_and_two_tabs_keep_their_logins(campus, phone):

@@ -126,8 +126,19 @@ def says(page, text, *, alarm=False):
     assert page.locator(".problem:visible").count() == alarm
 
 
+def enlarge(route):
+    if route.request.method != "HEAD":
+        return route.fallback()
+    size = int(route.fetch().headers["content-length"])
+    return route.fulfill(headers={"Content-Length": str(5_000_000 + size)})
+
+
+def is_download(request):
+    return "/sealed/record" in request.url and request.method == "GET"
+
+
 def downloads(window):
-    return sum("/sealed/record" in each.url and each.method == "GET" for each in window.sent)
+    return sum(map(is_download, window.sent))
 
 
 def test_the_result_mail_checks_the_vote_and_tells_no_server(voter):
@@ -136,6 +147,8 @@ def test_the_result_mail_checks_the_vote_and_tells_no_server(voter):
     says(page, COUNTED)
     expect(page.locator(".vote-check")).to_have_text(COUNTED)
     expect(page.locator(".outcome")).to_be_in_viewport(ratio=1)
+    number = dict(parse_qsl(invitation.partition("#")[2]))["number"]
+    expect(page.locator(".vote-check + p")).to_have_text(f"You are voter number {number}")
     assert not barriers(page, "check/counted", "phone")
     fields = dict(parse_qsl(link.partition("#")[2]))
     assert list(fields) == ["t", "e", "ballot", "key"]
@@ -169,6 +182,42 @@ def test_another_browser_or_a_changed_link_points_to_the_invitation(chromium, vo
     assert downloads(window) == downloads(other) == 0
 
 
+def test_another_address_leads_to_the_one_that_has_the_ballot(club, voter):
+    window, link, _ = voter
+    used, other, _ = club.council.site_urls
+    says(window.open(link.replace(used, other)), "If you voted at another address")
+    window.context.clear_cookies()  # as under another host name
+    window.page.locator(".vote-check").get_by_text(used.removeprefix("http://")).click()
+    says(window.page, COUNTED)
+
+
+def test_a_pasted_link_checks_the_vote_and_sends_only_its_token(voter):
+    window, link, _ = voter
+    address, _, fragment = link.partition("#")
+    window.context.clear_cookies()
+    page = window.open(address)
+    page.get_by_text("I was sent a link to this page").click()
+    page.get_by_label("Paste the whole link").fill(f" {link} ")
+    page.get_by_role("button", name="Go on").click()
+    says(page, COUNTED)
+    posted = [dict(parse_qsl(each.post_data))["link"] for each in window.sent if each.post_data]
+    assert posted == [dict(parse_qsl(fragment))["t"]]
+
+
+def test_a_flawed_record_is_an_alarm_through_the_invitation_too(voter):
+    def falsify(route):
+        route.fulfill(body=route.fetch().body().replace(b"[0,1,0]", b"[1,0,0]"))
+
+    window, _, invitation = voter
+    window.page.route(RECORD, falsify)
+    alarm = window.open(invitation).locator(".problem[role=alert]")
+    with window.page.expect_download() as saved:
+        alarm.get_by_role("button").click()
+    assert b"[1,0,0]" in saved.value.path().read_bytes()
+    expect(alarm).to_contain_text("Something in the published election is not right")
+    assert not barriers(window.page, "check/doubt", "phone")
+
+
 def test_a_result_that_the_checked_list_does_not_give_is_an_alarm(voter):
     def falsify(route):
         true = route.fetch()
@@ -196,12 +245,6 @@ def test_a_failed_download_is_no_alarm_and_no_success(voter):
 
 @pytest.mark.parametrize("mail", [1, 2], ids=["result", "invitation"])
 def test_a_large_record_is_downloaded_only_on_request(voter, mail):
-    def enlarge(route):
-        if route.request.method != "HEAD":
-            return route.continue_()
-        size = int(route.fetch().headers["content-length"])
-        return route.fulfill(headers={"Content-Length": str(5_000_000 + size)})
-
     window = voter[0]
     window.page.route(RECORD, enlarge)
     says(window.open(voter[mail]), "a download of 6 MB")
@@ -278,7 +321,7 @@ def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp
     page.reload()
     page.route(RECORD, lambda of: held.append(of) if of.request.method == "GET" else of.continue_())
     monkeypatch.setattr(decrypt, "open_layer", replacing)
-    with page.expect_request(lambda of: "/sealed/record" in of.url and of.method == "GET"):
+    with page.expect_request(is_download):
         eventually(lambda: chair(secret.advance_secret_vote, vote).done, "the vote is opened")
     assert not barriers(page, "check/meeting", "phone")
     with page.expect_event("requestfailed", lambda of: "/sealed/record" in of.url):
@@ -296,3 +339,63 @@ def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp
 
     window.open(f"/result?{urlencode({'name': vote})}")  # as from the agenda
     expect(page.get_by_role("alert")).to_contain_text("Tell the chair now.")
+
+
+@pytest.mark.extended
+def test_earlier_checks_outlast_a_reload(chromium, council, tmp_path, monkeypatch):
+    meeting, member, partner = Assembly(council), council.someone(), council.someone()
+    window = Window(chromium, member.site_url, viewport=SMALL)
+    page, link = window.page, f"/?{urlencode({'link': 1, 'meeting': meeting.name})}#code="
+    alarms, checks = page.locator("#alarms"), page.locator("#checks")
+
+    def chair(step, *vote):
+        return council.office(lambda client: step(client, tmp_path, meeting.name, *vote))
+
+    def vote(choice):
+        name = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
+        chair(secret.open_secret_vote, name)
+        page.get_by_label(choice, exact=True).check()
+        page.locator(".ballot").get_by_role("button").click()
+        page.get_by_text("The secret ballot is cast.").wait_for()
+        council.close(name)
+        eventually(lambda: chair(secret.advance_secret_vote, name).done, "the vote is opened")
+
+    monkeypatch.setattr(decrypt, "open_layer", replacing)
+    chair(secret.prepare)
+    meeting.admit(member, partner, council.someone())
+    window.open(link + member.code)
+    vote("Yes")
+    page.get_by_text(COUNTED).wait_for()
+    page.route(RECORD, lambda _: None)  # the download hangs
+    page.route(RECORD, enlarge)
+    vote("No")
+    with page.expect_request(is_download):
+        page.get_by_role("button", name="Check my vote").click()
+    with page.expect_event("requestfailed", is_download):
+        following = meeting.open()
+
+    page.reload()
+    council.close(following)
+    checks.get_by_text("a download of 6 MB").wait_for()
+    expect(page.locator(".vote-check")).to_have_count(1)  # the first vote has passed
+    following = meeting.open()
+    expect(page.locator(".ballot").get_by_role("button")).to_be_in_viewport()
+    assert not barriers(page, "check/meeting-question", "phone")
+    council.close(following)
+    page.unroute_all()
+    checks.get_by_role("button").click()
+    alarms.get_by_role("button", name="Save the evidence").wait_for()
+
+    page.click(".who summary")
+    page.get_by_role("button", name="Add another person").click()
+    page.get_by_text("The other person can now").wait_for()
+    window.open(link + partner.code)
+    page.locator("#meeting").wait_for()
+    page.get_by_role("button", name="Switch to").click()
+    alarms.get_by_text("Several people use this browser").wait_for()
+    expect(alarms.get_by_role("button")).to_have_text(re.compile("record"))
+    assert not barriers(page, "check/meeting-shared", "phone")
+    page.locator(".who").get_by_role("button").click()
+    page.locator("#entrance").wait_for()
+    window.open(link + member.code)
+    alarms.get_by_role("button", name="Save the evidence").wait_for()

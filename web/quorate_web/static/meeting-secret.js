@@ -96,7 +96,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
     }
   }
 
-  const check = resultChecks((e) => votes.has(e), async (e) => (await open(e)).ballots(member.code));
+  const check = resultChecks(member, async (e) => (await open(e)).ballots(member.code));
   return { show, cast, check };
 }
 

@@ -4,11 +4,16 @@
 
 const form = /** @type {HTMLFormElement} */ (document.getElementById("read-link"));
 
-function send() {
+function followAddress() {
   const fields = new URLSearchParams(location.hash.slice(1));
-  const token = fields.get("t");
-  if (!token) return;
+  if (!fields.get("t")) return;
   history.replaceState(null, "", location.pathname + location.search);
+  send(fields);
+}
+
+/** Send only the token: a link's other fields are secret. @param {URLSearchParams} fields */
+function send(fields) {
+  const token = fields.get("t") ?? "";
   fields.delete("t");
   if (fields.has("ballot")) form.action = `/read#${fields}`; // the redirect keeps it, for result.js
   form.link.value = token;
@@ -16,8 +21,14 @@ function send() {
   form.submit();
 }
 
-send();
-addEventListener("hashchange", send);
+form.addEventListener("submit", (event) => {
+  const fragment = form.link.value.trim().split("#").pop();
+  if (!fragment.includes("=")) return; // the token alone
+  event.preventDefault();
+  send(new URLSearchParams(fragment));
+});
+followAddress();
+addEventListener("hashchange", followAddress);
 addEventListener("pageshow", (event) => {
   if (event.persisted) location.reload();
 });

@@ -15,7 +15,7 @@ prepare();
 if (canFetch && knowsButton && servers.length > 1) document.addEventListener("click", follow);
 
 function prepare() {
-  const forms = document.querySelectorAll("form[method=post]:not(#entrance, #meeting *)");
+  const forms = document.querySelectorAll("form[method=post]:not(#entrance, #read-link, #meeting *)");
   if (canFetch && knowsButton) forms.forEach(takeOver);
   for (const link of document.querySelectorAll("a[data-file]")) link.href = link.dataset.file; // needs no server
 }

@@ -56,7 +56,7 @@ export function button(key, action, kind = "") {
  */
 export async function runBusy(pressed, action) {
   const place = pressed.closest("form, section") ?? pressed.parentElement;
-  place?.querySelector(".problem")?.remove();
+  place?.querySelector(".problem:not([data-alarm])")?.remove();
   pressed.disabled = true;
   try {
     await action();

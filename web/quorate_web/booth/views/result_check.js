@@ -13,13 +13,13 @@ import { checkInWorker } from "../audit/worker_client.js";
 import { CodedError } from "../errors.js";
 import { toBase64 } from "../formats/bytes.js";
 import { button, hint, paragraph } from "../ui/components.js";
-import { make, saveFile } from "../ui/dom.js";
+import { make } from "../ui/dom.js";
 import { keyFor, localized } from "../ui/i18n.js";
-import { isInCount, renderVerdict, summaryOf } from "./verdict.js";
+import { ALARM, isInCount, offerRecord, renderVerdict, summaryOf } from "./verdict.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 /** @typedef {import("../ui/dom.js").Child} Child */
-/** Runs a task that downloads, when it is this phone's turn. @typedef {<T>(task: (signal?: AbortSignal) => Promise<T>) => Promise<T>} Schedule */
+/** Runs a task that downloads, when it is this phone's turn. @typedef {<T>(task: (signal?: AbortSignal) => Promise<T>, isAsked: boolean) => Promise<T>} Schedule */
 
 /**
  * Run the check, and show its course in a box. Never throws.
@@ -27,21 +27,27 @@ import { isInCount, renderVerdict, summaryOf } from "./verdict.js";
  * @param {HTMLElement} box
  * @param {string} shown the JSON from which the page's result is rendered
  * @param {() => Promise<Ballot[]>} findBallots
- * @param {Schedule} [schedule] does not hold up a check that the voter asks for
+ * @param {object} options
+ * @param {Schedule} [options.schedule]
+ * @param {Child[]} [options.elsewhere] more advice for a browser that has no ballot
+ * @param {boolean} [options.isVoteHidden] others use this browser, so offer no evidence that shows the vote
+ * @param {(hasPassed: boolean) => void} [options.onShown] called after each try
  */
-export function checkResult(box, shown, findBallots, schedule = (task) => task()) {
+export function checkResult(box, shown, findBallots, { schedule = (task) => task(), elsewhere = [], isVoteHidden = false, onShown }) {
   const show = (/** @type {Child[]} */ content) => box.replaceChildren(make("div", {}, content));
   let mayBeLarge = false;
 
-  /** @param {Schedule} inTurn */
-  async function run(inTurn = (task) => task()) {
+  async function run(isAsked = true) {
     show([hint("check.busy")]);
+    let hasPassed = false;
     try {
       const ballots = await findBallots();
-      show(ballots.length ? await inTurn((signal) => check(ballots, signal)) : [hint("check.elsewhere")]);
+      show(ballots.length ? await schedule((signal) => check(ballots, signal), isAsked) : [hint("check.elsewhere"), ...elsewhere]);
+      hasPassed = ballots.length > 0 && !box.querySelector(".problem, button");
     } catch {
       show([hint("check.failed"), button("verify.again", run, "plain")]);
     }
+    onShown?.(hasPassed);
   }
 
   /** @param {Ballot[]} ballots @param {AbortSignal} [signal] @returns {Promise<Child[]>} */
@@ -53,19 +59,19 @@ export function checkResult(box, shown, findBallots, schedule = (task) => task()
     if (size) return [hint("check.large", { size }), button("check.go", run, "plain")];
     const record = await download("/sealed/record", { e }, undefined, signal);
     try {
-      return await report(record, ballots, shown);
+      return await report(record, ballots, shown, isVoteHidden);
     } catch (error) {
       if (!(error instanceof CodedError && error.code === "record-other")) throw error;
       const texts = [paragraph("error.record-other"), paragraph(keyFor(definition, "wrong.do"))];
-      return [make("div", { class: "problem", role: "alert" }, texts, keep(record))];
+      return [make("div", ALARM, texts, offerRecord(record))];
     }
   }
 
-  return run(schedule);
+  return run(false);
 }
 
-/** @param {Uint8Array} record @param {Ballot[]} ballots @param {string} shown @returns {Promise<Child[]>} */
-async function report(record, ballots, shown) {
+/** @param {Uint8Array} record @param {Ballot[]} ballots @param {string} shown @param {boolean} isVoteHidden @returns {Promise<Child[]>} */
+async function report(record, ballots, shown, isVoteHidden) {
   /** @type {Child[]} */
   const others = [];
   const counted = { own: 0, proxies: 0 };
@@ -75,12 +81,9 @@ async function report(record, ballots, shown) {
     const summary = summaryOf(verdict);
     const isProxy = Boolean(definition.meeting?.entitled.proxies.some(([, , card]) => card === number));
     const whose = isProxy && hint("check.proxy");
-    const rendered = renderVerdict({ ballot, definition, number }, { ...verdict, vote: null });
+    const rendered = renderVerdict({ ballot, definition, number, isVoteHidden }, { ...verdict, vote: null }, record);
     if (summary === "found.doubt" || summary === "found.missing") {
       for (const passed of rendered.querySelectorAll(".looks > :not(.flaw)")) passed.remove();
-      rendered.className = "problem";
-      rendered.setAttribute("role", "alert");
-      if (!verdict.evidence) rendered.append(...keep(record));
       if (summary === "found.doubt") return [rendered]; // it holds for every ballot
       others.push(whose, rendered);
     } else if (isInCount(verdict)) counted[isProxy ? "proxies" : "own"]++;
@@ -94,6 +97,3 @@ async function report(record, ballots, shown) {
 
 /** @param {Ballot["definition"]} definition */
 const withheld = ({ classes, min_cast }) => [paragraph("found.withheld"), hint(classes.length > 1 ? "about.withheld" : "about.withheld-all", { least: min_cast })];
-
-/** @param {Uint8Array} record */
-const keep = (record) => [paragraph("check.keep"), button("verify.record", () => saveFile("election.qrecord", record))];

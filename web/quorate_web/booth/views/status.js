@@ -165,11 +165,11 @@ class Monitor {
       if (!this.summary.querySelector("button")) this.summary.replaceChildren(hint("check.large", { size }), buttonRow(button("check.go", agree)));
       return;
     }
-    const verdict = await this.#check();
+    const { verdict, record } = await this.#check();
     this.summary.replaceChildren(isInCount(verdict) ? make("p", { class: "done" }, localized("check.counted")) : "");
     this.#checkedRecord = status.record;
     this.#isFinished = verdict.reached === "final" || verdict.reached === "annulled";
-    this.#verdict.replaceChildren(renderVerdict(this.#subject, verdict));
+    this.#verdict.replaceChildren(renderVerdict(this.#subject, verdict, record));
     if (this.#verdict.querySelector(".problem")) this.#onAlarm();
     if (this.element.isConnected) document.title = this.#verdict.querySelector("h3")?.textContent ?? "";
   }
@@ -178,11 +178,11 @@ class Monitor {
     const { ballot, definition, number } = this.#subject;
     this.#progress.hidden = false;
     try {
-      const fetchRecord = () => download("/sealed/record", { e: toBase64(definition.e) });
+      const record = await download("/sealed/record", { e: toBase64(definition.e) });
       const progress = (/** @type {number} */ part) => void (this.#progress.value = part);
-      const verdict = await checkInWorker(fetchRecord, { ballot, number }, progress);
+      const verdict = await checkInWorker(async () => record.slice(), { ballot, number }, progress);
       if (toBase64(verdict.e) !== toBase64(definition.e)) throw new CodedError("record-other");
-      return verdict;
+      return { verdict, record };
     } finally {
       this.#progress.hidden = true;
     }

@@ -12,6 +12,7 @@ import { keyFor, localized } from "../ui/i18n.js";
 
 /** Findings that the list of checks already shows. */
 const LOOKED_FOR = new Set(["ballot-not-on-board", "ballot-dropped"]);
+export const ALARM = Object.freeze({ class: "problem", role: "alert", "data-alarm": true });
 const SIGNS = Object.freeze({ found: "✓", "not-yet": "…", missing: "✗" });
 
 /** Return the key of the heading for a ballot's checks. @param {Verdict} verdict */
@@ -34,14 +35,15 @@ export const isInCount = (verdict) => summaryOf(verdict) === "found.all" && ["ou
  *
  * @param {import("./status.js").Subject} subject
  * @param {Verdict} verdict
+ * @param {Uint8Array} record the one that was checked
  */
-export function renderVerdict(subject, verdict) {
+export function renderVerdict(subject, verdict, record) {
   const { ballot, definition, isVoteHidden } = subject;
-  if (!ballot) return renderWithoutSeed(subject, verdict);
+  if (!ballot) return renderWithoutSeed(subject, verdict, record);
   const { checks, vote, tracker, paper, unaccepted } = verdict;
   const heading = summaryOf(verdict);
   if (heading === "unaccepted.title") return neverAccepted(unaccepted, paper);
-  const isMissing = heading === "found.missing";
+  const isAlarm = heading === "found.missing" || heading === "found.doubt";
   const lines = checks.map(({ what, who = "", state }) =>
     make(
       "li",
@@ -52,9 +54,9 @@ export function renderVerdict(subject, verdict) {
   );
   return make(
     "div",
-    { class: isMissing ? "problem" : "receipt" },
+    isAlarm ? ALARM : { class: "receipt" },
     make("h3", {}, localized(heading)),
-    make("ul", { class: "looks" }, lines),
+    heading !== "found.doubt" && make("ul", { class: "looks" }, lines),
     Boolean(paper) && markLines(paper),
     vote &&
       !isVoteHidden &&
@@ -64,7 +66,7 @@ export function renderVerdict(subject, verdict) {
         make("p", { class: "code", translate: "no" }, tracker),
         voteSummary(definition.questions, vote),
       ),
-    renderFindings(definition, isVoteHidden ? { ...verdict, evidence: null } : verdict, isMissing),
+    isAlarm && renderFindings(subject, verdict, record),
   );
 }
 
@@ -73,22 +75,24 @@ export function renderVerdict(subject, verdict) {
  *
  * @param {import("./status.js").Subject} subject
  * @param {Verdict} verdict
+ * @param {Uint8Array} record
  */
-function renderWithoutSeed({ definition, hasVoted, key }, verdict) {
+function renderWithoutSeed(subject, verdict, record) {
+  const { hasVoted, key } = subject;
   const [{ state }] = verdict.checks;
   const isOwn = key && verdict.listedKey === toBase64(key);
   let outcome = "listed.not-yet";
   if (state === "found") outcome = hasVoted ? "listed.lost" : "listed.none";
   if (state === "missing") outcome = isOwn ? "listed.own" : "listed.other";
   if (verdict.paper) outcome = hasVoted && state !== "not-yet" ? "listed.lost" : `listed.paper.${verdict.paper}`;
-  const isAlarm = outcome === "listed.lost" || outcome === "listed.other";
+  const isAlarm = outcome === "listed.lost" || outcome === "listed.other" || verdict.findings.length > 0;
   return make(
     "div",
-    { class: isAlarm ? "problem" : "receipt" },
+    isAlarm ? ALARM : { class: "receipt" },
     make("h3", {}, localized(verdict.findings.length ? "found.doubt" : outcome)),
     isOwn && paragraph("listed.limit"),
     Boolean(verdict.paper) && paragraph("listed.paper.limit"),
-    renderFindings(definition, verdict, isAlarm),
+    isAlarm && renderFindings(subject, verdict, record),
   );
 }
 
@@ -107,12 +111,11 @@ const neverAccepted = (unaccepted, paper) =>
   );
 
 /**
- * @param {import("../formats/definition.js").Definition} definition
+ * @param {import("./status.js").Subject} subject
  * @param {Verdict} verdict
- * @param {boolean} isMissing
+ * @param {Uint8Array} record
  */
-function renderFindings(definition, { findings, evidence }, isMissing) {
-  if (!findings.length && !isMissing) return [];
+function renderFindings({ definition, isVoteHidden }, { findings, evidence }, record) {
   const items = findings.map(({ code, who, details }) => {
     const isShown = LOOKED_FOR.has(code);
     const names = who.length > 0 && make("strong", {}, localized("wrong.who", { who: who.join(", ") }));
@@ -124,9 +127,12 @@ function renderFindings(definition, { findings, evidence }, isMissing) {
   return [
     make("ul", {}, items),
     paragraph(definition.meeting ? "wrong.chair" : keyFor(definition, "wrong.do")),
-    evidence && [
-      paragraph(secret, { readers: readers ?? "" }),
-      button("wrong.save", () => saveFile(`${fileName(definition.title)}.evidence.json`, evidence)),
-    ],
+    evidence && !isVoteHidden
+      ? [paragraph(secret, { readers: readers ?? "" }), button("wrong.save", () => saveFile(`${fileName(definition.title)}.evidence.json`, evidence))]
+      : offerRecord(record),
+    evidence && isVoteHidden && paragraph("wrong.hidden"),
   ].flat();
 }
+
+/** @param {Uint8Array} record */
+export const offerRecord = (record) => [paragraph("check.keep"), button("verify.record", () => saveFile("election.qrecord", record))];

@@ -205,7 +205,7 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
 
 def _to_check(vote: MeetingVote | None, result: Publication | None) -> dict[str, str]:
     """Return the attributes by which `meeting-check.js` finds a secret vote's result."""
-    if not (vote and vote.sealed and result):
+    if not (vote and vote.sealed and result) or vote.deleted:
         return {}
     e, content = to_base64(vote.sealed), result.content.decode()
     return {"data-e": e, "data-result": content, "data-title": vote.draft.title}
