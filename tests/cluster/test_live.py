@@ -6,6 +6,7 @@ import re
 import signal
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
@@ -72,9 +73,8 @@ def test_without_a_terminal_it_takes_keys_from_a_pipe_and_ctrl_c_compares(tmp_pa
         report = until(demo, "report")
         assert demo.wait() == 0
     assert (report["passed"], report["killed"]) == (True, "n1, n2")
-    assert [node["counts"] for node in report["nodes"].values()] == [
-        report["told"]["acknowledged"]
-    ] * 3
+    counts = [Counter(node["counts"]) for node in report["nodes"].values()]  # some may have no vote
+    assert counts == [Counter(report["told"]["acknowledged"])] * 3
     assert not list(tmp_path.iterdir())
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from release.surface import commands, library, servers, snapshot
-from support.cluster import LocalCluster
+from support.cluster import LocalCluster, eventually
 
 RELEASED = snapshot.load()
 TODAY = {
@@ -33,6 +33,10 @@ def test_nothing_released_is_gone(section):
 @pytest.mark.long
 def test_no_released_metric_is_gone(tmp_path):
     with LocalCluster(tmp_path / "cluster") as cluster:
+        eventually(
+            lambda: "quorate_peer_lag_entries{peer}" in servers.metrics(cluster),
+            "a follower has reported",
+        )
         check("metrics", servers.metrics(cluster))
 
 
