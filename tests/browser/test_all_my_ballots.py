@@ -361,6 +361,18 @@ def test_the_history_opens_none_of_her_other_ballots(campus, chromium, tmp_path,
 
 
 @pytest.mark.extended
+def test_a_sign_in_at_the_front_page_leaves_no_code_in_the_history(campus, phone):
+    visited = []
+    phone.on("response", lambda each: visited.append(each.headers.get("location", "")))
+    sign_in(campus, phone, "ray")
+    sees(phone, "My elections")
+    [link] = [each for each in visited if "#name=" in each]
+    codes = re.findall(r"also=([\w-]+)", campus.sign_in("ray", "law"))
+    assert codes
+    assert not [each for each in codes if each in link]
+
+
+@pytest.mark.extended
 def test_a_result_on_her_list_checks_her_vote(campus, phone):
     announce(campus, "dean", HELD, f'{USUAL}\nsmall = "accept"', group="staff")
     announce(campus, "parking", group="staff")

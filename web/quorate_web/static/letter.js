@@ -1,7 +1,7 @@
 // A personal link has the name and the code behind the #. They move into the login form, and stay
 // neither in the address nor, once the page is left, in the form. With `?link=1` the form is then
 // sent: a login uses nothing up, so a mail scanner that runs this does no harm.
-import { readInvitations } from "/booth/voter/sign_in.js";
+import { invitationsOf, readInvitations } from "/booth/voter/sign_in.js";
 
 const form = document.getElementById("entrance");
 const fields = ["name", "code"].map((name) => form?.elements.namedItem(name));
@@ -14,10 +14,10 @@ async function fillIn() {
     location.replace(`/booth/${isLink ? "?link=1" : ""}${location.hash}`); // a sealed election has its own page
     return;
   }
+  if ((await readInvitations()) && !given.get("code")) given.set("code", invitationsOf(given.get("name") ?? "")[0].code);
   document.getElementById("link-incomplete").hidden = !isLink || Boolean(given.get("code"));
   if (!given.get("name") && !given.get("code")) return;
   for (const field of fields) field.value = given.get(field.name) || "";
-  await readInvitations();
   query.delete("link");
   // A meeting's fingerprint is no secret. It stays behind the #, where no server can change it.
   const kept = given.get("m") ? `#${new URLSearchParams({ m: given.get("m") })}` : "";

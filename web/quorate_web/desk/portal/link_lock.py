@@ -6,6 +6,7 @@ Browsers refuse cookies for a public suffix, so a probe comes first. Without it,
 """
 
 import os
+import re
 from urllib.parse import urlsplit
 
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
@@ -24,12 +25,16 @@ def set_probe(request: Request, response: Response, site: str) -> None:
         response.set_cookie(_PROBE_COOKIE, domain, 2 * FLOW_S, domain=domain, httponly=True)
 
 
-def lock_link(request: Request, response: Response) -> None:
-    """Encrypt the further codes in a redirect's address, if the probe has come back."""
+def lock_link(request: Request, response: Response, *, is_list: bool) -> None:
+    """Encrypt the further codes in a redirect's address, if the probe has come back.
+
+    A link to the member's list keeps no plain code: it would be for a ballot they did not ask for.
+    """
     link, mark, codes = response.headers["Location"].partition("&also=")
     if codes and request.cookies.get(_PROBE_COOKIE) == (domain := _domain(request, link)):
         key, nonce, secure = os.urandom(32), os.urandom(12), link.startswith("https:")
         locked = nonce + AESGCM(key).encrypt(nonce, (mark + codes).encode(), None)
+        link = re.sub("&code=[^&]*", "", link) if is_list else link
         response.headers["Location"] = f"{link}&locked={to_base64(locked)}"
         value = f"{to_base64(key)}.{domain}"
         response.set_cookie(_KEY_COOKIE, value, _KEY_S, domain=domain, secure=secure)

@@ -219,7 +219,7 @@ async def _deliver(step: _Step, settings: Settings, identity: Identity) -> Respo
     if refusal:
         return step.refuse(refusal, identity.shown)
     response = RedirectResponse(link, 303, _NO_REFERRER)
-    lock_link(step.visit.request, response)
+    lock_link(step.visit.request, response, is_list=step.target == ALL)
     return response
 
 
