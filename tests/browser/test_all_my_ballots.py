@@ -261,6 +261,19 @@ def test_a_receipt_leads_to_a_meeting_with_its_code_and_fingerprint(campus, phon
     assert "Compare these characters" not in phone.inner_text("main")
     phone.locator(".ballot").get_by_role("button").click()
     sees(phone, "The secret ballot is cast")
+    phone.goto(f"{campus.site}/booth/?name=assembly-1")
+    sees(phone, "What becomes of your ballot")
+
+
+@pytest.mark.extended
+def test_a_login_that_is_tried_again_opens_all_her_ballots(campus, phone):
+    phone.route(f"{campus.site}/login", lambda route: route.abort())
+    sign_in(campus, phone, "sue")
+    phone.click("a[href='#code']")
+    phone.unroute(f"{campus.site}/login")
+    phone.click("#entrance [type=submit]")
+    sees(phone, "My elections")
+    assert keeps_logins(phone)
 
 
 @pytest.mark.extended

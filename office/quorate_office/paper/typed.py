@@ -55,12 +55,12 @@ _SIGNS = {
 def as_sign(question: Question, text: str) -> str:
     """Return `-` or `/` for another language's word for blank or spoilt, or else the text.
 
-    A word that is part of a name on the ballot stays: "Blanc" may mean Marie Blanc.
+    A word that begins like a name on the ballot stays: "Blanc" may mean Marie Blanc, or Blanca.
     """
     if (word := fold(text)) not in _SIGNS:
         return text
     names = map(fold, (*question.choices, *question.grades))
-    return text if any(re.search(rf"\b{word}\b", name) for name in names) else _SIGNS[word]
+    return text if any(re.search(rf"\b{word[:4]}", name) for name in names) else _SIGNS[word]
 
 
 def is_blank(text: str) -> bool:

@@ -48,6 +48,7 @@ def test_a_paper_is_typed_as_it_looks(question, text, answer):
         (asking("plurality"), "", "type the answer"),
         (asking("plurality"), ",", "type the answer"),
         (asking("plurality", choices=["Ann", "Marie Blanc"]), "Blanc", "from 1 to 2"),
+        (asking("plurality", choices=["Ann", "Blanca"]), "Blanco", "from 1 to 2"),
         (asking("plurality"), "12", "from 1 to 3"),
         (asking("plurality"), "0", "from 1 to 3"),
         (asking("plurality"), "1 2", "only one"),

@@ -14,7 +14,7 @@ async function fillIn() {
     location.replace(`/booth/${isLink ? "?link=1" : ""}${location.hash}`); // a sealed election has its own page
     return;
   }
-  if ((await readInvitations()) && !given.get("code")) given.set("code", invitationsOf(given.get("name") ?? "")[0].code);
+  if (given.get("name") && (await readInvitations()) && !given.get("code")) given.set("code", invitationsOf(given.get("name"))[0].code);
   document.getElementById("link-incomplete").hidden = !isLink || Boolean(given.get("code"));
   if (!given.get("name") && !given.get("code")) return;
   for (const field of fields) field.value = given.get(field.name) || "";

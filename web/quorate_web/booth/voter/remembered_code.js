@@ -66,7 +66,8 @@ export async function recallLetter(storageKey, name, election, isMeeting = false
     const own = invitations.find((it) => it.election === election);
     if (!(isMeeting && own) && invitations.some((it) => it.until <= Date.now())) return { code: "", invitations };
     const lasting = election ? invitations.find((it) => !it.electorate) : undefined;
-    return { code: lasting?.code ?? code, invitations, ...own };
+    const meeting = invitations.find((it) => it.election === election.replace(/-\d+$/, "")); // a vote is named after it
+    return { code: (meeting ?? lasting)?.code ?? code, invitations, ...own };
   }
   return { code: "", invitations: [] };
 }
