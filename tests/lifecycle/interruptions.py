@@ -171,6 +171,11 @@ def _reach(point, *, changes=True):
     return wait
 
 
+def _unless_killed(report):
+    """A killed program's threads end with it, such as the one that renews a lease."""
+    return lambda error: error.exc_type is KilledError or report(error)
+
+
 def _may_wait():
     """A turn cannot end in a transaction, nor on an event loop, which the node may share."""
     with suppress(RuntimeError):
@@ -312,5 +317,6 @@ def points():
         no_lock = property(lambda _: nullcontext(), lambda *_: None)
         stack.enter_context(patch.object(cached_property, "lock", no_lock, create=True))
         stack.enter_context(patch("builtins.open", opening))
+        stack.enter_context(patch("threading.excepthook", _unless_killed(threading.excepthook)))
         stack.callback(resume_logging)
         yield

@@ -119,6 +119,8 @@ class Post:
                 self._read_notice(address, *notice.groups())
             if notice or subject.startswith(("Count the paper", "Paper ballots were not counted")):
                 continue
+            if address == "vote@club.test" and text.startswith("The voting site does not answer"):
+                continue  # a true alert to the officers: nothing serves the links' address
             readers = [
                 it
                 for it in self._addressees()
