@@ -5,7 +5,8 @@ tables for a mail merge and kept mail. These are recognised by their content, so
 files are found too. The mail queue of an earlier release is cleaned with its folder's store.
 
 Rule 1. A table is changed only if it has a number or a key of this cluster's roll. Another
-        organisation's list may have the same name for somebody else.
+        organisation's list may have the same name for somebody else. Letters that Quorate has put
+        beside a named code list need neither, since a deleted election's numbers are forgotten.
 Rule 2. The named code lists and the stores are changed last. They tell which letters and mails are
         the person's, so an interrupted run can be repeated.
 """
@@ -41,6 +42,7 @@ _CODE_COLUMNS = {"number", "name", "code", "salt"}
 _EXPORT_COLUMNS = {"name", "roll number", "login key", "ballot key"}
 _LETTER_START, _LETTER_END = b'<article class="letter">', b"</article>"
 _UNFINISHED = re.compile(r"\..+\.[0-9a-f]{12}\.tmp")  # as `AtomicFile` names them
+_LETTERS_FOLDER = re.compile(r"letters-\d{8}-\d{6}")  # as `write_new_folder` names them
 _HANDED_OVER = frozenset({State.SENDING, State.UNKNOWN, State.SENT, State.BOUNCED})
 
 
@@ -267,7 +269,10 @@ def _own_tables(
     """Return the tables of this cluster (rule 1). One may prove the next."""
     left = list(_read_tables(heads, code_lists))
     own, known = list[_Table](), set(marks)
-    while found := [t for t in left if t.path in code_lists or not known.isdisjoint(t.marks())]:
+    homes = {path.parent for path in code_lists}
+    printed = (it for it in heads if _LETTERS_FOLDER.match(it.parent.name))
+    certain = {*code_lists, *(it for it in printed if it.parent.parent in homes)}
+    while found := [t for t in left if t.path in certain or not known.isdisjoint(t.marks())]:
         own += found
         known.update(*(each.marks() for each in found))
         left = [each for each in left if not any(each is other for other in found)]
