@@ -388,7 +388,8 @@ async def test_a_peer_that_reads_nothing_for_long_is_dropped(
         while one.network.send("n2", Propose(1, 1, bytes(256 << 10))):  # noqa: ASYNC110 - it is filled
             await asyncio.sleep(0)
         await until(lambda: "-n2" in one.events.told, "it is dropped")
-        assert any("it has read nothing for 0.2 s" in line for line in caplog.messages)
+        reason = "it has read nothing for 0.2 s"
+        await until(lambda: any(reason in line for line in caplog.messages), "the log says why")
         ended.set()
         await one.network.stop()
 
