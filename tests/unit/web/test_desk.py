@@ -744,8 +744,11 @@ def test_a_sealed_runoff_is_offered_in_french_and_found_by_either_name(
     page, french = desk.get("/election", params={"name": name}).text, f"{name} : second tour"
     assert f'value="{french}"' in page
     assert "Hold another run-off" not in page
-    cluster.elections[default_name(name) if is_english else french] = cluster.elections[name]
-    assert "Hold another run-off" in desk.get("/election", params={"name": name}).text
+    cluster.elections[held := default_name(name) if is_english else french] = cluster.elections[
+        name
+    ]
+    assert "Hold another run-off" in (page := desk.get("/election", params={"name": name}).text)
+    assert held in re.search("<dt>Run-off</dt>.*", page)[0]
 
 
 def test_a_result_with_trustees_is_called_a_secret_ballot(

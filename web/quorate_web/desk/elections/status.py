@@ -51,6 +51,7 @@ class ElectionStatus(AnnouncedElection):
 
     Attributes:
         has_runoff: whether its run-off has been announced.
+        runoff_name: the name of that run-off.
         has_page_changed: whether the signed page hash is not that of this version's booth.
         signs_in: whether members can sign in, and so need no invitation.
     """
@@ -59,6 +60,7 @@ class ElectionStatus(AnnouncedElection):
     has_runoff: bool
     has_page_changed: bool = False
     signs_in: bool = False
+    runoff_name: str = ""
 
     @property
     def is_invited(self) -> bool:
@@ -137,6 +139,7 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
         sealed = await ctx.client.get_sealed_election(name, e=election.sealed)
     state, publication = await _state(ctx, details, sealed)
     wants_runoff = publication is not None and needs_runoff(publication)
+    runoff = await _find_runoff(ctx, name, is_sealed=bool(sealed)) if wants_runoff else ""
     return ElectionStatus(
         details=details,
         sealed=sealed,
@@ -145,14 +148,17 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
         mail=await mail_state(ctx, election),
         has_page_changed=state in {"ANNOUNCED", "OPEN"} and await _has_page_changed(ctx, sealed),
         signs_in=bool(ctx.desk.organisation.sign_in),
-        has_runoff=wants_runoff and await _has_runoff(ctx, name, is_sealed=bool(sealed)),
+        has_runoff=bool(runoff),
+        runoff_name=runoff,
     )
 
 
-async def _has_runoff(ctx: DeskContext, first: str, *, is_sealed: bool) -> bool:
+async def _find_runoff(ctx: DeskContext, first: str, *, is_sealed: bool) -> str:
     own = default_name(first, ctx.desk.organisation.document_language(), is_sealed=is_sealed)
-    found = [await find_election(ctx, name) for name in sorted({own, default_name(first)})]
-    return any(each is not None for each in found)
+    for name in dict.fromkeys((own, default_name(first))):
+        if await find_election(ctx, name) is not None:
+            return name
+    return ""
 
 
 async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> bool:
