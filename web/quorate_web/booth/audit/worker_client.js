@@ -14,17 +14,17 @@ export const usePolicy = (own) => void (policy = own);
 /**
  * Return what `checkRecord` returns.
  *
- * @param {() => Promise<Uint8Array>} fetchRecord returns a copy that may be used up
+ * @param {Uint8Array} record
  * @param {{ballot: import("../voter/ballot_file.js").Ballot | null, number: number, shown?: string}} subject
  * @param {(part: number, step: string) => void} [progress]
  * @returns {Promise<import("./record.js").Verdict>}
  */
-export async function checkInWorker(fetchRecord, { ballot, number, shown }, progress) {
+export async function checkInWorker(record, { ballot, number, shown }, progress) {
   const file = ballot && (await writeBallotFile(ballot));
-  return runInWorker({ task: "ballot", record: await fetchRecord(), file, number, shown }, progress).catch(async (error) => {
+  return runInWorker({ task: "ballot", record: record.slice(), file, number, shown }, progress).catch(async (error) => {
     if (error instanceof CodedError) throw error;
     // A worker's script comes only from this page's own server, which may be gone by now.
-    return checkRecord(await fetchRecord(), ballot, number, progress, shown);
+    return checkRecord(record, ballot, number, progress, shown);
   });
 }
 

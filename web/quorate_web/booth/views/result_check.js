@@ -77,7 +77,7 @@ async function report(record, ballots, shown, isVoteHidden) {
   const counted = { own: 0, proxies: 0 };
   for (const ballot of ballots) {
     const { definition, number } = ballot;
-    const verdict = await checkInWorker(async () => record.slice(), { ballot, number, shown });
+    const verdict = await checkInWorker(record, { ballot, number, shown });
     const summary = summaryOf(verdict);
     const isProxy = Boolean(definition.meeting?.entitled.proxies.some(([, , card]) => card === number));
     const whose = isProxy && hint("check.proxy");

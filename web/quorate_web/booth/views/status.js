@@ -180,7 +180,7 @@ class Monitor {
     try {
       const record = await download("/sealed/record", { e: toBase64(definition.e) });
       const progress = (/** @type {number} */ part) => void (this.#progress.value = part);
-      const verdict = await checkInWorker(async () => record.slice(), { ballot, number }, progress);
+      const verdict = await checkInWorker(record, { ballot, number }, progress);
       if (toBase64(verdict.e) !== toBase64(definition.e)) throw new CodedError("record-other");
       return { verdict, record };
     } finally {
