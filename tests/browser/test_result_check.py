@@ -266,6 +266,7 @@ def test_a_dishonest_key_holder_is_caught_by_the_voter(club, monkeypatch, cheat,
     says(other.open(club.link(1)), COUNTED)
     page = cheated.open(club.link(0))
     says(page, "your vote is missing", alarm=True)
+    expect(page.get_by_role("alert")).to_contain_text("Tell the election officers at once")
     assert not barriers(page, "check/alarm", "phone")
     with page.expect_download() as saved:
         page.get_by_role("button", name="Save the evidence").click()
