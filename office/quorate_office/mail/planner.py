@@ -7,15 +7,17 @@ stored counts may be wrong: they have changed, voted or come too late, or their 
 import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import NamedTuple
 
 from quorate_client.errors import local_error
+from quorate_common.sample_members import is_practice
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.audience import Audience, who_has_voted, with_voters
-from quorate_office.mail.compose import Words
+from quorate_office.mail.compose import Composer, Words
 from quorate_office.mail.marks import standing_out
+from quorate_office.mail.message import Mail
 from quorate_office.mail.planning import agrees, failed_addresses, is_over, reconcile
 from quorate_office.mail.queue import FAILED, PENDING, Delivery, Kind, MailQueue, State
 from quorate_office.roll.roll_copy import in_pages
@@ -43,6 +45,62 @@ class Request:
     resend_failed: bool = False
     words: Words | None = None
     fresh_codes: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """What sending would do now. Making it changes nothing.
+
+    In a summary, `audience`, `deliveries` and `pending` have only some voters. `counts` and
+    `to_send` are for all.
+
+    Attributes:
+        audience: the election and its voters.
+        batch: the id of the batch that is continued, or None for a new one.
+        deliveries: the whole batch, including what was sent before.
+        pending: the mails to send.
+        estimate_s: how long they take, by the account's rate and daily limit.
+        preview: the mail, for a sample voter with a code that does not work.
+        composer: writes the mail of each voter who has no language of their own.
+        renews_codes: sending begins by replacing the voters' codes.
+        lacks_invitation: it is a reminder, and no invitation has been sent.
+        unseen: the states of the voters whom a summary has not looked at.
+        unseen_to_send: how many of those get a mail.
+    """
+
+    audience: Audience
+    batch: int | None
+    deliveries: Sequence[Delivery] = field(repr=False)
+    pending: Sequence[Delivery] = field(repr=False)
+    estimate_s: float
+    preview: Mail
+    composer: Composer = field(repr=False)
+    renews_codes: bool
+    lacks_invitation: bool = False
+    unseen: Counter[State] = field(default_factory=Counter[State])
+    unseen_to_send: int = 0
+
+    @property
+    def to_send(self) -> int:
+        """The number of mails to send."""
+        return len(self.pending) + self.unseen_to_send
+
+    @property
+    def counts(self) -> Counter[State]:
+        """The number of the batch's voters in each state."""
+        return self.unseen + Counter(delivery.state for delivery in self.deliveries)
+
+    @property
+    def is_practice(self) -> bool:
+        """Whether the mail goes to the outbox instead of a server."""
+        return is_practice(self.audience.election.groups)
+
+    @property
+    def ends_too_late(self) -> bool:
+        """Whether the limits would keep some voters' codes until voting is over."""
+        ends = self.audience.election.ends_us / 1e6
+        is_result = self.audience.publication is not None
+        return self.to_send > 0 and not is_result and 0 < ends < time.time() + self.estimate_s
 
 
 class Comparison(NamedTuple):

@@ -1,0 +1,240 @@
+"""The mail account in use: its login, its transport and its mailbox for bounces."""
+
+import time
+from collections.abc import Callable, Generator, Sequence
+from contextlib import closing, contextmanager
+from datetime import UTC, datetime
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client.errors import LocalError, local_error
+from quorate_common.address import is_local_url
+from quorate_common.messages import Message, message_of
+from quorate_common.sample_members import is_practice
+from quorate_office import sharing
+from quorate_office.letters.mailing import (
+    LetterElection,
+)
+from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
+from quorate_office.mail.health import OF_ACCOUNT, MailHealth, WatchedTransport
+from quorate_office.mail.ledger import (
+    QUEUE_FOLDER,
+)
+from quorate_office.mail.login import Login
+from quorate_office.mail.message import Mail, Sender, encode
+from quorate_office.mail.microsoft import login_of, sign_in_of
+from quorate_office.mail.outbox import Outbox
+from quorate_office.mail.queue import (
+    MailQueue,
+    State,
+    new_token,
+)
+from quorate_office.mail.replies import Attempt, Outcome
+from quorate_office.mail.sending import Transport
+from quorate_office.mail.smtp import SmtpTransport
+from quorate_office.organisation.mail_account import MailAccount, parse_email
+from quorate_office.organisation.microsoft_account import SignIn
+from quorate_office.organisation.settings import Organisation, load_password
+from quorate_office.roll.credentials import CODES_FILE
+
+_PRACTICE_ACCOUNT = MailAccount(sender="practice@example.invalid")
+
+
+class MailboxFailure(NamedTuple):
+    """When and why the mailbox for bounces could not be read."""
+
+    at: datetime
+    problem: str
+
+
+class Carrier:
+    """The part of `Mailer` that uses the account.
+
+    Args:
+        folder: has the code list, the organisation's settings and the store with the queue.
+        organisation: the settings, if not the stored ones.
+        codes: the code list, if not `letters.csv`.
+        password: the mail password, if not the stored one.
+        run_command: returns the output of the account's token command. This library starts no
+            processes itself; pass `quorate_common.commands.command_output`.
+        health: learns whether the account works.
+    """
+
+    def __init__(  # noqa: PLR0913 - each replaces a default
+        self,
+        folder: Path,
+        organisation: Organisation | None = None,
+        *,
+        codes: Path | None = None,
+        password: str | None = None,
+        run_command: Callable[[str], str] | None = None,
+        health: MailHealth | None = None,
+    ) -> None:
+        if organisation is None:
+            sharing.refresh(folder)  # another desk may have changed the account
+        self.organisation = organisation or Organisation.load(folder)
+        self._folder, self._queue_folder = folder, folder / QUEUE_FOLDER
+        self.codes = codes or folder / CODES_FILE
+        self._password, self._run_command = password, run_command
+        self._health = health or MailHealth()
+
+    def has_account(self, groups: Sequence[str]) -> bool:
+        """Return whether there is a way to send mail to these groups. A practice needs none."""
+        return is_practice(groups) or self.organisation.mail.is_set_up
+
+    def lacks_login(self, groups: Sequence[str] = ()) -> bool:
+        """Return whether the account needs a password or a token command that is not here."""
+        account = self.organisation.mail
+        if is_practice(groups) or not account.user or account.token_command:
+            return False
+        return not self._mail_password() and self.sign_in() is None
+
+    def sign_in(self) -> SignIn | None:
+        """Return the Microsoft sign-in that the account logs in with, if any."""
+        return None if self._mail_password() else sign_in_of(self._folder, self.organisation.mail)
+
+    def sign_in_problem(self) -> str:
+        """Return why somebody has to sign in to Microsoft 365 again, or an empty string."""
+        return sign_in.problem if (sign_in := self.sign_in()) else ""
+
+    def has_local_links(self, groups: Sequence[str]) -> bool:
+        """Return whether real members would get links that only this machine can open."""
+        site = self.organisation.site
+        return bool(site) and is_local_url(site) and not is_practice(groups)
+
+    def send_one(self, mail: Mail, election: LetterElection | None = None) -> str:
+        """Send one mail at once, to the sender if it has no address. Returns the address.
+
+        It counts towards the account's limits. A practice `election` keeps it in the outbox.
+        """
+        with closing(self._transport(election)) as transport:
+            sender = self._sender(election)
+            mail = mail._replace(to=parse_email(mail.to or sender.address))
+            content = encode(mail, sender, new_token(), self.organisation.for_officers.language)
+            with MailQueue.open(self._folder) as queue:
+                outcome, reply = transport.send(
+                    mail.to, content, lambda: queue.begin_sending("", time.time())
+                )
+        if outcome != Outcome.SENT:
+            raise LocalError(describe_reason(reply))
+        return mail.to
+
+    def send_unrecorded(self, mail: Mail, addresses: Sequence[str]) -> list[Attempt]:
+        """Try once to send a mail to each address. It writes nothing, and ignores the limits."""
+        attempts = list[Attempt]()
+        with closing(self._transport(None)) as transport:
+            sender, language = self._sender(None), self.organisation.language
+            for address in addresses:
+                content = encode(mail._replace(to=address), sender, new_token(), language)
+                attempts.append(transport.send(address, content, lambda: None))
+                if attempts[-1].outcome in OF_ACCOUNT:
+                    break
+        return attempts
+
+    def read_bounces(self) -> int:
+        """Mark the mails that have come back, and return how many are new. The roll stays as is."""
+        account, found = self.organisation.mail, 0
+        with MailQueue.open(self._folder, create=False) as queue:
+            batches, tokens = queue.batches(), cache(queue.tokens_by_provider_id)
+            if not account.bounces or not batches:
+                return 0
+            with self._noting_failure(queue):
+                bounces = list(
+                    read_bounces(account, self._mailbox_login(), since=batches[0].created)
+                )
+            for each in bounces:
+                token = each.token or tokens().get(each.provider_id, "")
+                state = State.BOUNCED if each.is_address_wrong else State.RETURNED
+                found += queue.mark_bounced(token, state, each.reason, time.time())
+        return found
+
+    def check_login(self, timeout_s: float) -> None:
+        """Log in to the account's server, and send nothing. Raises OSError too."""
+        SmtpTransport(self.organisation.mail, self._login()).check(timeout_s)
+
+    def check_mailbox(self) -> None:
+        """Raise LocalError unless the account's IMAP folder can be opened."""
+        with MailQueue.open(self._folder) as queue, self._noting_failure(queue):
+            check_imap(self.organisation.mail, self._mailbox_login())
+
+    def mailbox_failure(self) -> MailboxFailure | None:
+        """Return why the account's mailbox could not be read, if the last attempt has failed."""
+        mailbox = self.organisation.mail.bounces
+        if not mailbox:
+            return None
+        with MailQueue.open(self._folder, create=False) as queue:
+            if (failure := queue.mailbox_failure(mailbox)) is None:
+                return None
+        at, reason = failure
+        problem = message_of(unreadable(mailbox, reason))
+        return MailboxFailure(datetime.fromtimestamp(int(at), UTC), problem)
+
+    @contextmanager
+    def _noting_failure(self, queue: MailQueue) -> Generator[None]:
+        mailbox = self.organisation.mail.bounces
+        try:
+            yield
+        except LocalError as error:
+            reason = getattr(message_of(error), "params", {}).get("reason", error)
+            queue.note_mailbox(mailbox, (time.time(), str(reason)))
+            raise
+        queue.note_mailbox(mailbox, None)
+
+    def outbox(self, election: str) -> Outbox:
+        """Return the outbox that keeps a practice election's mail."""
+        return Outbox(self._queue_folder, election)
+
+    def _account(self, election: LetterElection | None) -> MailAccount:
+        is_kept = election is not None and is_practice(election.groups)
+        return _PRACTICE_ACCOUNT if is_kept else self.organisation.mail
+
+    def _sender(self, election: LetterElection | None) -> Sender:
+        return Sender(self.organisation.name, parse_email(self._account(election).sender))
+
+    def _transport(self, election: LetterElection | None) -> Transport:
+        if election is not None and is_practice(election.groups):
+            return self.outbox(election.name)
+        if not self.organisation.mail.is_set_up:
+            raise local_error(
+                "no mail account is set up; give --smtp and --from, or store them with "
+                "`quorate organisation set`",
+                code="mail-no-account",
+            )
+        transport = SmtpTransport(self.organisation.mail, self._login())
+        return WatchedTransport(transport, self._health)
+
+    def _mail_password(self) -> str:
+        return load_password(self._folder) if self._password is None else self._password
+
+    def _mailbox_login(self) -> Login:
+        mailbox, sign_in = self.organisation.mail.bounces, self.sign_in()
+        if sign_in and "://" in mailbox and not sign_in.cloud.has_mailbox(mailbox):
+            raise unreadable(mailbox, "the sign-in to Microsoft 365 is not for this server")
+        return self._login()
+
+    def _login(self) -> Login:
+        account, run = self.organisation.mail, self._run_command
+        if not account.token_command:
+            if sign_in := self.sign_in():
+                return login_of(self._folder, sign_in)
+            return Login(account.user, self._mail_password())
+        if run is None:
+            raise LocalError("the mail account has a token command: give Mailer a `run_command`")
+
+        def token() -> str:
+            try:
+                return run(account.token_command)
+            except OSError as error:
+                problem = f"the token command failed: {error}"
+                raise local_error(problem, code="mail-token-failed", reason=str(error)) from None
+
+        return Login(account.user or account.sender, token=token)
+
+
+def describe_reason(reason: str) -> Message:
+    """Return a run's `reason` as a message for the officer."""
+    if isinstance(reason, Message):
+        return reason
+    problem = f"the mail server did not take the mail: {reason}"
+    return Message(problem, code="mail-not-taken", reply=reason)
