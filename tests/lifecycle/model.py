@@ -215,6 +215,7 @@ class Meeting:
 
     `minutes` has their words in each form, as of the meeting's end and the `erased` people.
     `guests` hold proxies, and are not among the club's people.
+    `instructions` has each absent member's choices in the planned votes of the `agenda`.
     """
 
     name: str
@@ -230,6 +231,8 @@ class Meeting:
     takes_paper: bool = False
     guests: list = field(default_factory=list)
     deleted_roll_calls: int = 0
+    agenda: list = field(default_factory=list)
+    instructions: dict = field(default_factory=dict)
 
     def __repr__(self):
         return self.name

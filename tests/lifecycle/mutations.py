@@ -140,6 +140,12 @@ MUTATIONS = {
     "uncounted-papers-decide-nothing": [
         _edit("quorate_counting", "if not (is_undecided or doubts.is_paper_done):", "if False:")
     ],
+    "request-outlives-code": [
+        _edit("quorate_office.meetings", 'each.login_key not in {b"", keys[number]}', "False")
+    ],
+    "instruction-outlives-wording": [
+        _edit("quorate_office.meetings", "self.wording == wording_digest(vote.draft)", "True")
+    ],
     "proxy-outlives-killed-removal": [
         _edit("quorate_web.desk", "if numbers - names.keys() and", "if False and")
     ],
@@ -155,7 +161,7 @@ MUTATIONS = {
         )
     ],
 }
-"""The last three show what kills and races find. A release has had each of the others."""
+"""The last three show what kills and races find. A release has had most of the others."""
 
 
 @contextmanager

@@ -6,7 +6,7 @@ import re
 from email import message_from_bytes, policy
 from urllib.parse import parse_qsl, urlsplit
 
-from lifecycle.model import GUESTS
+from lifecycle.model import CANDIDATES, GUESTS, MOTION
 from lifecycle.results import words_of
 from lifecycle.voters import Voter
 from quorate_common.commands import command_output
@@ -24,8 +24,8 @@ def _said_by(link):
 
 def _english_subject(mail):
     subject, language = " ".join(mail["Subject"].split()), mail["Content-Language"]
-    marked = "%(name)s votes on paper: %(title)s"
-    forms = {keyed_form(translations(language).gettext(marked)): keyed_form(marked)}
+    notes = "%(name)s votes on paper: %(title)s", "Your proxy: %(title)s"
+    forms = {keyed_form(translations(language).gettext(it)): keyed_form(it) for it in notes}
     for key in filter(re.compile(r"(mail\.\w+|repeat)\.subject").fullmatch, TEXTS):
         forms[translate_keyed(language, f"letter:{key}", TEXTS[key])] = TEXTS[key]
     for form in sorted(forms, key=len, reverse=True) if language != "en" else ():
@@ -118,6 +118,11 @@ class Post:
             if notice := re.fullmatch("(.*) votes on paper: (.*)", subject):
                 self._read_notice(address, *notice.groups())
             if notice or subject.startswith(("Count the paper", "Paper ballots were not counted")):
+                continue
+            if subject.startswith("Your proxy:"):
+                assert not re.search(rf"\b({'|'.join(MOTION + CANDIDATES)})\b", text), (
+                    "a mail has a choice"
+                )
                 continue
             if address == "vote@club.test" and text.startswith("The voting site does not answer"):
                 continue  # a true alert to the officers: nothing serves the links' address

@@ -13,6 +13,7 @@ from lifecycle.story import parse_steps, play
 
 pytestmark = pytest.mark.long
 
+APOLOGIES = "found:100001:none call_for_proxies:1:none send_apologies:1:none"
 FOUND = {
     "equal-votes-sorted-by-weight": (
         "found:13347 import_list:25086 announce:61098 count:67516",
@@ -69,6 +70,8 @@ FOUND = {
         "found:200011:none announce:3:none mark:3:none pass_time:4:none",
         "`undecided` wrong",
     ),
+    "request-outlives-code": (APOLOGIES, "the proxies"),
+    "instruction-outlives-wording": (f"{APOLOGIES} follow_instructions:1:none", "0 instructions"),
     "proxy-outlives-killed-removal": (
         "found:1 call_meeting:2 remove_member:39:killed",
         "the proxies",
@@ -86,7 +89,13 @@ FOUND = {
 
 
 @pytest.mark.mutation
-@pytest.mark.parametrize("mutation", MUTATIONS)
+@pytest.mark.parametrize(
+    "mutation",
+    [
+        pytest.param(it, marks=[pytest.mark.extended] * (it == "request-outlives-code"))
+        for it in MUTATIONS
+    ],
+)
 def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
     steps, violation = FOUND[mutation]
     with mutated(mutation):

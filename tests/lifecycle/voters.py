@@ -62,6 +62,19 @@ class Voter:
         ballots = (each for each in forms if each.action == "/meeting/cast")
         return [each for each in ballots if len(each.fields["card"]) == 1]  # not the one for all
 
+    def instructions(self, portal, meeting):
+        self._log_in()
+        form = {"meeting": meeting.name, "session": self._cookies["quorate"]}
+        return portal.post("/proxy/instructions", data=form).json()
+
+    def cast_as_instructed(self, portal, vote):
+        """Do what the page's script does, and return how many ballots it has cast."""
+        known, cast = self.instructions(portal, vote.meeting), 0
+        for form in self.meeting_ballots(vote.meeting):
+            if fields := known.get(form.fields["card"][0], {}).get(vote.name, {}).get("fields"):
+                cast += self._outcome("/meeting/cast", form.filled(fields)) == "COUNTED"
+        return cast
+
     def check_in(self, meeting, *, present):
         """Return whether it was acknowledged."""
         self._log_in()

@@ -200,6 +200,7 @@ class Accounts:
     site_url: str = ""
     answered: dict[str, float] = field(default_factory=dict[str, float])
     projector_links: list[ProjectorLink] = field(default_factory=list[ProjectorLink])
+    portal_url: str = ""
 
     def named(self, name: str) -> Officer | None:
         """Return the officer of this name."""

@@ -32,6 +32,7 @@ from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
 from quorate_office.mail.ledger import only_sender
 from quorate_office.meetings.guests import all_guests
+from quorate_office.meetings.proxy_requests import forget_holder
 from quorate_office.roll.cards import leave_meetings
 from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.members import remove_member
@@ -210,6 +211,8 @@ class Eraser:
         nodes, own, login = survey.nodes, survey.own, survey.traces.login
         _require_no_obstacles(nodes)
         with _no_sending(own.senders), _changing(login):
+            for folder in {*self._folders, *(each.parent for each in self._code_lists)}:
+                forget_holder(self._client, folder, nodes.number, survey.traces.names)
             if nodes.registered and nodes.number:
                 remove_member(self._client, login)
                 _require_no_obstacles(self._client.plan_erasure(login))

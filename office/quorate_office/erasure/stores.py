@@ -86,6 +86,9 @@ def stored_texts(folder: Path) -> Iterator[tuple[str, bytes]]:
     Each text comes with the name of its document, or else of its table. Raises LocalError.
     """
     with Store(folder, create=False) as store:
+        for table in (each for each in TABLES if each.free_text):
+            for row in store.query(f"SELECT {', '.join(table.free_text)} FROM {table.name}"):  # noqa: S608
+                yield table.name, b"\n".join(map(_as_bytes, row))
         for table in _OF_SEVERAL:
             if table.is_carried or Holds.DERIVED in table.holds:
                 continue

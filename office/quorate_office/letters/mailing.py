@@ -17,6 +17,7 @@ from quorate_common.messages import Message
 from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
+from quorate_office.accounts.store import AccountStore
 from quorate_office.election_toml import read_election_file
 from quorate_office.lan import is_lan_address
 from quorate_office.letters.agenda import AgendaItem, read_agenda
@@ -144,6 +145,7 @@ class Mailing:
 
     Each of `sites` ends in a slash. `zone` is None for this machine's time zone. `ballot` is None
     for an invitation to all future elections. `text` has the organisation's own words.
+    `portal` is where members can ask for a proxy, if anywhere.
     """
 
     organisation: str
@@ -152,6 +154,19 @@ class Mailing:
     zone: tzinfo | None = None
     ballot: LetterElection | None = None
     text: str = ""
+    portal: str = ""
+
+    @property
+    def allows_proxies(self) -> bool:
+        """Whether it invites to a meeting in which members can be represented."""
+        return bool(self.ballot and self.ballot.meeting and self.ballot.meeting.max_proxies)
+
+    def proxy_link(self, code: str = "") -> str:
+        """Return the link to the page "I cannot come", or "" if there is none."""
+        if not (self.ballot and self.portal and self.allows_proxies):
+            return ""
+        page = f"{self.portal}/proxy?meeting={quote(self.ballot.name, safe='')}"
+        return f"{page}#code={code}" if code else page
 
     @property
     def pages(self) -> Sequence[str]:
@@ -202,6 +217,12 @@ def with_servers(mailing: Mailing) -> Mailing:
     site, names = mailing.sites[0], os.environ.get("QUORATE_SERVER_NAMES", "").split()
     own = [f"https://{name}/" for name in names if site == f"https://{name.partition('.')[2]}/"]
     return replace(mailing, sites=(*mailing.sites, *own))
+
+
+def with_portal(mailing: Mailing, folder: Path) -> Mailing:
+    """Add the portal of the folder's hosted desk to a meeting's mailing. Raises LocalError."""
+    portal = AccountStore(folder).current().portal_url if mailing.allows_proxies else ""
+    return replace(mailing, portal=portal)
 
 
 def parse_site_url(typed: str, *, allow_lan: bool = False) -> str:

@@ -9,19 +9,17 @@ import shutil
 import tempfile
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack
-from importlib import resources
 from io import StringIO
 from pathlib import Path
-
-import jinja2
 
 from quorate_client.errors import local_error
 from quorate_client.files.io import write_error
 from quorate_common.files.writing import atomic_write, folder_entries, sync_folder
-from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.shares import WeightUnit
 from quorate_office.letters.mailing import PAPERS, Mailing
+from quorate_office.letters.proxy_form import proxy_form
 from quorate_office.letters.wording import Wording
+from quorate_office.print_templates import print_template
 from quorate_office.qr_code import qr_svg
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.csv_table import escape_formulas, format_roll_number
@@ -39,18 +37,27 @@ def write_pages(
     paper: str = "a4",
     own: Mapping[str, str] | None = None,
 ) -> Iterator[str]:
-    """Yield the HTML in chunks, one sheet per voter. `own` has members' languages by login id."""
-    environment = jinja2.Environment(
-        autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
-    )
-    environment.filters.update(FILTERS)
-    source = resources.files(__package__ or "").joinpath("letter.html").read_text("utf-8")
+    """Yield the HTML in chunks, a sheet and any proxy form per voter. `own`: their languages."""
     wordings = {tag: Wording(tag) for tag in {language, *(own or {}).values()}}
     common = {tag: _common(mailing, it) | {"language": tag} for tag, it in wordings.items()}
     tagged = (((own or {}).get(letter.name, language), letter) for letter in letters)
-    sheets = ({**common[tag], **_personal(mailing, wordings[tag], it)} for tag, it in tagged)
-    template = environment.from_string(source)
+    sheets = (
+        {
+            **common[tag],
+            **_personal(mailing, wordings[tag], it),
+            "form": proxy_form(mailing, tag, it.display_name),
+        }
+        for tag, it in tagged
+    )
+    template = print_template("letters/letter.html", language)
     return template.generate(common[language], paper=PAPERS[paper], letters=sheets)
+
+
+def blank_proxy_form(mailing: Mailing, language: str) -> str:
+    """Return a page with a meeting's proxy form alone."""
+    text, form = Wording(language), proxy_form(mailing, language)
+    page = {"language": language, "text": text, "title": text("meeting.absent"), "paper": "auto"}
+    return print_template("letters/letter.html", language).render(page, letters=(), form=form)
 
 
 def fits_letter(text: str) -> bool:

@@ -73,6 +73,8 @@ TEXTS: Mapping[str, str] = {
     "meeting.secret": "{item} (secret vote)",
     "meeting.roll_call": "{item} (roll call)",
     "meeting.more": "Your link shows the whole agenda.",
+    "meeting.absent": "I cannot come",
+    "meeting.proxy": "If you cannot come, somebody can vote for you. Ask us for a proxy form.",
     "meeting.open": "Open the meeting",
     "meeting.fingerprint": "Meeting fingerprint",
     "trustee.button": "Open your trustee page",

@@ -115,6 +115,9 @@ class Composer:
         greeting = self._wording.plain("mail.greeting", name=one_line(letter.display_name))
         button, link = self._button(letter)
         facts, notes = self._credentials(letter) if self._kind.has_code else ([], [])
+        absent = mailing.proxy_link(letter.code) if self._kind.has_code and letter.code else ""
+        if self._kind.has_code and mailing.allows_proxies and not absent:
+            notes.insert(0, say("meeting.proxy"))
         if is_requested:
             notes.append(say("mail.requested"))
         if mailing.contact:
@@ -130,6 +133,7 @@ class Composer:
             greeting,
             *self._opening,
             link and f"{button}{say('colon')}\n{link}",
+            absent and f"{say('meeting.absent')}{say('colon')}\n{absent}",
             "\n".join(f"{label}{say('colon')} {value}" for label, value in facts),
             *notes,
             organisation,
@@ -145,6 +149,7 @@ class Composer:
             paragraphs=(greeting, *self._opening),
             button=button,
             link=link,
+            absent=absent and (say("meeting.absent"), absent),
             facts=facts,
             notes=notes,
             reference=reference,

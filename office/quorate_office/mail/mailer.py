@@ -17,6 +17,7 @@ from quorate_office import sharing
 from quorate_office.letters.mailing import (
     election_or_meeting,
     is_set_up_in,
+    with_portal,
     with_servers,
 )
 from quorate_office.letters.recipients import AddressBook
@@ -165,6 +166,7 @@ class Mailer(Carrier, Reminders, Tracking):
         """Return what writes one kind of mail, by default in the organisation's language."""
         language = language or self.organisation.language
         mailing = with_servers(self.organisation.mailing(subject.election))
+        mailing = with_portal(mailing, self._folder)
         logo = self.organisation.logo and logo_part(self._folder / self.organisation.logo)
         if (result := subject.publication) and subject.sealed:
             result = replace(result, about_sealed=(*describe_sealed(subject.sealed, language),))

@@ -21,6 +21,7 @@ from quorate_office.letters.mailing import (
     in_groups,
     is_set_up_in,
     parse_root_url,
+    with_portal,
 )
 from quorate_office.letters.render import has_room_for_words, write_folder, write_pages, write_table
 from quorate_office.letters.wording import Wording
@@ -194,6 +195,7 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         raise NoLettersError(Message(problem, code="letter-nobody", file=codes.path), found.others)
     text = (order.words or mailer.words(name or "", Kind.INVITATION)).text
     mailing = Mailing(order.organisation, order.contact, sites, order.zone, ballot, text)
+    mailing = with_portal(mailing, codes.path.parent)
     printed = None
     if client is not None and name and isinstance(order.election, str):
         identity = identity_of(election_or_meeting(client, name))

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
 from quorate_office.meetings.minutes_notes import forget_note, keep_wording
+from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.weighting import keep_rule
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
@@ -51,6 +52,7 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     keep_wording(client, folder, meeting, vote, draft)
     put = client.put_vote(meeting.name, draft, name=vote.name, replaces=old, position=position)
     require(put)
+    follow_meeting(client, folder, meeting.name)
     keep_rule(client, meeting)
     return put
 
@@ -67,4 +69,5 @@ def remove_vote(client: Client, meeting: Meeting, name: str, folder: Path | None
     require(client.delete_vote(meeting.name, name))
     if folder is not None:
         forget_note(client, folder, meeting, name)
+        follow_meeting(client, folder, meeting.name)
     keep_rule(client, meeting)

@@ -8,6 +8,7 @@ from quorate_office.meetings import guards, participants, secret
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.meeting_key import retire
+from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList, codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
@@ -31,6 +32,8 @@ def begin_meeting(client: Client, name: str, letters: CodeList | None = None) ->
     if is_new := meeting.state != MeetingState.OPEN:
         settled_unit(letters)
         require(client.begin_meeting(name))
+    if letters is not None:
+        follow_meeting(client, letters.store.folder, name)
     end_stale_proxies(client, name)
     return is_new
 
@@ -55,6 +58,7 @@ def end_meeting(
         if is_new := act.outcome != ActionOutcome.MEETING_ENDED:  # or another officer was faster
             require(act)
         meeting = client.get_meeting(name)
+    follow_meeting(client, folder, name)
     if not meeting.is_attendance_deleted:
         events = client.list_attendance(name)
         participants.fixed_participants(client, folder, letters, meeting, events)

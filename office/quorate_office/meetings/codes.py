@@ -27,6 +27,7 @@ from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_office.elections import corrections
 from quorate_office.elections.corrections import NewCode
+from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
@@ -109,6 +110,7 @@ def replace_code(
     done = corrections.replace_code(
         client, letters, meeting.name, member.login_id, email=email or None, everywhere=everywhere
     )
+    follow_meeting(client, directory.store.folder)
     if done.here.outcome == Replaced.OWN_KEYS:
         problem = Message(
             f"{name} has keys of their own, and no code", code="meeting-own-keys", name=name

@@ -42,6 +42,7 @@ from quorate_office.meetings import exclusions, guards, votes
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.later_changes import changes_since, have_members_changed
 from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList
@@ -404,6 +405,7 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     `shown`. Raises MeetingRefused and LocalError.
     """
     follow_members(client, letters, client.get_meeting(meeting))
+    follow_meeting(client, folder, meeting)
     plan = plan_hands(client, meeting, which, held_us=held_us)
     vote, expected = plan.vote, preview_hands(plan, hands)
     if seen not in {None, vote.draft.digest.hex()}:
@@ -412,7 +414,9 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
         text = "the attendance has changed, and with it the outcome; look at it again"
         raise MeetingRefused(ActionOutcome.ATTENDANCE_DIFFERS, Message(text, code="hands-changed"))
     if plan.annuls:
-        votes.annul_vote(client, folder, vote.name, gettext("Replaced by a show of hands."))
+        votes.annul_vote(
+            client, folder, vote.name, gettext("Replaced by a show of hands."), is_replaced=True
+        )
     found = client.get_meeting(meeting)
     name, is_new = vote.name, False
     if (now := votes.find_vote(found, name)).state == VoteState.ANNULLED:
@@ -426,6 +430,7 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     vote = votes.find_vote(found, name)
     if not is_new and not _has_totals(client, vote, expected):
         raise _over(vote)
+    follow_meeting(client, folder, meeting)
     annulled = next((it.name for it in found.votes if hands_name(it.name) == name), "")
     return Entered(found, vote, is_new, annulled)
 

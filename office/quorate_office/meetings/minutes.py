@@ -30,6 +30,7 @@ from quorate_office.meetings.exclusions import lost_proxies
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.minutes_notes import earlier_field, read_notes, wording_of
 from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
+from quorate_office.meetings.proxy_requests import instructed_ballots
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
@@ -63,7 +64,8 @@ class VoteRecord(NamedTuple):
     `roll_call` has everybody who was entitled, by name. `tellers` counted its paper ballots.
     `lost_proxies` pairs each member who had no vote with the excluded holder of their proxy.
     `earlier` has its former wordings, and `annulled_hands` the totals that were annulled.
-    `label` is its number on the agenda, such as "2a".
+    `label` is its number on the agenda, such as "2a". `instructed` counts the ballots that had an
+    instruction; it is None if no member gave one.
     """
 
     number: int
@@ -77,6 +79,7 @@ class VoteRecord(NamedTuple):
     earlier: Sequence[str] = ()
     annulled_hands: Hands | None = None
     label: str = ""
+    instructed: int | None = None
 
 
 class Corrections(NamedTuple):
@@ -165,6 +168,8 @@ def read_minutes(
     ]
     labels = vote_numbers(meeting)
     votes = [each._replace(label=labels[each.vote.name]) for each in votes]
+    instructed = instructed_ballots(client, folder, meeting)
+    votes = [each._replace(instructed=instructed.get(each.vote.name)) for each in votes]
     log = client.read_audit_log()
     officers, corrections = named_officers(client, meeting, log), _corrections(client, meeting, log)
     notes = read_notes(client, folder, meeting)

@@ -21,8 +21,10 @@ def describe_taking(
 ) -> Iterator[str]:
     """Yield how and when an opened vote was taken. `before` is the vote above it."""
     vote, opened = record.vote, clock(record.vote.opened_us)
+    instructed = () if record.instructed is None else (record.instructed,)
     if vote.hands_us:
         yield gettext("Show of hands at {}.").format(opened)
+        yield from map(gettext("Represented members with instructions: {}.").format, instructed)
         if vote.hands_us - vote.opened_us >= _AFTERWARDS_US:
             yield gettext("The totals were entered afterwards: {}.").format(clock(vote.hands_us))
         is_annulled = before is not None and before.vote.state == VoteState.ANNULLED
@@ -38,6 +40,7 @@ def describe_taking(
     if vote.paper_marks:
         sentence = gettext("{kind}, by phone or computer and on paper, {times}.")
     yield sentence.format(kind=kind, times=times)
+    yield from map(gettext("Proxy ballots with instructions: {}.").format, instructed)
     if (paper := record.publication and record.publication.paper) and paper.marks:
         yield from describe_paper(paper, gettext)
     if record.tellers:
@@ -81,7 +84,7 @@ def roll_call_lines(record: VoteRecord, at: int, gettext: Translate) -> list[tup
             key = 1, (), gettext("Blank")
         else:
             order = answer[:1] if question.kind == "choosing" else ()
-            key = 0, tuple(order), _describe_answer(question, answer, gettext)
+            key = 0, tuple(order), describe_answer(question, answer, gettext)
         given[key].append(_describe_voter(ballot, gettext))
     return [(label, names) for (*_, label), names in sorted(given.items())]
 
@@ -92,15 +95,18 @@ def _describe_voter(ballot: NamedBallot, gettext: Translate) -> str:
     return isolated(ballot.name) + (f" ({', '.join(remarks)})" if remarks else "")
 
 
-def _describe_answer(question: Question, answer: Answer, gettext: Translate) -> str:
-    names = [isolated(each) for each in display_names(question, gettext)]
+def describe_answer(
+    question: Question, answer: Answer, gettext: Translate, quote: Callable[[str], str] = isolated
+) -> str:
+    """Return an answer that is not blank, in words."""
+    names = [quote(each) for each in display_names(question, gettext)]
     if question.kind == "ranking":
         ranks = enumerate(cast("Sequence[Sequence[int]]", answer), 1)
         return ", ".join(f"{place}. {' = '.join(names[n] for n in rank)}" for place, rank in ranks)
     numbers = cast("Sequence[int]", answer)
     if question.kind == "choosing":
         return join_names([names[choice] for choice in numbers], gettext)
-    translate = gettext if question.grades == YES_NO_GRADES else isolated
+    translate = gettext if question.grades == YES_NO_GRADES else quote
     grades = list(map(translate, question.grades)) or range(question.best + 1)
     scored = zip(names, numbers, strict=True)
     return ", ".join(f"{name} ({grades[score]})" for name, score in scored if score >= 0)

@@ -39,6 +39,7 @@ from quorate_office.meetings.guards import (
     require_no_other_vote,
     require_papers_finished,
 )
+from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.publishing import find_publication
@@ -181,6 +182,7 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
         if vote.draft.secret:
             require_https(folder, found.terms.groups)
         follow_members(client, letters, found)
+        follow_meeting(client, folder, meeting)
         if review and (lost := exclusions.warnings(client, letters, found, vote.draft.excluded)):
             review(lost)
         _open(client, folder, found, vote)
@@ -209,13 +211,16 @@ def _open(client: Client, folder: Path, meeting: Meeting, vote: MeetingVote) -> 
 
 
 def close_vote(
-    client: Client, vote: MeetingVote, accepts: Callable[[Doubt], bool] | None = None
+    client: Client,
+    vote: MeetingVote,
+    accepts: Callable[[Doubt], bool] | None = None,
+    folder: Path | None = None,
 ) -> Doubt | None:
     """Close an `opened_vote`, unless it is over. Raises MeetingRefused.
 
     If there is a doubt that the officer does not accept, return that instead. Without `accepts`,
     there is no check. A vote with marks then `awaits_paper`. After that, a secret one needs
-    `secret.count_vote`.
+    `secret.count_vote`. `folder` loses the vote's instructions at once.
     """
     if vote.state == VoteState.OPENING:
         raise _still_opening(vote)
@@ -226,14 +231,20 @@ def close_vote(
     act = manage.close(client, vote.name, despite_objection=True)
     if act.outcome != ActionOutcome.ELECTION_CLOSED:
         require(act)
+    if folder is not None:
+        follow_meeting(client, folder)
     return None
 
 
-def annul_vote(client: Client, folder: Path, name: str, reason: str) -> None:
+def annul_vote(
+    client: Client, folder: Path, name: str, reason: str, *, is_replaced: bool = False
+) -> None:
     """Annul a vote. A plain one without ballots is prepared again. Raises MeetingRefused."""
     act = manage.annul(client, folder, name, reason.strip()).act
     if act.outcome != ActionOutcome.ELECTION_ANNULLED:
         require(act)
+    if not is_replaced:  # or its instructions count for the show of hands
+        follow_meeting(client, folder)
 
 
 def runoff_name(vote: str) -> str:

@@ -5,25 +5,23 @@ Ballots and slips are separate documents, so that no printer puts a name on the 
 
 from collections.abc import Iterable, Sequence
 from datetime import datetime
-from functools import cache, partial
-from importlib import resources
-from typing import Any, NamedTuple
+from functools import partial
+from typing import NamedTuple
 
-import jinja2
 from babel.numbers import get_decimal_symbol
 from markupsafe import Markup
 
 from quorate_client.validation import from_microseconds
 from quorate_counting.paper import offered
-from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.rules import describe_rules
-from quorate_counting.publishing.sentences import Translate, display_names
-from quorate_counting.questions import YES_NO_GRADES, Question
-from quorate_office.i18n import format_time, translate_markup, translations
+from quorate_counting.publishing.sentences import display_names
+from quorate_office.i18n import format_time, translations
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
 from quorate_office.paper.marking import Person
 from quorate_office.paper.poll import Poll
+from quorate_office.print_templates import grade_names as grade_names  # noqa: PLC0414
+from quorate_office.print_templates import print_template
 from quorate_office.qr_code import qr_svg
 from quorate_office.roll.csv_table import format_roll_number
 from quorate_office.roll.languages import language_of
@@ -31,6 +29,7 @@ from quorate_record import anonymity
 
 MAX_PAGES = 2000
 """Ballots or slips in one document."""
+_template = partial(print_template, "paper/printed.html")
 
 
 class Mark(NamedTuple):
@@ -64,11 +63,6 @@ def rare_weights(poll: Poll, people: Iterable[Person]) -> list[int]:
     ballots = (anonymity.Ballot(each.number or each.member, each.weight) for each in people)
     sets = {} if poll.definition.roll_call else anonymity.anonymity_sets(ballots, poll.entitled)
     return anonymity.rare_weights({weight: each.people for weight, each in sets.items()})
-
-
-def grade_names(question: Question, gettext: Translate) -> list[str]:
-    """Return a question's grades. Only the built-in ones are translated."""
-    return [gettext(each) if question.grades == YES_NO_GRADES else each for each in question.grades]
 
 
 def ballots(poll: Poll, organisation: Organisation, weights: Sequence[int]) -> bytes:
@@ -129,20 +123,3 @@ def _render(part: str, poll: Poll, organisation: Organisation, **variables: obje
         number=format_roll_number,
     )
     return page.encode()
-
-
-@cache
-def _template(language: str) -> jinja2.Template:
-    environment: Any = jinja2.Environment(
-        autoescape=True,
-        undefined=jinja2.StrictUndefined,
-        trim_blocks=True,
-        lstrip_blocks=True,
-        extensions=["jinja2.ext.i18n"],
-    )
-    environment.install_gettext_translations(translations(language), newstyle=True)
-    environment.globals["gettext"] = partial(translate_markup, translations(language))
-    environment.filters.update(FILTERS)
-    source = resources.files(__package__ or "").joinpath("printed.html").read_text("utf-8")
-    template: jinja2.Template = environment.from_string(source)
-    return template

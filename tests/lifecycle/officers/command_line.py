@@ -280,6 +280,10 @@ class CommandLine:
     # Meetings
 
     def create_meeting(self, meeting):
+        self.plan_meeting(meeting)
+        self._type("meeting", "begin", meeting.name)
+
+    def plan_meeting(self, meeting):
         file = self.world.drawer / "meeting.toml"
         file.write_text(
             _toml(
@@ -293,7 +297,6 @@ class CommandLine:
         )
         self._type("meeting", "create", file)
         self._type("meeting", "key", meeting.name)
-        self._type("meeting", "begin", meeting.name)
 
     def check_in(self, meeting, people, *, present):
         numbers = [each.number for each in people]

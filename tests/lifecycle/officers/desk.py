@@ -370,6 +370,11 @@ class Desk(CommandLine):
         given = {"member": member.number, "holder": holder.number}
         self._send("/meeting/proxy", given, if_asked={"guest": _tick(self._is_new_guest(holder))})
 
+    def accept_request(self, meeting, member, holder):
+        self._open("/meeting/requests", name=meeting.name)
+        rows = re.findall(rf'value="({self.world.entry(member)["number"]}-\d+)"', self._html)
+        self._send("/meeting/requests", {"accept": rows} | dict.fromkeys(rows, holder.number))
+
     def show_link(self, meeting, guest):
         self._open("/meeting/door", name=meeting.name, q=guest.name)
         number = self.world.entry(guest)["number"]

@@ -4,7 +4,17 @@ A step takes the `World` and its `Choices`. It acts through `world.officer` or a
 changes the model to match. It raises NothingToDoError before it does anything, or not at all.
 """
 
-from lifecycle.steps import elections, mail, meetings, members, paper, races, recovery, sign_in
+from lifecycle.steps import (
+    absence,
+    elections,
+    mail,
+    meetings,
+    members,
+    paper,
+    races,
+    recovery,
+    sign_in,
+)
 
 FREQUENCIES = {
     members.import_list: 5,
@@ -38,6 +48,9 @@ FREQUENCIES = {
     recovery.restore: 1,
 }
 SCRIPTED = (
+    absence.call_for_proxies,
+    absence.send_apologies,
+    absence.follow_instructions,
     sign_in.offer_sign_in,
     recovery.back_up_off_site,
     recovery.restore_with_more_time,

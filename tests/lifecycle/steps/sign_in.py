@@ -27,7 +27,7 @@ def offer_sign_in(world, _choose):
 def sign_in_to(world, occasion):
     """Let everybody try, also those who have left. An account has its person's address."""
     people, told = [each for each in world.club.people if each.email and not each.is_erased], []
-    with _portal(world.installation) as browser:
+    with portal_of(world.installation) as browser:
         for person in people:
             answer = _come_back(world.provider, browser, person, occasion)
             is_marked = person in getattr(occasion, "marks", ())
@@ -53,7 +53,7 @@ def _come_back(provider, browser, person, occasion):
 
 
 @contextmanager
-def _portal(here):
+def portal_of(here):
     """The story's desk is a local one, so it has no portal of its own."""
     profile, settings = Profile.load(here.cluster), Settings(cluster=here.cluster)
     desk = DeskSite(

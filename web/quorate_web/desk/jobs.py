@@ -5,7 +5,7 @@ from contextlib import closing, contextmanager
 from functools import partial
 
 from quorate_office import sharing
-from quorate_office.jobs import code_list, keys, paper
+from quorate_office.jobs import code_list, keys, paper, proxies
 from quorate_office.sign_in.attempts import forget_old_attempts
 from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import mailer_for, sender_of
@@ -29,6 +29,8 @@ def running(desk: DeskSite) -> Generator[None]:
         turnout.schedule(desk)
         secret_count.schedule(desk)
         paper.schedule(desk.state.jobs, desk.folder, desk.connect, lambda: mailer_for(desk))
+        follow_up = partial(proxies.follow_up, desk.folder, desk.connect, lambda: mailer_for(desk))
+        desk.state.jobs.every("proxies", proxies.POLL_S, follow_up, exclusive=True)
         forget = partial(forget_old_attempts, desk.folder)
         desk.state.jobs.every("old sign-ins", _HOUR_S, forget, exclusive=True)
         watch_of(desk).schedule(desk.state.jobs)

@@ -5,6 +5,7 @@ import { quickest } from "/booth/api/server_order.js";
 import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
 import { recallLetter } from "/booth/voter/remembered_code.js";
+import { answersOf, followInstructions, keepInstructions } from "/looks/meeting-instructions.js";
 import { follow } from "/looks/meeting-stream.js";
 import { canFetch, hasChangedHands, request, servers, Tries } from "/looks/servers.js";
 
@@ -29,6 +30,9 @@ if (canFetch) {
   for (const child of root.children) prepare(child);
   if ("hasSecrets" in texts) loadSecrets().catch(() => {}); // while this server is alive
   root.addEventListener("submit", submit);
+  root.addEventListener("click", ({ target }) => {
+    if (target.id === "absent" && member.code) target.hash = `code=${member.code}`;
+  });
   root.addEventListener("change", keepBlankApart);
   for (const type of ["change", "click"]) root.addEventListener(type, noteAnswer);
   follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, item, agenda, status: quorum, beat, lost });
@@ -67,6 +71,7 @@ function rotation() {
 
 /** Empty the page, and ask for a login. */
 function leave() {
+  keepInstructions({});
   document.body.textContent = document.title = "";
   const page = new URLSearchParams({ meeting: texts.name });
   location.replace(`${server}/?${page}${fingerprint && `#${new URLSearchParams({ m: fingerprint })}`}`);
@@ -142,6 +147,7 @@ function view(now) {
     if (root.children[at] !== each) root.insertBefore(each, root.children[at] ?? null);
     if (!old.includes(each)) prepare(each);
   });
+  followInstructions(now, member.session, updateAll);
   updateAll();
   const step = `${now.vote} ${now.state} ${now.present} ${now.debated}`;
   if (shownStep !== null && shownStep !== step) {
@@ -173,7 +179,7 @@ function standsFor(old, made) {
 
 function prepare(element) {
   sources.set(element, element.outerHTML);
-  for (const list of element.querySelectorAll("[data-ranking]")) rankByButtons(list);
+  for (const list of element.querySelectorAll("[data-ranking]")) list.addEventListener("filled", rankByButtons(list));
   for (const form of element.querySelectorAll("form[data-e]")) showSecret(form);
 }
 
@@ -188,6 +194,7 @@ function say(form, text, isError = false) {
 function noteAnswer({ type, target }) {
   const isAnswer = type === "change" || target.closest("button[type=button]");
   if (isAnswer) target.closest(".question, .tick")?.closest("form").setAttribute("data-changed", "");
+  if (isAnswer) updateAll();
 }
 
 /** Untick "blank" when an answer is given. */
@@ -203,6 +210,7 @@ async function submit(event) {
   if ("sending" in form.dataset) return;
   if (hasChangedHands()) return leave();
   if (form.closest(".all-ballots")) return castAll(form);
+  if (form.closest(".instructed")) return castInstructed(form);
   const ballot = form.closest(".ballot");
   await send(form, new FormData(form));
   ballot?.querySelector(".cast")?.focus();
@@ -229,15 +237,49 @@ async function send(form, fields) {
 const pendingForms = (all) =>
   [...root.querySelectorAll(".ballot form:not([data-sending])")].filter((each) => each.elements.vote.value === all.elements.vote.value);
 
-const answersOf = (form) => String(new URLSearchParams([...new FormData(form)].filter(([name]) => /^q\d/.test(name))));
+/** Return those that the form for all may cast: it never overrules an instruction. */
+const freeForms = (all) => pendingForms(all).filter((each) => !each.dataset.instructed);
 
-/** Name only the pending ballots in the form for all, and hide it once there are none. */
+const instructedForms = (all) => pendingForms(all).filter((each) => each.dataset.instructed === answersOf(each));
+
+/** Let each form for several ballots name those that it would cast, and hide it if it is of no use. */
 function updateAll() {
-  const all = root.querySelector(".all-ballots form:not([data-sending])");
-  if (!all) return;
-  const cards = pendingForms(all).map((each) => each.elements.card.value);
-  for (const name of all.querySelectorAll("[data-card]")) name.hidden = !cards.includes(name.dataset.card);
-  all.parentElement.hidden = !cards.length;
+  for (const all of root.querySelectorAll(":is(.all-ballots, .instructed) form:not([data-sending])")) {
+    const isSame = all.parentElement.matches(".all-ballots");
+    const forms = isSame ? freeForms(all) : instructedForms(all);
+    const cards = forms.map((each) => each.elements.card.value);
+    const isAlone = isSame && forms.length === 1 && root.querySelector(".instruction:not([hidden])") !== null;
+    for (const name of all.querySelectorAll("[data-card]")) name.hidden = !cards.includes(name.dataset.card);
+    all.parentElement.hidden = !cards.length || isAlone;
+    if (isAlone) forms[0].closest("details")?.setAttribute("open", "");
+  }
+}
+
+/** Cast each ballot that still has the answers of its instruction. */
+async function castInstructed(all) {
+  const ballots = new Map(instructedForms(all).map((form) => [form, new FormData(form)]));
+  let cast = 0;
+  for (const form of [all, ...ballots.keys()]) setSending(form, true);
+  await inTurns(ballots.keys(), async (form) => {
+    if ((await send(form, ballots.get(form)))?.outcome === "COUNTED") cast++;
+  });
+  showTotal(all, cast, ballots.size);
+}
+
+/** A few at a time, so that none waits in the browser until its timeout. */
+function inTurns(queue, sendOne) {
+  const work = async () => {
+    for (const form of queue) await sendOne(form);
+  };
+  return Promise.all(Array.from({ length: AT_ONCE }, work));
+}
+
+const progressText = (cast, count) => texts.progress.replace("{cast}", cast).replace("{count}", count);
+
+function showTotal(all, cast, count) {
+  const outcome = outcomeLine(cast === count, progressText(cast, count) + (cast === count ? "" : ` ${texts.seeBelow}`));
+  all.replaceWith(outcome);
+  outcome.focus();
 }
 
 /**
@@ -247,7 +289,7 @@ function updateAll() {
 async function castAll(all) {
   const answers = [...new FormData(all)].filter(([name]) => /^(q\d|code$)/.test(name));
   const named = new FormData(all).getAll("card");
-  const [first, ...others] = pendingForms(all).filter((each) => named.includes(each.elements.card.value));
+  const [first, ...others] = freeForms(all).filter((each) => named.includes(each.elements.card.value));
   if (!first) return;
   const apart = [first, ...others].find((each) => "changed" in each.dataset && answersOf(each) !== answersOf(all));
   if (apart) {
@@ -256,7 +298,7 @@ async function castAll(all) {
     return apart.querySelector(":scope > button").focus();
   }
   let cast = 0;
-  const progress = () => texts.progress.replace("{cast}", cast).replace("{count}", others.length + 1);
+  const progress = () => progressText(cast, others.length + 1);
   const sendOne = async (form) => {
     const fields = new URLSearchParams([...form.querySelectorAll(":scope > [type=hidden]")].map(({ name, value }) => [name, value]));
     for (const [name, value] of answers) fields.append(name, value);
@@ -274,17 +316,9 @@ async function castAll(all) {
     say(first, "");
     return say(all, answer.message, true);
   }
-  // A few at a time, so that none waits in the browser until its timeout.
-  const queue = others.values();
-  const work = async () => {
-    for (const form of queue) await sendOne(form);
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
-  const isWhole = cast > others.length;
-  const outcome = outcomeLine(isWhole, isWhole ? progress() : `${progress()} ${texts.seeBelow}`);
+  await inTurns(others.values(), sendOne);
   all.previousElementSibling.remove();
-  all.replaceWith(outcome);
-  outcome.focus();
+  showTotal(all, cast, others.length + 1);
 }
 
 /** The answers must not change while they may be on their way. */

@@ -155,7 +155,7 @@ def close(
         vote = votes.opened_vote(
             client.get_meeting(name), vote_name(client, name, which, asks=False)
         )
-        votes.close_vote(client, vote, partial(_accept, vote.name, yes=yes))
+        votes.close_vote(client, vote, partial(_accept, vote.name, yes=yes), officer_folder(codes))
         vote = votes.find_vote(client.get_meeting(name), vote.name)
         if vote.awaits_paper:
             document = {"meeting": name, "outcome": "AWAITS_PAPER", **vote_json(vote)}

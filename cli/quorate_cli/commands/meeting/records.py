@@ -130,6 +130,7 @@ def _minutes_json(found: Minutes) -> dict[str, object]:
         {
             **vote_json(each.vote),
             "excluded_names": list(each.excluded),
+            "instructed": each.instructed or 0,
             "lost_proxies": [{"member": one, "holder": by} for one, by in each.lost_proxies],
             "earlier_wordings": list(each.earlier),
             "annulled_hands": each.annulled_hands.as_json() if each.annulled_hands else None,

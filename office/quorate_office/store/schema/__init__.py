@@ -14,6 +14,7 @@ from quorate_office.store.schema import (
     members,
     paper,
     portal,
+    proxies,
     repairs,
     replica,
     sign_in,
@@ -29,6 +30,7 @@ TABLES = (
     *meetings.TABLES,
     *paper.TABLES,
     *portal.TABLES,
+    *proxies.TABLES,
     *sign_in.TABLES,
     *repairs.TABLES,
     *replica.TABLES,
@@ -69,5 +71,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # accounts and sign-in
     _add_missing_tables,  # the scale of shares
     _add_missing_tables,  # members' languages
+    _add_missing_tables,  # requests for proxies
 )
 """The one at index N leads from version N to N + 1. It gets the officer's folder."""

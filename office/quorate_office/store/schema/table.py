@@ -28,6 +28,7 @@ class Table(NamedTuple):
         is_carried: people edit these documents or pass them on, so each is also a file.
         key: up to four columns that are unique together. Only tables with one are replicated.
         parent: the table whose rows take this one's with them when they are deleted.
+        free_text: columns that may name others than the `person`. Erasure searches them.
     """
 
     name: str
@@ -38,6 +39,7 @@ class Table(NamedTuple):
     is_carried: bool = False
     key: tuple[str, ...] = ()
     parent: str = ""
+    free_text: tuple[str, ...] = ()
 
 
 def is_document(table: Table, name: str) -> bool:

@@ -189,11 +189,12 @@ def _prepare(folder: Path, cluster: Path) -> None:
 async def _announce(
     access: Access, site: str, listen: str, portal: _Portal | None, *, as_json: bool
 ) -> None:
-    """Save both addresses in the folder for commands, and print the desk's."""
+    """Save the addresses in the folder for commands, and print the desk's."""
     origin = access.party.origin
 
     def set_addresses(accounts: Accounts) -> None:
         accounts.public_url, accounts.site_url = origin, site
+        accounts.portal_url = portal.origin if portal else ""
 
     access.store.note(set_addresses)
     await access.save()

@@ -46,6 +46,7 @@ from quorate_web.desk.meetings.meeting_request import (
     show,
     with_members,
 )
+from quorate_web.desk.meetings.proxy_requests import count_waiting
 from quorate_web.desk.meetings.secret_count import counts_of
 from quorate_web.desk.meetings.voters import read_missing, read_paper_takers, read_roll_call
 from quorate_web.desk.refusals import DeskError, describe_error
@@ -168,6 +169,7 @@ async def chair(ctx: DeskContext) -> Response:
         suits_hands=lambda vote: not objection_to_hands(meeting, vote),
         totals_warnings=await _totals_warnings(ctx, meeting),
         upcoming=upcoming and items[upcoming.name],
+        waiting_requests=await count_waiting(ctx, meeting),
     )
 
 
@@ -264,7 +266,9 @@ async def close_vote(ctx: DeskContext) -> Response | None:
     counts = counts_of(ctx.desk)
     if vote.state == VoteState.OPEN:
         counts.closed_by[vote.name] = ctx.officer
-    if doubt := await ctx.desk.run(lambda client: votes.close_vote(client, vote, accepts)):
+    if doubt := await ctx.desk.run(
+        lambda client: votes.close_vote(client, vote, accepts, ctx.desk.folder)
+    ):
         counts.closed_by.pop(vote.name, None)
         if doubt.is_objection:
             raise LocalError(doubt.messages[0])

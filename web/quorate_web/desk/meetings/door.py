@@ -37,6 +37,7 @@ from quorate_web.desk.meetings.meeting_request import (
     refusal_text,
     show,
 )
+from quorate_web.desk.meetings.proxy_requests import count_waiting
 from quorate_web.desk.paging import fetch_page
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
@@ -89,7 +90,7 @@ async def door(ctx: DeskContext) -> Response:
             "voted": who_has_voted(directory.client, meeting, page.rows),
         }
 
-    found = await ctx.members(read)
+    found = await ctx.members(read) | {"waiting_requests": await count_waiting(ctx, meeting)}
     return scanner.allow_camera(show(ctx, "door.html", meeting, 200, added=bool(added), **found))
 
 
@@ -184,6 +185,7 @@ async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> 
         filled=ctx.filled,
         guests=guests,
         names=names,
+        waiting_requests=await count_waiting(ctx, meeting),
         proxies=sorted(meeting.proxies, key=lambda each: names.get(each.member, "").casefold()),
     )
 

@@ -11,6 +11,7 @@ from quorate_web.desk.meetings import (
     meeting_votes,
     meetings,
     minutes,
+    proxy_requests,
 )
 
 _POST = ["POST"]
@@ -43,6 +44,7 @@ ROUTES = [
     Route("/meeting/runoff", chair.runoff, methods=_POST),
     Route("/meeting/repeat", chair.repeat, methods=_POST),
     *door.ROUTES,
+    *proxy_requests.ROUTES,
     Route("/meeting/secret", meeting_key.secret_votes),
     Route("/meeting/secret", meeting_key.set_up, methods=_POST),
     Route("/meeting/secret/tellers", meeting_key.invite_tellers, methods=_POST),

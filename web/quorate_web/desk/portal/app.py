@@ -1,11 +1,14 @@
 """The portal's ASGI application: its routes and middleware."""
 
+from functools import partial
+
 from starlette.applications import Starlette
 from starlette.middleware import Middleware
 from starlette.routing import Route
+from starlette.types import ASGIApp
 
 from quorate_office.sign_in.flow import CALLBACK_PATH, PAGE_PATH, START_PATH
-from quorate_web.desk.portal import send_link, sign_in
+from quorate_web.desk.portal import absent, send_link, sign_in
 from quorate_web.desk.portal.request import colours, logo
 from quorate_web.desk.portal.sign_in_service import SignInService
 from quorate_web.desk.state import DeskSite
@@ -22,6 +25,18 @@ MAX_BODY_BYTES = 2 << 10
 BODY_TIMEOUT_S = 5.0
 
 
+def _guarded(app: ASGIApp, origin: str) -> ASGIApp:
+    """Check each request's origin and size. A proxy form may be as large as a ballot."""
+    own = partial(CsrfMiddleware, site_urls=(origin,), loopback_only=False, exact=True)
+    small = BodyLimitMiddleware(app, MAX_BODY_BYTES, BODY_TIMEOUT_S)
+    by_path: dict[str, ASGIApp] = {
+        "/proxy": own(BodyLimitMiddleware(app)),
+        absent.INSTRUCTIONS_PATH: small,
+    }
+    usual = own(small)
+    return lambda scope, *rest: by_path.get(scope.get("path", ""), usual)(scope, *rest)
+
+
 def make_portal(desk: DeskSite, origin: str) -> Starlette:
     """Return the application of a portal that browsers reach at `origin`. Call `close_portal`."""
     app = Starlette(
@@ -33,6 +48,10 @@ def make_portal(desk: DeskSite, origin: str) -> Starlette:
             Route(START_PATH, sign_in.start),
             Route(CALLBACK_PATH, sign_in.callback),
             Route(sign_in.OTHERS_PATH, sign_in.others),
+            Route("/proxy", absent.entrance),
+            Route("/proxy", absent.form, methods=["POST"]),
+            Route(absent.INSTRUCTIONS_PATH, absent.instructions, methods=["POST"]),
+            Route("/looks/portal-code.js", StaticFilesApp()),
             Route("/ready", alive),  # its pages say what does not work
             Route("/looks/colours.css", colours),
             Route("/looks/logo", logo),
@@ -43,8 +62,7 @@ def make_portal(desk: DeskSite, origin: str) -> Starlette:
             Middleware(AccessLogMiddleware),
             Middleware(SecurityHeadersMiddleware, (), secure=origin.startswith("https:")),
             Middleware(ErrorMiddleware),
-            Middleware(CsrfMiddleware, (origin,), loopback_only=False, exact=True),
-            Middleware(BodyLimitMiddleware, MAX_BODY_BYTES, BODY_TIMEOUT_S),
+            Middleware(_guarded, origin),
         ],
     )
     app.state.site, app.state.settings = desk, desk.settings

@@ -12,6 +12,7 @@ from starlette.responses import HTMLResponse, PlainTextResponse, Response
 from quorate_client import LocalError
 from quorate_common.address import client_network
 from quorate_web.desk.state import DeskSite
+from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.locales import negotiate_language
 from quorate_web.server.middleware.rate_limit import Rate
 from quorate_web.server.rendering import Renderer
@@ -19,6 +20,7 @@ from quorate_web.site.branding import with_organisation
 from quorate_web.site.views import site
 
 PAGES = Rate(120, 120, "the portal's limit on pages")
+BUSY = lazy("This did not work just now. Please try again in a minute.")
 _LOOK_EVERY_S = 1.0
 
 

@@ -15,7 +15,7 @@ from quorate_office.mail.link_requests import (
 )
 from quorate_office.organisation.mail_account import parse_email
 from quorate_office.organisation.settings import Organisation
-from quorate_web.desk.portal.request import Visit, portal_page
+from quorate_web.desk.portal.request import BUSY, Visit, portal_page
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
 
@@ -25,7 +25,6 @@ MAX_WAITING = 32
 MAX_ADDRESS_CHARS = 254
 _INVALID = lazy("Enter one e-mail address, such as ada@example.org.")
 _NO_MAIL = lazy("We cannot send e-mail from here. Please ask the election officers for your link.")
-_BUSY = lazy("This did not work just now. Please try again in a minute.")
 _LIMITS = {
     Answer.CLIENT_LIMIT: lazy(
         "Too many links were asked for from your network. Please try again in an hour, or ask the "
@@ -65,7 +64,7 @@ async def ask(visit: Visit) -> Response:
         return _form(visit, 422, _INVALID, typed)
     folder, queue = visit.desk.folder, visit.desk.state.of(_Queue)
     if queue.waiting >= MAX_WAITING:
-        return _form(visit, 503, _BUSY, typed)
+        return _form(visit, 503, BUSY, typed)
 
     def take() -> Answer | None:
         if not Organisation.load(folder).mail.is_set_up:
@@ -79,7 +78,7 @@ async def ask(visit: Visit) -> Response:
             answer = await asyncio.to_thread(take)
     except LocalError as error:
         queue.log.warning(f"the portal cannot take requests: {error}")  # noqa: G004 - it takes no arguments
-        return _form(visit, 503, _BUSY, typed)
+        return _form(visit, 503, BUSY, typed)
     finally:
         queue.waiting -= 1
     if answer is None:

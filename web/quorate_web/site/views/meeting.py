@@ -50,6 +50,7 @@ from quorate_counting.paper import complete
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections
 from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings.members import door_code
 from quorate_office.meetings.overview import CountedVote, describe_remarks
 from quorate_office.meetings.votes import title_for
@@ -62,6 +63,7 @@ from quorate_web.server.admission import connection_of
 from quorate_web.server.forms import AnswerError, form_value, lay_out
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.live_meetings import Agenda, LiveMeeting, Snapshot
+from quorate_web.server.middleware.security import content_security_policy
 from quorate_web.server.request import Endpoint, RequestContext, cross_origin, page, redirect
 from quorate_web.server.session import Session, decode_session, decode_value, encode_value, written
 from quorate_web.site.meeting_member import Member, Standing
@@ -188,6 +190,7 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
         "meeting": snapshot.meeting,
         "election": election and election.election,
         "vote": vote,
+        "wording_digest": wording_digest,
         "subject_of": _subject,
         "e": to_base64(vote.sealed) if vote else "",
         "standing": standing,
@@ -274,6 +277,9 @@ async def _show(
         receipt=_last_receipt(ctx, session),
         **_variables(ctx, live.snapshot, member.standing(live.snapshot)),
     )
+    if portal := ctx.site.settings.portal_url:  # which has the holders' instructions
+        policy = content_security_policy([*ctx.site.settings.urls, portal])
+        response.headers["Content-Security-Policy"] = policy
     if ctx.session == session:
         ctx.store_session(response, _extended(session, member), storage_key(ctx))
     return response
@@ -381,6 +387,7 @@ def _view_event(ctx: RequestContext, snapshot: Snapshot, member: Member) -> byte
             debated=shown.name if (shown := snapshot.meeting.shown) else "",
             e=variables["e"],
             html=ctx.site.renderer.render("meeting_now.html", ctx.language, variables),
+            holds=len(standing.holds),
             present=standing.present,
             secret=vote is not None and vote.draft.secret,
             state=_state(snapshot),

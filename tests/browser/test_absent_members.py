@@ -1,0 +1,187 @@
+"""Twelve owners with shares, five of them absent: an amendment, an excluded holder, a dead desk."""
+
+import json
+import re
+from collections import Counter
+
+import pytest
+from playwright.sync_api import expect
+
+from support.cluster import eventually
+from support.electorates import USUAL
+from support.mail_server import text_of
+from support.pages.accessibility import barriers
+from support.pages.campus import Campus
+from support.pages.hosted_desk import enrol
+from support.pages.window import DESKTOP, Window, next_page
+from support.programs import kill_group
+
+pytestmark = [pytest.mark.cluster, pytest.mark.extended]
+
+SHARES = {"Ada": 131, "Ben": 97, "Cyd": 64, "Dan": 58, "Eve": 83, "Fay": 49, "Gus": 72}
+SHARES |= {"Hal": 118, "Ida": 91, "Jon": 77, "Kim": 106, "Lea": 54}
+ROOF, LIFT, FEE, COLOUR = "Repair the roof?", "Build a lift?", "Pay Ben a fee?", "Which colour?"
+AGENDA = f"""\
+name = "agm"
+title = "Owners' meeting"
+groups = ["members"]
+weighted = true
+max_proxies = 3
+self_check_in = true
+quorum = {{ more_than = "1/2", by = "weight", counts = "represented" }}
+{USUAL}
+"""
+AGENDA += "".join(f'[[questions]]\ntext = "{it}"\nmethod = "motion"\n' for it in (ROOF, LIFT, FEE))
+AGENDA += f'[[questions]]\ntext = "{COLOUR}"\nmethod = "irv"\nchoices = ["Red", "Blue", "Grey"]\n'
+FORMS = {
+    "Hal": ("", "Yes", "Yes", "No"),
+    "Ida": ("Ada", "No", "No", "Yes"),
+    "Jon": ("my neighbour Ben", "No", "Yes", "Yes"),
+    "Kim": ("Tom Tenant", "Abstain", "No instruction", "No"),
+    "Lea": ("Ada", "No instruction", "No instruction", "No"),
+}
+PHONE = {"width": 375, "height": 667}
+
+
+@pytest.fixture
+def house(tmp_path):
+    with Campus(tmp_path) as it:
+        folder = it.start().folder / "desk1"
+        rows = "".join(f"{name},{name.lower()}@house.example,{n}\n" for name, n in SHARES.items())
+        (folder / "members.csv").write_text(f"name,email,weight\n{rows}")
+        (folder / "agm.toml").write_text(AGENDA)
+        it.run("roll import members.csv --codes letters.csv --yes")
+        sender = f"--from vote@house.example --smtp {it.mail.url} --rate 0"
+        it.run(f"organisation set --name 'Elm House' --contact Olga --url {it.site} {sender}")
+        it.run("meeting create agm.toml")
+        it.run("meeting add agm 'Dismiss the caretaker?' --secret --one-vote-each")
+        it.run("mail invite agm --yes")
+        yield it
+        assert not [each for each in (*it.secrets, "Traceback") if each in it.logs()]
+
+
+def press(page, button):
+    with next_page(page):
+        page.get_by_role("button", name=button).click()
+
+
+def sees(page, text, picture=""):
+    expect(page.locator("body")).to_contain_text(text, use_inner_text=True)
+    size = "phone" if page.viewport_size == PHONE else "desktop"
+    assert not picture or not barriers(page, f"absent/{picture}", size)
+
+
+def fill_in(page, holder, *answers):
+    page.get_by_label("The chair of the meeting").set_checked(not holder)
+    page.fill("#holder", holder)
+    for text, answer in zip((ROOF, LIFT, FEE), answers, strict=True):
+        page.get_by_role("group", name=text, exact=True).get_by_label(answer, exact=True).check()
+
+
+def cast(page, answer, part=".ballot:not(.proxy)"):
+    page.locator(part).get_by_label(answer, exact=True).check()
+    page.locator(part).get_by_role("button").click()
+    expect(page.locator(f"{part} .cast.done")).to_be_visible()
+
+
+def follow(page, ballots):
+    page.get_by_role("button", name="Cast as instructed").click()
+    expect(page.locator(".instructed")).to_contain_text(f"Ballots cast: {ballots} of {ballots}.")
+
+
+def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictures):  # noqa: PLR0915 - one meeting
+    def mails(name):
+        return "\n".join(map(text_of, house.mail.to(f"{name.lower()}@house.example")))
+
+    def phone(text, label):
+        house.note_secrets(link := re.search(rf"{label}\s*(https\S+)", text)[1])
+        return Window(chromium, "", viewport=PHONE).open(link)
+
+    def close(**voters):
+        sums = Counter({it: sum(map(SHARES.get, names.split())) for it, names in voters.items()})
+        assert f"{sums['yes']} yes, {sums['no']} no" in house.run("meeting close agm --yes")
+
+    for name in ("Hal", "Ida", "Jon", "Kim"):
+        page = phone(mails(name), "I cannot come:")
+        fill_in(page, *FORMS[name])
+        page.get_by_label("Blue").select_option("1")
+        sees(page, "A secret vote takes no instruction", "form" * (name == "Hal"))
+        press(page, "Send the request")
+        sees(page, "We have your request", "confirmation" * (name == "Hal"))
+        assert "code" not in page.url
+
+    officer = Window(chromium, house.desk, viewport=DESKTOP)
+    enrol(officer.page, json.loads(house.run("desk invite --json --folder ."))["link"], "Olga")
+    desk = officer.open("/meeting/request?name=agm")
+    desk.fill("#member", "Lea")
+    fill_in(desk, *FORMS["Lea"])
+    sees(desk, "Type in a paper form", "typed")
+    press(desk, "Save the form")
+    sees(officer.open("/meeting?name=agm"), "Requests for a proxy that wait: 5", "chair")
+    desk.get_by_role("link", name="Decide now").click()
+    sees(desk, "Check each suggested holder", "list")
+    desk.fill("#chair", "Ada")
+    for name in ("Jon", "Kim"):
+        desk.get_by_role("checkbox", name=name).check()
+    desk.get_by_role("row", name="Tom Tenant").get_by_label("no member").check()
+    press(desk, "Accept the ticked requests")
+    attending = sum(map(SHARES.get, ("Ada", "Ben", *FORMS)))
+    sees(desk, f"7 of 12. Their weight: {attending} of 1,000. Quorum: Reached", "accepted")
+    eventually(lambda: "Tom Tenant holds your proxy" in mails("Kim"), "Kim is told")
+    sees(officer.open("/meeting/instructions?name=agm"), "For Hal")
+    desk.pdf(path=pictures / "instructions.pdf")
+    sees(officer.open("/meeting/proxy-form?name=agm"), "Date and signature")
+    house.run("letters letters.csv --election agm --only Lea --output post")
+    desk.goto(next((house.folder / "desk1/post").glob("*.html")).as_uri())
+    printed = desk.pdf(path=pictures / "proxy-letter.pdf", prefer_css_page_size=True)
+    assert b"/Count 2" in printed
+
+    ida = phone(mails("Ida"), "Open the meeting:")
+    expect(ida.locator("#meeting")).to_have_attribute("data-state", "waiting")
+    ida.get_by_role("link", name="I cannot come").click()
+    sees(ida, "Your request is accepted")
+
+    house.run("meeting begin agm")
+    house.run("meeting check-in agm Ada Ben Cyd Dan Eve Fay Gus 'Tom Tenant'")
+    ada, ben = (phone(mails(name), "Open the meeting:") for name in ("Ada", "Ben"))
+    tom = phone(house.run("meeting link agm 'Tom Tenant'"), "")
+    house.run("meeting open agm")
+    sees(ada, "Ida: No", "holder")
+    cast(ada, "Yes", ".all-ballots")  # her own and Lea's
+    for holder, ballots in ((ada, 2), (ben, 1), (tom, 1)):
+        follow(holder, ballots)
+    cast(ben, "No")
+    close(yes="Ada Lea Hal", no="Ben Ida Jon")
+
+    for place, field, text in ((2, "q0.text", "Build a stair lift?"), (3, "excluded", "Ben")):
+        officer.open(f"/meeting/vote?name=agm&vote=agm-{place}")
+        desk.locator(f'[name="{field}"]').evaluate("(it, text) => (it.value = text)", text)
+        with next_page(desk):
+            desk.click("button[value=save]")
+    house.run("meeting open agm")
+    sees(ben, "The wording has changed, so you decide. The instruction was: Yes", "amended")
+    expect(ben.locator("#meeting :checked, .instructed:visible")).to_have_count(0)
+    cast(ben, "No", ".proxy")
+    expect(ada.locator(".to-decide")).to_contain_text(re.compile("Hal.*was: Yes\nIda.*was: No"))
+    cast(ada, "Yes", ".all-ballots")
+    close(yes="Ada Hal Ida Lea", no="Jon")
+
+    kill_group(house.desks[1])
+    house.run("meeting check-in agm Ida")
+    house.run("meeting open agm")
+    sees(ben, "You are excluded")
+    ada.reload()
+    follow(ada, 2)
+    tom = phone(house.run("meeting link agm 'Tom Tenant'"), "")  # another phone
+    sees(tom, "Instructions could not be loaded", "no-portal")
+    cast(tom, "No", ".proxy")
+    cast(phone(mails("Ida"), "Open the meeting:"), "Yes")
+    close(yes="Ida", no="Hal Lea Kim")
+
+    house.start_desk(1)
+    house.run("meeting open agm")
+    follow(tom, 1)
+    assert "Blue" in house.run("meeting close agm --yes")
+    house.run("meeting end agm --yes")
+    minutes = officer.open("/meeting/minutes?name=agm").inner_text("body")
+    assert re.findall(r"Proxy ballots with instructions: (\d+)", minutes) == ["4", "0", "3", "1"]

@@ -1,0 +1,13 @@
+// A personal link has the code behind the #. It moves into the form, which only shows the member's page.
+
+function enter() {
+  const [code, field] = [new URLSearchParams(location.hash.slice(1)).get("code"), document.getElementById("code")];
+  if (!code || !(field instanceof HTMLInputElement)) return;
+  history.replaceState(null, "", location.pathname + location.search);
+  field.value = code;
+  field.form?.submit();
+  field.value = "";
+}
+
+enter();
+addEventListener("hashchange", enter);
