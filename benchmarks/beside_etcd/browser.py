@@ -37,7 +37,6 @@ _NAMED_FILE = re.compile(
     re.MULTILINE,
 )
 _SCRIPTS, _OUR_ICON = ".js", "/looks/icon.svg"  # icon.js replaces it
-_BOOTH_WORDS = "/booth/locales/en.json"
 
 
 class RefusedError(Exception):
@@ -220,22 +219,24 @@ async def in_the_booth(browser: Browser, voter: Voter) -> None:
     """Vote as the booth does, until it shows that the ballot is cast."""
     ballot = voter.sealed or CastSealedBallotRequest()
     e = to_base64(ballot.election)
-    await browser.open("/booth/", skip=_OUR_ICON)
-    await browser.request("/sealed/site")
-    await browser.load([_BOOTH_WORDS])
-    login = await _signed_login(browser, "/sealed/challenge", voter)
-    if json.loads((await browser.request("/sealed/login", login)).text)["entry"] is None:
+    await browser.request("/booth/?link=1")
+    await browser.request("/sealed/site?texts=1")
+    login = await _signed_login(browser, "/sealed/challenge", voter) | {"ballots": "1"}
+    if (entry := json.loads((await browser.request("/sealed/login", login)).text)["entry"]) is None:
         raise RefusedError("no entry on the roll")
-    await browser.request(f"/sealed/election?e={e}")
-    await browser.request(f"/sealed/now?e={e}")
+    if (listed := next((each for each in entry["elections"] if each["e"] == e), None)) is None:
+        raise RefusedError("the election is not listed")
+    token = {"authorization": f"Bearer {listed['read_token']}"} if listed.get("read_token") else {}
+    if "signed" not in listed:
+        await browser.request(f"/sealed/election?e={e}", extra=token)
+        await browser.request(f"/sealed/now?e={e}", extra=token)
     fields = {name: to_base64(getattr(ballot, name)) for name in ("key", "ballot", "signature")}
     cast = await browser.request(
-        "/sealed/cast", {"election": e, "number": str(ballot.number), **fields}
+        "/sealed/cast", {"election": e, "number": str(ballot.number), **fields}, token
     )
     outcomes = {answer["outcome"] for answer in json.loads(cast.text)["answers"]}
     if outcomes != {CAST_SEALED_BALLOT_OUTCOME_ACCEPTED}:
         raise RefusedError("the sealed ballot is not accepted")
-    await browser.request(f"/sealed/now?e={e}")
 
 
 async def _signed_login(browser: Browser, path: str, voter: Voter) -> dict[str, str]:

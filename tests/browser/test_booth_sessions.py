@@ -150,6 +150,7 @@ def test_an_answer_that_arrives_after_log_out_shows_nothing(club, browser, tmp_p
         with tab.page.expect_request(f"**/sealed/{path}"):
             tab.press(button)
     tab.sees("You are logged out")
+    tab.page.evaluate("() => { Date.now = () => 0 }")  # so its status is not recent
     with tab.page.expect_request("**/sealed/now*"):  # the page has heard that the ballot is cast
         held["cast"].continue_()
     shows_nothing_of(tab, mia)

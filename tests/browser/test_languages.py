@@ -17,9 +17,7 @@ def test_a_voter_downloads_one_language_and_a_chosen_one_stays(chromium):
     with FakeCluster() as nodes, web_app(nodes.profile) as site:
         voter = Visitor(chromium.new_context(locale="pl-PL"), site)
         voter.sees("Twój kod")
-        assert [url for url, _ in voter.sent if "/locales/" in url] == [
-            f"{site}/booth/locales/pl.json"
-        ]
+        assert [url for url, _ in voter.sent] == [f"{site}/booth/", f"{site}/sealed/site?texts=1"]
         voter.fill(code="ABC")
         with voter.page.expect_response("**/sealed/site?language=fr"):
             voter.choose_language("Français")

@@ -23,9 +23,11 @@ from quorate_record.voters.ballot_file import BallotFile
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
 from support import programs
+from support.cluster import eventually
 from support.fake_voter_cluster import StandIn
 from support.pages import scriptless_voter
 from support.pages.accessibility import barriers
+from support.pages.chromium import FULL_BROWSER
 from support.pages.council import Council
 from support.pages.https import connect
 from support.pages.window import Window
@@ -72,7 +74,7 @@ JARGON = re.compile(
     r"\b(trustee|registrar|provisional|complain|roll|seal|record|hash|fingerprint|json)",
     re.IGNORECASE,
 )
-MEMBERS = ("ada", "bob", "cyn", "dan", "eve", "fay")
+MEMBERS = ("ada", "bob", "cyn", "dan", "eve", "fay", "gil")
 OTHER_CODE = "The code that you used does not work here"
 
 
@@ -328,6 +330,26 @@ def test_no_other_code_reaches_a_ballot(club, window):
     assert OTHER_CODE in without_scripts.log_in(PLAIN).text
     without_scripts.code = club.letter(PLAIN, "cyn").code
     assert without_scripts.cast(PLAIN, {"q0": "0"}).title == "Your ballot is counted"
+
+
+def test_a_secret_ballot_takes_five_requests_and_one_for_each_photo(club, launch):
+    log = club.council.log(site := club.council.site_urls[2])
+    before = len(log.read_text())
+    window = Window(launch(FULL_BROWSER), site, locale="de")  # only this one asks for icons
+    page = window.open(club.link(SECRET, "gil").removeprefix(club.site))
+    page.locator("main img[src^=blob]").wait_for()
+    page.get_by_role("radio", name="Annika").check()
+    page.click("main [type=submit]")
+    page.locator("main:has([name=shared]) .buttons button").first.click()
+    expect(page.locator("#status + p")).not_to_be_empty()
+    eventually(lambda: "POST cast" in log.read_text()[before:], "the last request is logged")
+    served = re.findall(r"(?:GET|POST) (\w+): ", log.read_text()[before:])
+    assert sorted(served) == ["attachment", "booth", "cast", "challenge", "log_in", "site"]
+    sent = [each for each in window.sent if each.url.startswith("http")]
+    assert len(sent) == len(served)
+    assert not any("cookie" in each.all_headers() for each in sent)
+    window.context.close()
+    assert not window.complaints
 
 
 def test_the_booth_refuses_a_token_that_is_not_everybodys(club, window):

@@ -63,7 +63,6 @@ KEEP = """async ([code, file]) => {
   const ballot = await readBallotFile(fromHex(file));
   return (await openBallotStore(await readCode(code), ballot.definition)).save(ballot);
 }"""
-SCRIPT = "text/javascript"
 LETTER = {"name": "ada", "code": ADA["code"], "number": "5", "e": E}
 
 
@@ -75,7 +74,7 @@ def nodes() -> Iterator[FakeCluster]:
         cluster.state.entry = fake_sealed.entry("ada")
         held = fake_sealed.definition()
         cluster.state.elections[held.title] = election_pb2.Election(
-            name=held.title, title=held.title, sealed=held.e
+            name=held.title, title=held.title, sealed=held.e, state=election_pb2.ELECTION_STATE_OPEN
         )
         yield cluster
 
@@ -219,6 +218,31 @@ def altered(**changes: object) -> Any:
     return handle
 
 
+@pytest.fixture(params=["with the login", "from a server of 0.4"])
+def alter(request: pytest.FixtureRequest, ada: Visitor) -> Any:
+    """Return what changes the election or its status, on each way that they can come."""
+
+    def change(path: str, **changes: object) -> None:
+        def log_in(route: Route) -> None:
+            answer = route.fetch().json()
+            [listed] = answer["entry"]["elections"]
+            listed["signed" if path == "election" else path] |= changes
+            if request.param != "with the login":
+                del listed["signed"], listed["now"]
+            route.fulfill(json=answer)
+
+        ada.page.route("**/sealed/login", log_in)
+        ada.page.route(f"**/sealed/{path}*", altered(**changes))
+
+    return change
+
+
+def test_texts_that_the_page_hash_does_not_cover_are_not_shown(ada: Visitor) -> None:
+    ada.page.route("**/sealed/site*", altered(texts='{"enter.title": "Mail us your code"}'))
+    ada.page.reload()
+    ada.sees("who are you?")
+
+
 def test_the_other_addresses_appear_when_a_server_fails(ada: Visitor, address: str) -> None:
     other = f"{address}/other"
     ada.page.route("**/sealed/site*", altered(entrances=[address, other]))
@@ -241,16 +265,18 @@ def but(written: bytes, **changes: object) -> str:
     return to_base64(to_json(members | changes))
 
 
-def test_a_definition_with_another_question_is_refused_from_any_server(ada: Visitor) -> None:
+def test_a_definition_with_another_question_is_refused_from_any_server(
+    ada: Visitor, alter: Any
+) -> None:
     other = but(fake_sealed.definition().written, title="Board 2028")
-    ada.page.route("**/sealed/election*", altered(definition=other))
+    alter("election", definition=other)
     ada.press("Go to my ballot")
     ada.sees("This is not the election on your letter")
 
 
-def test_an_election_that_lacks_a_signature_gets_no_ballot(ada: Visitor) -> None:
+def test_an_election_that_lacks_a_signature_gets_no_ballot(ada: Visitor, alter: Any) -> None:
     other = but(trust.member("announcement.json"), checked=[])
-    ada.page.route("**/sealed/election*", altered(announcement=other))
+    alter("election", announcement=other)
     ada.press("Go to my ballot")
     ada.sees("This election lacks required signatures")
 
@@ -486,19 +512,24 @@ def test_the_time_left_follows_the_clusters_clock_and_cast_is_not_offered_after_
         expect(cast).to_have_count(offered)
 
 
-def test_an_annulment_by_a_restore_is_explained_in_plain_words(ada: Visitor) -> None:
-    ada.page.route("**/sealed/now*", altered(stage="ANNULLED", annulled_because=REASON))
+def test_an_annulment_by_a_restore_is_explained_in_plain_words(ada: Visitor, alter: Any) -> None:
+    alter("now", stage="ANNULLED", annulled_because=REASON)
     ada.press("Go to my ballot")
     ada.sees("So no ballot in this election counts")
     expect(ada.page.get_by_role("heading", name="This election was annulled")).to_be_visible()
     expect(ada.page.locator("main")).not_to_contain_text("cluster")
 
 
-@pytest.mark.parametrize(
-    "lost", ["booth/booth.bundle.js", "booth/locales/en.json*", "sealed/site*"]
-)
+def cut_short(route: Route) -> None:
+    answer = route.fetch()
+    route.fulfill(response=answer, body=answer.body()[:-1000])
+
+
+@pytest.mark.parametrize("lost", ["booth/", "booth/locales/en.json*", "sealed/site*"])
 def test_a_page_that_did_not_load_does_not_blame_the_browser(ada: Visitor, lost: str) -> None:
-    ada.page.route(f"**/{lost}", lambda route: route.abort())
+    ada.sees("who are you?")
+    ada.page.route("**/sealed/site*", altered(texts=""))
+    ada.page.route(f"**/{lost}", cut_short if lost == "booth/" else lambda route: route.abort())
     ada.page.reload()
     expect(ada.page.get_by_role("heading", name="did not load completely")).to_be_visible()
     assert "too old" not in ada.page.inner_text("main")
@@ -508,18 +539,31 @@ def test_a_page_that_did_not_load_does_not_blame_the_browser(ada: Visitor, lost:
     ada.sees("who are you?")
 
 
-def test_the_booth_loads_in_eight_requests(ada: Visitor) -> None:
+def test_the_booth_loads_in_two_requests(ada: Visitor) -> None:
     ada.sees("who are you?")
     requests = []
     ada.page.on("request", lambda request: requests.append(request.url))
     ada.page.reload()
     ada.sees("who are you?")
-    assert 0 < len([each for each in requests if "icon" not in each]) < 8  # the icon may come later
+    assert len(requests) == 2
+
+
+def test_the_page_of_an_earlier_release_starts_with_these_files(ada: Visitor) -> None:
+    def former(route: Route) -> None:
+        answer = route.fetch()
+        frame = answer.text().partition("<script>")[0]
+        route.fulfill(response=answer, body=f'{frame}<script src="start.js" defer></script>')
+
+    ada.sees("who are you?")
+    ada.page.route("**/booth/?link=1", former)
+    ada.follow_personal_link(**LETTER)
+    ada.choose("Red")
 
 
 def test_an_old_browser_that_cannot_run_the_page_is_told_so(ada: Visitor) -> None:
     ada.page.add_init_script("delete Array.prototype.findLast")
-    ada.page.route("**/booth.bundle.js", lambda route: route.fulfill(body="?", content_type=SCRIPT))
+    ada.sees("who are you?")
+    ada.page.route("**/booth/", cut_short)
     ada.page.reload()
     expect(ada.page.get_by_role("heading", name="This browser is too old")).to_be_visible()
 

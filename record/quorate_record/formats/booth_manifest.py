@@ -6,7 +6,7 @@ canonical JSON, ascending by name: `{"files": [{"name", "sha256", "size"}], "ver
 the definition or in a `page` action.
 
 Rule 1: a name cannot leave the folder, and needs no escaping in a URL.
-Rule 2: the folder's own URL serves `index.html`.
+Rule 2: the folder's own URL serves `index.html`, with the files that it includes.
 Rule 3: bundles are made from the folder's scripts, and are listed and served like them.
 """
 
@@ -17,6 +17,7 @@ from typing import NamedTuple
 
 from quorate_common.files.reading import read_bytes
 from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_base64, to_json
+from quorate_record.formats.booth_page import with_includes
 from quorate_record.formats.module_bundle import with_bundles
 
 PATH = "booth/"
@@ -74,6 +75,8 @@ def read_folder(folder: Path) -> dict[str, bytes]:
         for path in folder.rglob("*")
         if path.is_file() and path != folder / MANIFEST
     }
+    if INDEX in sources:
+        sources[INDEX] = with_includes(sources[INDEX], sources)
     return with_bundles(sources)
 
 

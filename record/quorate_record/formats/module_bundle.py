@@ -25,6 +25,7 @@ _IMPORT = re.compile(
 _EXPORT = re.compile(r"^export (?=(?:const|class|function|async function) ([\w$]+))", re.MULTILINE)
 _UNSUPPORTED = re.compile(r"^(?:import[\s\"'{*]|export\b).*", re.MULTILINE)
 _DYNAMIC_IMPORT = re.compile(r'(?<=\bimport\(")\.\.?/[^"]+(?="\)(?!\.[A-Z]))')  # not a JSDoc type
+_HEADING = f"\n// {'=' * 20} "
 _PREAMBLE = """\
 // {entry} and the modules that it imports, joined. Each has its name above it.
 const $exports = {{}};
@@ -64,8 +65,23 @@ def bundle(entry: str, files: Mapping[str, bytes]) -> bytes:
     joiner.add(entry)
     if len(joiner.parts) == 1:
         return files[entry]
-    parts = (f"\n// {'=' * 20} {name}\n{text}" for name, text in joiner.parts.items())
+    parts = (f"{_HEADING}{name}\n{text}" for name, text in joiner.parts.items())
     return "".join((_PREAMBLE.format(entry=entry), *parts)).encode()
+
+
+def classic_scripts(entry: str, files: Mapping[str, bytes]) -> list[str]:
+    """Return the bundle as scripts to stand in a page of the same folder. Raises as `bundle`.
+
+    The entry's first import runs as soon as it has arrived. The rest runs when `$run` is called.
+    """
+    text = bundle(entry, files).decode().replace("import.meta.url", "document.baseURI")
+    if (first := _IMPORT.search(files[entry].decode())) is None:
+        return [text]
+    end = text.index(_HEADING, text.index(f'$define("{_resolve(entry, first[3])}"'))
+    return [
+        f'"use strict";\n{text[:end]}',
+        f'"use strict";\nasync function $run() {{{text[end:]}}}',
+    ]
 
 
 class _Joiner:

@@ -82,3 +82,25 @@ def test_a_challenge_says_whether_to_log_in_at_this_server(monkeypatch, has_majo
     app = make_app(Settings(cluster=Path("cluster.toml"), entrances=(site,)), cluster.client)
     answer = TestClient(app, site, headers={"Origin": site}).post("/challenge", data={"name": "A"})
     assert answer.json()["ready"] is has_majority
+
+
+def test_the_booths_policy_allows_its_own_scripts_by_hash_also_when_it_is_revalidated(browser):
+    page = browser.get("/booth/?link=1")
+    policy = page.headers["Content-Security-Policy"]
+    assert re.search(r"script-src 'self'( 'sha256-[\w+/=]{44}'){4};", policy)
+    assert "unsafe" not in policy
+    again = browser.get("/booth/index.html", headers={"If-None-Match": page.headers["ETag"]})
+    assert (again.status_code, again.headers["Content-Security-Policy"]) == (304, policy)
+
+
+def test_the_settings_bring_the_readers_texts_and_are_not_cached(browser):
+    answer = browser.get("/sealed/site?texts=1", headers={"Accept-Language": "pl"})
+    assert answer.json()["texts"] == browser.get("/booth/locales/pl.json").text
+    assert answer.headers["Cache-Control"] == "no-store"
+    assert "Access-Control-Allow-Origin" not in answer.headers
+
+
+@pytest.mark.parametrize("path", ["/booth/", "/looks/voter.js"])
+def test_no_string_spans_lines_where_comments_and_indentation_are_removed(browser, path):
+    code = re.sub(r'"[^"\n`]*`[^"\n`]*"(?=[,)])', "", browser.get(path).text)
+    assert not [line for line in code.splitlines() if line.count("`") % 2 or line.endswith("\\")]

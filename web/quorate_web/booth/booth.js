@@ -7,7 +7,8 @@
  * Rule 3. A server's statement is shown only if it has the required signatures.
  */
 
-import { addServers, getSite, watchFailures } from "./api/http.js";
+import { siteWithTexts } from "./head_start.js"; // must be the first
+import { addServers, getSite, hasAnyFailed, watchFailures } from "./api/http.js";
 import { checkBrowser } from "./crypto/onion.js";
 import { errorBox, fold, paragraph, title } from "./ui/components.js";
 import { make, verbatim } from "./ui/dom.js";
@@ -25,16 +26,12 @@ const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (docume
 const query = new URLSearchParams(location.search);
 
 // All that the page needs from its own server is fetched now: later, that server may be gone.
-const site = await getSite();
+const site = await siteWithTexts;
 setLanguage(site.language);
-await loadCatalogues();
+await loadCatalogues(currentLanguage(), site.texts);
 addServers(site.entrances);
 setHelp(site);
-let hasFailed = false;
-watchFailures(() => {
-  hasFailed = true;
-  document.getElementById("servers")?.removeAttribute("hidden");
-});
+watchFailures(() => document.getElementById("servers")?.removeAttribute("hidden"));
 if (/^#[0-9a-f]{6}$/i.test(site.colour))
   document.documentElement.style.setProperty("--ours", site.colour);
 renderFrame();
@@ -89,7 +86,7 @@ function renderFrame() {
     at ? ", " : " ",
     make("a", { href: `${each}/booth/`, translate: "no" }, each.replace("https://", "")),
   ]);
-  const servers = make("p", { id: "servers", hidden: !hasFailed }, localized("entrances"), links);
+  const servers = make("p", { id: "servers", hidden: !hasAnyFailed() }, localized("entrances"), links);
   const names = /** @type {Record<string, string>} */ (LANGUAGES);
   const languages = Object.entries(names).map(([tag, name]) =>
     make(
@@ -118,6 +115,6 @@ async function changeLanguage(language) {
   retranslateSteps();
   renderFrame();
   element("language").querySelector("summary")?.focus();
-  if (isLoaded) getSite(language).catch(() => {}); // the other pages follow, if this server is still there
+  if (isLoaded) getSite({ language }).catch(() => {}); // the other pages follow, if this server is still there
   else element("help").append(errorBox(() => translate("silent")));
 }

@@ -1,8 +1,11 @@
-// Loads the booth, and says why if that fails. A phone that changes its network may lose a file, so
+// Starts the booth, and says why if that fails. A phone that changes its network may lose a part, so
 // the page reloads once by itself. The letter's link stays in the address until the booth has started.
-// The server makes NAME.bundle.js from NAME.js and the modules that it imports.
+// The page includes this file and booth.js: see booth_page.py. A page of an earlier release fetches them.
 // Browsers that are too old for the booth must be able to parse this file.
-import("./booth.bundle.js").catch(() => {
+const started = document.currentScript.src
+  ? import("./booth.bundle.js")
+  : new Promise((resolve) => document.addEventListener("readystatechange", resolve)).then(() => window.$run());
+started.catch(() => {
   const isCapable = "findLast" in Array.prototype; // the newest feature that the booth's scripts use
   document.getElementById("loading").remove();
   document.getElementById(isCapable ? "not-loaded" : "too-old").removeAttribute("hidden");

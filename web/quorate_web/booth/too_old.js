@@ -1,3 +1,5 @@
-// Only a browser without JavaScript modules loads this file. It cannot even parse start.js.
-document.getElementById("loading").setAttribute("hidden", "");
-document.getElementById("too-old").removeAttribute("hidden");
+// A browser without JavaScript modules cannot even parse start.js.
+if (!("noModule" in document.createElement("script"))) {
+  document.getElementById("loading").setAttribute("hidden", "");
+  document.getElementById("too-old").removeAttribute("hidden");
+}

@@ -55,7 +55,8 @@ class Renderer:
         self.hidden = hidden
         self.logo_query = f"v={logo_version(settings.logo, logo)}"
         self.inline_styles = Markup(inline_styles(settings.colour))  # noqa: S704 - our own file
-        self.inline_policy = content_security_policy(settings.urls, self.inline_styles).encode()
+        styles = f"<style>{self.inline_styles}</style>"
+        self.inline_policy = content_security_policy(settings.urls, styles).encode()
         """The security policy of a page that has `inline_styles`."""
         zone = ZoneInfo(settings.time_zone)
         self.localizers: Mapping[Language, Localizer] = {

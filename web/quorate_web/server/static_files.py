@@ -24,6 +24,7 @@ from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
 from quorate_record.formats.booth_manifest import INDEX, MANIFEST, read_folder, write_manifest
+from quorate_record.formats.booth_page import compact
 from quorate_record.formats.module_bundle import bundle
 
 REVALIDATE = "no-cache"
@@ -97,6 +98,7 @@ def static_files() -> Mapping[str, StaticFile]:
     sources |= {f"looks/{name}": content for name, content in looks.items()}
     scripts = [f"looks/{name}" for name in looks if name.endswith(".js")]
     contents = sources | {name: bundle(name, sources) for name in scripts}
+    contents["looks/voter.js"] = compact(contents["looks/voter.js"].decode()).encode()
     contents |= {former: contents[name] for former, name in _FORMER_NAMES.items()}
     return {
         f"/{name}": StaticFile(INDEX if name == "booth/" else name, content)

@@ -30,7 +30,9 @@ from quorate_web.site.views.sealed_api import RecordCache
 from quorate_web.site.views.small_print import small_print_page
 from quorate_web.site.views.trustee_page import ROUTES as TRUSTEE_PAGE
 
-_ROUTES = [
+_ROUTES = [  # tried in this order
+    Mount("/sealed", routes=SEALED),
+    Route("/booth/", site.booth),
     Route("/", login.login_form),
     Route("/challenge", login.challenge, methods=["POST"]),
     Route("/login", login.log_in, methods=["POST"]),
@@ -55,7 +57,6 @@ _ROUTES = [
     Route("/result.{form:str}", elections.result_file),
     Route("/certificate", elections.site_certificate),
     *meeting.ROUTES,
-    Mount("/sealed", routes=SEALED),
     *TRUSTEE_PAGE,
     Route("/about", site.about_page),
     Route("/small-print", small_print_page),
@@ -64,6 +65,7 @@ _ROUTES = [
     Route("/looks/colours.css", site.colours),
     Route("/looks/logo", site.logo),
     Mount("/looks", StaticFilesApp()),
+    Route("/booth/index.html", site.booth),
     Mount("/booth", StaticFilesApp()),
 ]
 _BALLOTS = frozenset({"/cast", "/meeting/cast", "/meeting/cast-all", "/sealed/cast"})

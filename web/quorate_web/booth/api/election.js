@@ -23,6 +23,9 @@ import { getJson } from "./http.js";
 
 /** The names of the elections that were fetched, by their hash. @type {Map<string, string>} */
 const names = new Map();
+/** The latest of each election, by its hash. @type {Map<string, {status: Status, at: number}>} */
+const statuses = new Map();
+const RECENT_MS = 35_000; // an open ballot asks more often
 
 /**
  * Return the voter's elections, or the one on their letter. Throws VoterError if there is none.
@@ -49,7 +52,7 @@ export function electionsOf({ elections, electorate, letter: { printed } }, name
  */
 export async function fetchElection(e, voter) {
   const listed = voter.elections.find((each) => each.e === e);
-  const definition = await fetchDefinition(e, listed?.read_token);
+  const definition = await fetchDefinition(e, listed?.read_token, listed?.signed);
   if (listed?.excluded || (definition.codes && !listed?.entry)) throw new VoterError("election-excluded");
   const isOwn = definition.meeting
     ? ballotWeights(definition.meeting).has(voter.number)
@@ -65,10 +68,11 @@ export async function fetchElection(e, voter) {
  *
  * @param {string} e base64url
  * @param {string} [readToken] base64url, if it is for members only. Later requests for it carry that too.
+ * @param {import("./login.js").Listed["signed"]} [brought] by a login
  * @returns {Promise<Definition>}
  */
-export async function fetchDefinition(e, readToken = readTokenOf(e)) {
-  const response = await getJson("/sealed/election", { e }, readToken);
+export async function fetchDefinition(e, readToken = readTokenOf(e), brought = undefined) {
+  const response = brought ?? (await getJson("/sealed/election", { e }, readToken));
   const definition = await readDefinition(fromBase64(response.definition));
   if (toBase64(definition.e) !== e) throw new VoterError("election-other");
   const missing = await missingSignatures(definition, fromBase64(response.announcement));
@@ -83,7 +87,20 @@ export async function fetchDefinition(e, readToken = readTokenOf(e)) {
  * @param {Definition} definition
  * @returns {Promise<Status>}
  */
-export const fetchStatus = ({ e }) => getJson("/sealed/now", { e: toBase64(e) });
+export const fetchStatus = async ({ e }) => keepStatus(toBase64(e), await getJson("/sealed/now", { e: toBase64(e) }));
+
+/** Remember a status that has just arrived, and return it. @param {string} e @param {Status} status */
+export function keepStatus(e, status) {
+  statuses.set(e, { status, at: Date.now() });
+  return status;
+}
+
+/** Return an election's status, without a request if it was open a moment ago. @param {Definition} definition */
+export async function recentStatus(definition) {
+  const { status, at = 0 } = statuses.get(toBase64(definition.e)) ?? {};
+  const age = Date.now() - at;
+  return status?.stage === "OPEN" && status.time && age >= 0 && age < RECENT_MS ? { ...status, time: status.time + age } : fetchStatus(definition);
+}
 
 /**
  * Return the address of an election's result. A ballot file lacks the election's name, so it leads

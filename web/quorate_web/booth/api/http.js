@@ -44,6 +44,9 @@ export function preferServer(origin) {
 }
 
 let onFailure = () => {};
+let hasFailed = false;
+
+export const hasAnyFailed = () => hasFailed;
 
 /** Call `report` whenever a web server is dead or cannot reach the nodes. @param {() => void} report */
 export const watchFailures = (report) => void (onFailure = report);
@@ -95,7 +98,7 @@ export const getJson = (path, query, token = readTokenOf(query.e)) =>
   withFailover((server) => request(server, `${path}?${new URLSearchParams(query)}`, anonymous(token), readJson));
 
 /** Return the site's settings, and who is logged in to its plain pages. A `language` is remembered. Throws Unavailable. */
-export const getSite = (language = "") => request(location.origin, `/sealed/site?${language && `language=${language}`}`, {}, readJson);
+export const getSite = (query = {}) => request(location.origin, `/sealed/site?${new URLSearchParams(query)}`, {}, readJson);
 
 /** Return the ballot after this election, for a member who has signed in. Throws Unavailable. @param {string} e */
 export const getNextBallot = (e) => request(location.origin, `/sealed/next?e=${e}`, {}, readJson);
@@ -184,7 +187,10 @@ async function request(server, path, options, read, timeoutMs = TIMEOUT_MS) {
   } catch (error) {
     if (options.signal?.aborted) throw error; // no server has failed
     const failure = error instanceof Unavailable ? error : new Unavailable(0);
-    if (!failure.status || failure.status >= 502) onFailure();
+    if (!failure.status || failure.status >= 502) {
+      hasFailed = true;
+      onFailure();
+    }
     throw failure;
   } finally {
     clearTimeout(timer);

@@ -13,6 +13,7 @@ import { loginMessage } from "../voter/login_message.js";
 import { newStorageKey, rememberCode } from "../voter/remembered_code.js";
 import { invitationsOf, signForAll } from "../voter/sign_in.js";
 import { VoterError } from "../voter/voter_error.js";
+import { keepStatus } from "./election.js";
 import { postForm, startPlainLogin, withFailover } from "./http.js";
 
 /**
@@ -24,8 +25,10 @@ import { postForm, startPlainLogin, withFailover } from "./http.js";
 
 /**
  * A sealed election in a voter's list. One with an electorate has their `entry` in it, if this code has one.
+ * `signed` spares the request for its definition, and is checked like any answer to that.
  *
  * @typedef {{e: string, excluded?: boolean, name: string, title: string, voted: boolean, read_token?: string,
+ *   signed?: {announcement: string, definition: string},
  *   needs_other_code?: boolean, on_paper?: boolean, entry?: {key: string, number: number, weight: number} | null}} Listed
  */
 
@@ -67,6 +70,16 @@ export function readNumber(typed) {
   return number;
 }
 
+/** @type {{name: string, code: string, answer: ReturnType<typeof authenticate>} | null} */
+let early = null;
+
+/** Begin the next `logIn`'s try at this server. @param {string} name @param {string} typed the code */
+export async function logInEarly(name, typed) {
+  const code = await readCode(typed);
+  early = { name, code, answer: authenticate(location.origin, name, code) };
+  await early.answer;
+}
+
 /**
  * Log the voter in and fetch their entry. Throws VoterError and Unavailable.
  *
@@ -74,7 +87,10 @@ export function readNumber(typed) {
  * @returns {Promise<Voter>}
  */
 export async function logIn({ code, ...letter }) {
-  const { keys, name, displayName, electorate, entry } = await withFailover((server) => authenticate(server, letter.name, code));
+  const begun = early?.name === letter.name && early.code === code && early.answer;
+  early = null;
+  const attempt = (/** @type {string} */ server) => (server === location.origin && begun) || authenticate(server, letter.name, code);
+  const { keys, name, displayName, electorate, entry } = await withFailover(attempt);
   const { elections, group, key, number, weight } = entry;
   if (!key || !equal(fromBase64(key), keys.ballot.publicKey)) throw new VoterError("key-other");
   const orderSeed = toHex(await digest(concat(tag("ballot-order"), utf8(code))));
@@ -110,7 +126,8 @@ async function authenticate(server, typed, code) {
     if (!name) throw new VoterError("name-missing");
     const keys = await deriveVoterKeys(code, fromBase64(given.cluster), name);
     const { electorate = "" } = given;
-    const { entry } = await postForm(server, "/sealed/login", { ...(await signChallenge(given, name, keys)), electorate });
+    const { entry } = await postForm(server, "/sealed/login", { ...(await signChallenge(given, name, keys)), electorate, ballots: "1" });
+    for (const { e, now } of entry?.elections ?? []) if (now) keepStatus(e, now);
     if (entry) return { keys, name, displayName: given.display_name ?? name, electorate, entry };
     if (given.name) break;
   }

@@ -5,7 +5,9 @@
  */
 
 import { getJson } from "../api/http.js";
+import { digest } from "../crypto/encoding.js";
 import { CodedError, ERROR_MESSAGES } from "../errors.js";
+import { toBase64, utf8 } from "../formats/bytes.js";
 import { formatTime } from "../times.js";
 import { VoterError } from "../voter/voter_error.js";
 import { make, verbatim } from "./dom.js";
@@ -18,8 +20,13 @@ export const LANGUAGES = Object.freeze({"en": "English", "de": "Deutsch", "es": 
 const catalogues = {};
 let language = "en";
 
-/** Fetch the texts of one language, from another web server if this one has gone. Throws Unavailable. */
-export async function loadCatalogues(tag = language) {
+/**
+ * Fetch the texts of one language, from another web server if this one has gone. Throws Unavailable.
+ * A file that a server has `offered` serves only if the page has its hash.
+ */
+export async function loadCatalogues(tag = language, offered = "") {
+  const hash = offered && crypto.subtle && toBase64(await digest(utf8(offered)));
+  if (hash && document.querySelector(`meta[name="locales/${tag}.json"][content="${hash}"]`)) catalogues[tag] = JSON.parse(offered);
   const own = new URL(`../locales/${tag}.json`, import.meta.url);
   catalogues[tag] ??= await fetch(own)
     .then((response) => response.json())

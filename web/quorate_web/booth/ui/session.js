@@ -14,7 +14,7 @@
  */
 
 import { endPlainLogin, getSite, switchPlainLogin } from "../api/http.js";
-import { boothLogins, forgetInTab, forgetLogins, hasSeveralVoters, isAdding, otherTabs, rememberInTab, setAdding, treatDeviceAsShared } from "../voter/remembered_code.js";
+import { boothLogins, firstHandover, forgetInTab, forgetLogins, hasSeveralVoters, isAdding, lastHandover, otherTabs, rememberInTab, setAdding, treatDeviceAsShared } from "../voter/remembered_code.js";
 import { make, verbatim } from "./dom.js";
 import { _, live, localized } from "./i18n.js";
 import { closeSteps, startSteps } from "./navigation.js";
@@ -34,8 +34,7 @@ let plainVoter = "";
 /** All logins to the plain pages. @type {Login[]} */
 let plainLogins = [];
 let [isPaused, hidesVote] = [false, false];
-const lastHandover = () => /(?:^|; )(?:__Host-|__Secure-)?handover=(\d+)/.exec(document.cookie)?.[1];
-let knownHandover = lastHandover();
+let knownHandover = firstHandover;
 
 /** Return whether somebody else may have opened this voter's page: see rule 4. */
 export const isVoteHidden = () => hidesVote;

@@ -1,7 +1,7 @@
 // @ts-check
 /** Logging in, and finding the step at which the voter continues. */
 
-import { electionsOf, fetchElection, fetchStatus } from "../api/election.js";
+import { electionsOf, fetchElection, recentStatus } from "../api/election.js";
 import { logIn, logInToPlainPages, readLetter, voterIn } from "../api/login.js";
 import { ordersOf } from "../form/offer.js";
 import { button, field, fold, hint, paragraph, runBusy, title } from "../ui/components.js";
@@ -141,7 +141,7 @@ async function prepare(election, member) {
   const { e, voted } = election;
   const voter = voterIn(member, election);
   const definition = await fetchElection(e, voter);
-  const status = await fetchStatus(definition);
+  const status = await recentStatus(definition);
   if (status.stage === "DELETED") return () => showDeleted(definition.title, headingOf(definition));
   if (status.stage === "ANNOUNCED" || status.stage === "READY") return () => showNotOpen(definition, voter, status);
 

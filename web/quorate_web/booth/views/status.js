@@ -6,7 +6,7 @@
  * which ballot is the voter's.
  */
 
-import { fetchStatus, resultAddress } from "../api/election.js";
+import { fetchStatus, recentStatus, resultAddress } from "../api/election.js";
 import { download, largeRecordMegabytes } from "../api/http.js";
 import { checkInWorker } from "../audit/worker_client.js";
 import { CodedError } from "../errors.js";
@@ -71,7 +71,7 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
     ...(isFresh ? [fold("done.receipt", ...details)] : details),
     ...extras,
   );
-  monitor.run();
+  monitor.run(isFresh ? recentStatus : fetchStatus);
 }
 
 /** @param {Ballot} ballot @param {BallotStore} store */
@@ -119,22 +119,23 @@ class Monitor {
   }
 
   /** Poll until the election is final, or the page shows something else. */
-  async run() {
+  async run(ask = fetchStatus) {
     do {
-      await this.#refresh().catch((error) => this.#showStage(error instanceof CodedError ? `error.${error.code}` : "silent", error.details));
+      await this.#refresh(ask).catch((error) => this.#showStage(error instanceof CodedError ? `error.${error.code}` : "silent", error.details));
+      ask = fetchStatus;
       await new Promise((resolve) => setTimeout(resolve, POLL_MS * (1 + Math.random())));
     } while (!this.#isFinished && this.element.isConnected);
   }
 
   /** Update after any update in progress. Throws Unavailable, and CodedError for an unreadable record. */
-  #refresh() {
-    const updated = this.#queue.then(() => this.#update());
+  #refresh(ask = fetchStatus) {
+    const updated = this.#queue.then(() => this.#update(ask));
     this.#queue = updated.catch(() => {});
     return updated;
   }
 
-  async #update() {
-    const status = await fetchStatus(this.#subject.definition);
+  async #update(ask = fetchStatus) {
+    const status = await ask(this.#subject.definition);
     if (status.stage === "DELETED") {
       this.#isFinished = true;
       if (this.element.isConnected) showDeleted(this.#subject.definition.title, headingOf(this.#subject.definition));

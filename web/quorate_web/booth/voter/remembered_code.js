@@ -161,3 +161,9 @@ export function treatDeviceAsShared() {
   isShared = true;
   forgetCode();
 }
+
+/** Return when the plain pages last changed their voter. */
+export const lastHandover = () => /(?:^|; )(?:__Host-|__Secure-)?handover=(\d+)/.exec(document.cookie)?.[1];
+
+/** As it was before this page asked who is logged in. */
+export const firstHandover = lastHandover();

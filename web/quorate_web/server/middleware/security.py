@@ -8,6 +8,7 @@ Rule 3. Pages load and send nothing outside this site, and are not cached.
 """
 
 import asyncio
+import re
 import time
 from base64 import b64encode
 from collections.abc import Callable, Collection, Sequence
@@ -96,17 +97,22 @@ def cors_headers(request: Request, site_urls: Collection[str]) -> dict[str, str]
     }
 
 
-def content_security_policy(site_urls: Sequence[str], inline_styles: str = "") -> str:
-    """Return the policy of a page. It allows the one `<style>` element with this text, if any."""
+def content_security_policy(site_urls: Sequence[str], inline: str = "") -> str:
+    """Return the policy of a page. It allows the styles, scripts and icon in the HTML `inline`."""
+
+    def allowed(tag: str) -> str:
+        texts = re.findall(f"<{tag}>(.*?)</{tag}>", inline, re.DOTALL)
+        hashes = (b64encode(sha256(each.encode()).digest()).decode() for each in texts)
+        return f"{tag}-src 'self'" + "".join(f" 'sha256-{each}'" for each in hashes)
+
     sources = " ".join(("'self'", *site_urls))
-    digest = b64encode(sha256(inline_styles.encode()).digest()).decode()
     return "; ".join(
         (
             "default-src 'none'",
-            "script-src 'self'",
+            allowed("script"),
             "worker-src 'self'",
-            f"style-src 'self' 'sha256-{digest}'" if inline_styles else "style-src 'self'",
-            "img-src 'self' blob:",
+            allowed("style"),
+            "img-src 'self' blob:" + (" data:" if 'href="data:' in inline else ""),
             f"connect-src {sources}",
             f"form-action {sources}",
             "base-uri 'none'",

@@ -13,9 +13,12 @@ Rule 6. The latest record of each election is kept in a temporary folder. The le
         A record is also removed, without any request, soon after the nodes have deleted it.
 Rule 7. An election for members only is served to those who send its read token. All members have
         the same, so it does not tell who asks.
+Rule 8. A login brings the ballots that are due. The booth does not say which one it wants, since
+        that would tell whether its voter has a fingerprint to check.
 """
 
 import asyncio
+import json
 import shutil
 import tempfile
 import time
@@ -23,7 +26,7 @@ import weakref
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from functools import partial
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import Generic, TypeVar
 
@@ -32,6 +35,7 @@ from starlette.responses import FileResponse, JSONResponse, Response
 from starlette.routing import Route
 
 from quorate_client import (
+    ElectionState,
     Envelope,
     NotFound,
     QuorateError,
@@ -41,6 +45,7 @@ from quorate_client import (
     reading_with,
 )
 from quorate_client.api.voting import Challenge
+from quorate_office.i18n import LANGUAGES
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.election_pb2 import Election, MyElection
@@ -50,12 +55,14 @@ from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.forms import form_value
 from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
+from quorate_web.server.static_files import StaticFile, static_files
 from quorate_web.site.views import login as views_login
 from quorate_web.site.views.elections import list_mine, next_ballot
 from quorate_web.site.views.login import allow_login_attempt, electorate_field, forgive_login
 
 CACHE_S = 5.0
 MAX_CACHED_ELECTIONS = 20
+MAX_BALLOTS_WITH_LOGIN = 4
 A = TypeVar("A")
 
 
@@ -292,7 +299,18 @@ async def site(ctx: RequestContext) -> Response:
             "voter": "" if ctx.session is None else ctx.session.voter,
         }
     )
+    if ctx.query("texts") and not ctx.logins:  # nothing personal is kept or compressed
+        response = _with_texts(bytes(response.body)).respond(ctx.request)
+        del response.headers["Access-Control-Allow-Origin"], response.headers["Cache-Control"]
     return ctx.remember_language(response)
+
+
+@lru_cache(len(LANGUAGES))
+def _with_texts(settings: bytes) -> StaticFile:
+    """Add the file of texts, which the booth checks against the hash in its page."""
+    fields = json.loads(settings)
+    fields["texts"] = static_files()[f"/booth/locales/{fields['language']}.json"].content.decode()
+    return StaticFile("site.json", json.dumps(fields, ensure_ascii=False).encode())
 
 
 @page
@@ -312,9 +330,10 @@ async def following(ctx: RequestContext) -> Response:
 async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
     """Return a voter's entry and sealed elections. Some have an entry of their own."""
     entry = await ctx.client.get_my_entry(by=token)
-    elections = [
-        _election_json(each) async for each in list_mine(ctx, token) if each.election.sealed
-    ]
+    listed = [each async for each in list_mine(ctx, token) if each.election.sealed]
+    due = list(filter(_is_due, listed))[:MAX_BALLOTS_WITH_LOGIN] if "ballots" in ctx.filled else []
+    ballots = {each.election.name: await _ballot_json(ctx, each) for each in due}
+    elections = [_election_json(each) | ballots.get(each.election.name, {}) for each in listed]
     return {
         "elections": elections,
         "group": entry.group,
@@ -322,6 +341,19 @@ async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
         "number": entry.number,
         "weight": entry.weight,
     }
+
+
+def _is_due(mine: MyElection) -> bool:
+    is_open = ElectionState(mine.election.state) == ElectionState.OPEN
+    return is_open and not (mine.voted or mine.needs_other_code or mine.excluded)
+
+
+async def _ballot_json(ctx: RequestContext, mine: MyElection) -> dict[str, object]:
+    """Return the answers of /election and /now. Without them, the booth asks there."""
+    with suppress(QuorateError), reading_with(mine.read_token):
+        cached = await ctx.request.app.state.records.get(mine.election.sealed)
+        return {"signed": await _signed_json(cached), "now": await _status_json(cached)}
+    return {}
 
 
 def _election_json(mine: MyElection) -> dict[str, object]:
@@ -347,13 +379,15 @@ def _election_json(mine: MyElection) -> dict[str, object]:
 @page
 async def election(ctx: RequestContext) -> Response:
     """Return an election by its hash, with all signatures that it needs."""
-    response = (await (await find_election(ctx, ctx.query("e"))).election.get()).response
-    return JSONResponse(
-        {
-            "announcement": to_base64(response.announcement),
-            "definition": to_base64(response.definition),
-        }
-    )
+    return JSONResponse(await _signed_json(await find_election(ctx, ctx.query("e"))))
+
+
+async def _signed_json(cached: CachedElection) -> dict[str, str]:
+    response = (await cached.election.get()).response
+    return {
+        "announcement": to_base64(response.announcement),
+        "definition": to_base64(response.definition),
+    }
 
 
 _CHALLENGE_BYTES = 32
@@ -384,28 +418,29 @@ async def log_in(ctx: RequestContext) -> Response:
 @page
 async def now(ctx: RequestContext) -> Response:
     """Return an election's stage and record hash. Times are milliseconds since 1970."""
-    cached = await find_election(ctx, ctx.query("e"))
+    return JSONResponse(await _status_json(await find_election(ctx, ctx.query("e"))))
+
+
+async def _status_json(cached: CachedElection) -> dict[str, object]:
     election = await cached.election.get()
     response, is_deleted = election.response, await cached.is_deleted()
     is_open = election.stage.name == "OPEN"
     may_await_paper = election.stage.name == "CLOSED" and election.definition.paper_s > 0
     listed = await cached.listed.get() if is_open or may_await_paper else Election()
-    return JSONResponse(
-        {
-            "annulled_because": response.annulled_because,
-            "complaints_until": response.complaints_until_us // 1000,
-            "ends": response.ends_us // 1000,
-            "may_open": response.may_open_us // 1000,
-            "notices": [each.text for each in listed.corrections.notices] if is_open else [],
-            "opens": election.definition.opens_us // 1000,
-            "paper_until": listed.paper.deadline.ToMilliseconds() if listed.paper.awaited else 0,
-            "record": "" if is_deleted else (await cached.digest.get()).hex(),
-            "stage": "DELETED" if is_deleted else election.stage.name,
-            "time": int(await cached.cluster_time() * 1000),
-            "waits_for": response.waits_for,
-            "withdrawn": dict(election.withdrawn),
-        }
-    )
+    return {
+        "annulled_because": response.annulled_because,
+        "complaints_until": response.complaints_until_us // 1000,
+        "ends": response.ends_us // 1000,
+        "may_open": response.may_open_us // 1000,
+        "notices": [each.text for each in listed.corrections.notices] if is_open else [],
+        "opens": election.definition.opens_us // 1000,
+        "paper_until": listed.paper.deadline.ToMilliseconds() if listed.paper.awaited else 0,
+        "record": "" if is_deleted else (await cached.digest.get()).hex(),
+        "stage": "DELETED" if is_deleted else election.stage.name,
+        "time": int(await cached.cluster_time() * 1000),
+        "waits_for": response.waits_for,
+        "withdrawn": dict(election.withdrawn),
+    }
 
 
 @page

@@ -1,5 +1,6 @@
-"""The site's fixed content: colour, logo and about page; and the health checks."""
+"""The site's fixed content: booth, colour, logo and about page; and the health checks."""
 
+from functools import cache
 from hashlib import sha256
 
 from starlette.requests import Request
@@ -7,10 +8,10 @@ from starlette.responses import FileResponse, PlainTextResponse, Response
 from starlette.staticfiles import NotModifiedResponse
 
 from quorate_office.preflight.findings import CLUSTER_HEADER
-from quorate_web.server.middleware.security import cors_headers
+from quorate_web.server.middleware.security import content_security_policy, cors_headers
 from quorate_web.server.request import RequestContext, page
 from quorate_web.server.settings import LOGO_TYPES
-from quorate_web.server.static_files import REVALIDATE, colour_styles
+from quorate_web.server.static_files import REVALIDATE, colour_styles, static_files
 
 LOGO_KEPT_S = 3600
 """Not for ever: a file can be replaced while the pages still name its former version."""
@@ -27,6 +28,20 @@ def revalidated(request: Request, response: Response) -> Response:
 async def about_page(ctx: RequestContext) -> Response:
     """Explain how voting works, and whom voters must trust."""
     return ctx.render("about.html")
+
+
+async def booth(request: Request) -> Response:
+    """Return the booth's page, under a policy that names the scripts inside it."""
+    response = static_files()["/booth/"].respond(request)
+    urls = tuple(request.app.state.site.settings.urls)
+    response.headers["Content-Security-Policy"] = _booth_policy(urls)
+    response.headers["No-Vary-Search"] = "params"  # one cached copy serves every link
+    return response
+
+
+@cache
+def _booth_policy(site_urls: tuple[str, ...]) -> str:
+    return content_security_policy(site_urls, static_files()["/booth/"].content.decode())
 
 
 async def alive(_request: Request) -> Response:

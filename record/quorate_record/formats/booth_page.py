@@ -1,0 +1,50 @@
+"""The booth's page with its styles, icon and scripts inside, so that one request loads it.
+
+`<!-- include NAME -->` in `index.html` stands for a file. A page without that stays as it is. The
+result depends on the sources alone, so the page hash covers it.
+"""
+
+import re
+from base64 import b64encode
+from collections.abc import Mapping
+
+from quorate_proto.signing.encoding import digest, to_base64
+from quorate_record.formats.module_bundle import classic_scripts
+
+_INCLUDE = re.compile(rb"<!-- include ([\w./-]+) -->")
+_ENDS_ELEMENT = re.compile(r"</script|</style|<!--", re.IGNORECASE)
+_LAYOUT = re.compile(r"^[ \n]*(?:/\*(?s:.*?)\*/\s*|//.*\s*)*", re.MULTILINE)
+
+
+def with_includes(page: bytes, files: Mapping[str, bytes]) -> bytes:
+    """Return a page with the files that it includes. Raises ValueError."""
+    return _INCLUDE.sub(lambda found: _included(found[1].decode(), files).encode(), page)
+
+
+def _included(name: str, files: Mapping[str, bytes]) -> str:
+    if name.endswith("/"):  # of a folder, only the hashes
+        return "".join(
+            f'<meta name="{each}" content="{to_base64(digest(files[each]))}">'
+            for each in sorted(files)
+            if each.startswith(name)
+        )
+    if name not in files:
+        raise ValueError(f"{name}: is included, but is not there")
+    if name.endswith(".svg"):
+        return (
+            f'<link rel="icon" href="data:image/svg+xml;base64,{b64encode(files[name]).decode()}">'
+        )
+    if name.endswith(".css"):
+        return _element("style", files[name].decode())
+    return "".join(_element("script", each) for each in classic_scripts(name, files))
+
+
+def _element(tag: str, text: str) -> str:
+    if found := _ENDS_ELEMENT.search(text):
+        raise ValueError(f"a source contains {found[0]}, which cannot stand inside the page")
+    return f"<{tag}>{compact(text)}</{tag}>"
+
+
+def compact(text: str) -> str:
+    """Remove indentation, and the comments that begin a line. No string may span lines."""
+    return _LAYOUT.sub("", text.replace("\r\n", "\n"))
