@@ -1,7 +1,7 @@
 """Voters' browsers, as far as a web server can tell: the requests of a visit.
 
 Each voter opens a new connection, starts without cookies and with an empty cache, and fetches the
-files that Chromium fetches. `tests/browser/test_pages.py` counts those of a voter with scripts.
+files that Chromium fetches. `test_pages.py` and `test_members_only.py` count its requests.
 """
 
 import asyncio
@@ -207,8 +207,8 @@ async def with_scripts(browser: Browser, voter: Voter) -> None:
     """Vote as the pages' script does, from the mailed link."""
     visit = partial(browser.open, skip=_OUR_ICON)
     await visit(f"/?{urlencode({'link': 1, 'next': voter.election})}")
-    await browser.request("/login", await _signed_login(browser, "/challenge", voter))
-    page = await visit(f"/ballot?{urlencode({'name': voter.election})}")
+    login = await _signed_login(browser, "/challenge", voter)
+    page = await visit("/login", login | {"next": voter.election, "ballots": "1"})
     await browser.request("/ready")
     page = await visit("/review", _form(page, q0="0"))
     receipt = await browser.request("/cast", _form(page), {"prefer": "return=representation"})

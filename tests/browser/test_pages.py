@@ -187,7 +187,7 @@ def test_a_login_that_ended_on_the_way_takes_the_ballot_along(
     assert page.title().startswith("Your ballot is counted")
 
 
-def test_a_first_time_voter_makes_eight_requests_from_the_link_to_the_receipt(
+def test_a_first_time_voter_makes_seven_requests_from_the_link_to_the_receipt(
     council: Council, launch: Callable[[str | None], Browser]
 ) -> None:
     election, voter = council.announce(), council.someone()
@@ -204,7 +204,7 @@ def test_a_first_time_voter_makes_eight_requests_from_the_link_to_the_receipt(
     eventually(lambda: "POST cast" in log.read_text()[before:], "the last request is logged")
     served = re.findall(r"(?:GET|POST) (\w+): ", log.read_text()[before:])
     probes = [each for each in window.sent if each.url.endswith("/ready")]  # they are not logged
-    assert served == ["login_form", "file", "challenge", "log_in", "ballot", "check_ballot", "cast"]
+    assert served == ["login_form", "file", "challenge", "log_in", "check_ballot", "cast"]
     assert len(probes) == 1
 
     receipt = page.inner_text("main")
@@ -218,11 +218,14 @@ def test_a_first_time_voter_makes_eight_requests_from_the_link_to_the_receipt(
     assert not window.complaints
 
 
+@pytest.mark.parametrize("by_link", [False, True])
 def test_back_leads_to_a_ballot_that_is_filled_in_as_it_was(
-    council: Council, window: Window
+    council: Council, window: Window, by_link: bool
 ) -> None:
-    page = window.open(f"/?next={council.announce()}")
-    window.log_in(council.someone())
+    voter = council.someone()
+    page = window.open(f"/?next={council.announce()}" + f"&link=1#code={voter.code}" * by_link)
+    if not by_link:
+        window.log_in(voter)
     page.check("[name=q0][value='1']")
     page.click("[aria-label='Next rank: boats']")
     window.press("text=Check my ballot")

@@ -22,7 +22,8 @@ async function fillIn() {
   // A meeting's fingerprint is no secret. It stays behind the #, where no server can change it.
   const kept = given.get("m") ? `#${new URLSearchParams({ m: given.get("m") })}` : "";
   history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, "") + kept);
-  if (isLink && given.get("code")) form.querySelector("[type=submit]").click();
+  form.toggleAttribute("data-link", isLink && Boolean(given.get("code")));
+  if (form.hasAttribute("data-link")) form.querySelector("[type=submit]").click();
   else if (given.get("name")) document.getElementById("older-letter").open = true;
 }
 

@@ -25,6 +25,10 @@ class Failure extends Error {
   }
 }
 
+// A ballot that came with the login takes its own address, so that no reload repeats the login.
+const brought = location.pathname === "/login" && document.querySelector("#ballot [name=election]");
+if (brought) history.replaceState(null, "", `/ballot?${new URLSearchParams({ name: brought.value })}`);
+
 form?.addEventListener("submit", async (event) => {
   if (!canFetch) return;
   event.preventDefault();
@@ -77,6 +81,12 @@ async function logIn(server, names, code, challenge) {
     // The server decides about the plain pages' logins, and cannot see the booth's: see session.py.
     const hasJoined = (await boothLogins()).some(({ letter }) => letter.name === signed.name);
     const keepsBooth = hasJoined || isAdding();
+    if (server === location.origin && !keepsBooth && canBringBallot(signed)) {
+      await rememberCode(storageKey, signed.name, code);
+      forgetBoothLogins();
+      otherTabs?.postMessage({ arrived: signed.name });
+      return submit(server, "/login", { ...signed, storage_key: storageKey, ballots: "1" });
+    }
     answer = await post(server, "/login", { ...signed, storage_key: storageKey, ...(hasJoined && { joined: "1" }) });
     if (answer?.type === "opaqueredirect") {
       if (!keepsBooth) forgetBoothLogins();
@@ -91,6 +101,13 @@ async function logIn(server, names, code, challenge) {
     if (answer?.status !== 403 || signed.display_name) break;
   }
   throw new Failure(answer);
+}
+
+/** Return whether a link's login can be the request for its ballot: the code was found, and no login is in its way. */
+function canBringBallot({ also, display_name, ready }) {
+  if (!form.hasAttribute("data-link") || !field("next") || !display_name || also || ready === false || hasCookies()) return false;
+  document.cookie = "probe=1; max-age=5; samesite=strict";
+  return /(?:^|; )probe=1/.test(document.cookie);
 }
 
 /** Return the fields of a login: the login id, which the code may find, and a signed challenge. */

@@ -282,7 +282,11 @@ ID_BYTES = 16
 @page
 async def ballot(ctx: RequestContext) -> Response:
     """Show the ballot form, empty or with the answers that the voter wants to change."""
-    name = form_value(ctx.filled, "election") or ctx.query("name")
+    return await open_ballot(ctx, form_value(ctx.filled, "election") or ctx.query("name"))
+
+
+async def open_ballot(ctx: RequestContext, name: str) -> Response:
+    """Show the voter's ballot, or why they have none."""
     if ctx.session is None:
         return ctx.require_login()
     mine = await find_my_election(ctx, ctx.session, name)

@@ -7,6 +7,7 @@ here, turned into a key, and discarded once the key has signed.
 import asyncio
 from contextlib import suppress
 from dataclasses import replace
+from http import HTTPStatus
 from urllib.parse import parse_qs, unquote, urlencode
 
 from starlette.responses import JSONResponse, Response
@@ -44,7 +45,7 @@ from quorate_web.server.session import (
     decode_value,
     parse_storage_key,
 )
-from quorate_web.site.views.ballot import review
+from quorate_web.site.views.ballot import open_ballot, review
 
 _TARGETS = ("next", "meeting", "result")
 """The fields that name the election, the meeting or the result that a voter came for."""
@@ -118,7 +119,7 @@ async def log_in(ctx: RequestContext) -> Response:
     if form_value(filled, "election"):
         ctx.read_as(session)
         return await review(ctx, session)
-    response = redirect("/welcome", **_targets(filled))
+    response = await _ballot_with_login(ctx, session) or redirect("/welcome", **_targets(filled))
     ctx.store_session(response, session, parse_storage_key(form_value(filled, "storage_key")))
     others = [each.session for each in ctx.logins_beside(session)]
     ctx.cookies.delete_all(response, ctx.request.cookies, others)
@@ -126,6 +127,18 @@ async def log_in(ctx: RequestContext) -> Response:
         ctx.cookies.set_all(response, session, further)
         forgive_login(ctx, name)
     return response
+
+
+async def _ballot_with_login(ctx: RequestContext, session: Session) -> Response | None:
+    """Return the ballot in place of a redirect, if login.js asks for it and it can be shown now."""
+    if "ballots" not in ctx.filled or ctx.logins:
+        return None
+    name, ctx.filled, ctx.session = form_value(ctx.filled, "next"), {}, session
+    ctx.read_as(session)
+    with suppress(QuorateError):
+        if (response := await open_ballot(ctx, name)).status_code == HTTPStatus.OK:
+            return response
+    return None
 
 
 @cross_origin
