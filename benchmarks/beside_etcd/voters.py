@@ -13,10 +13,11 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Generator, Iterator, Mapping, Sequence
+from collections.abc import Collection, Generator, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import asdict, dataclass
 from functools import partial
+from itertools import product
 from pathlib import Path
 
 import uvloop
@@ -52,6 +53,10 @@ VISITS: Mapping[str, Visit] = {
     SCRIPTS: browser.with_scripts,
     SEALED: browser.in_the_booth,
 }
+ALL = tuple(product(VISITS, WAYS))
+GOALS = {(SCRIPTS, HTTP): 13, (SEALED, HTTP): 16, (SEALED, CADDY): 25}
+"""The most that a voter should cost, in etcd writes."""
+Kinds = Collection[tuple[str, str]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,14 +75,16 @@ class Round:
     etcd_cpu_ms: float | None
 
 
-def rounds(load: Load, folder: Path, count: int, *, has_etcd: bool) -> list[dict[str, object]]:
+def rounds(
+    load: Load, folder: Path, count: int, *, has_etcd: bool, kinds: Kinds = ALL
+) -> list[dict[str, object]]:
     """Return what was measured in so many rounds."""
     prepare_process()  # a thousand connections need more file descriptors than is usual
     found = list[Round]()
     for number in range(count):
         own = folder / f"voters-{number}"  # a Caddyfile takes no space in a path
         own.mkdir()
-        found += _round(own, _etcd_cpu_ms(load, own) if has_etcd else None)
+        found += _round(own, _etcd_cpu_ms(load, own) if has_etcd else None, kinds)
         sys.stderr.write(f"voters: round {number + 1} of {count} done\n")
     return [asdict(each) for each in found]
 
@@ -88,15 +95,17 @@ def _etcd_cpu_ms(load: Load, folder: Path) -> float:
         return measured(ETCD, FEW, etcd, ETCD_WRITES, cast).server_cpu_ms
 
 
-def _round(folder: Path, etcd_cpu_ms: float | None) -> Iterator[Round]:
+def _round(folder: Path, etcd_cpu_ms: float | None, kinds: Kinds) -> Iterator[Round]:
     write_certificate(folder, [*ONE_SITE, "localhost"])
     with Council(folder, sum(VOTERS.values()) + WARM_UP) as site:
-        for over in WAYS:
+        for over in dict.fromkeys(way for _, way in kinds):
             with _serving(site, folder, over) as servers:
                 count = WARM_UP + sum(_sizes(servers).values())
-                for what, visit in VISITS.items():
+                for what in (each for each, way in kinds if way == over):
                     voters = voters_of(site, count, sealed=what == SEALED)
-                    yield from _loads(what, visit, servers, voters, etcd_cpu_ms)
+                    yield from _loads(what, VISITS[what], servers, voters, etcd_cpu_ms)
+        if kinds != ALL:
+            return
         everybody = voters_of(site, len(site.codes), sealed=False)
     with _bare_site(folder) as servers:
         yield from _loads(BARE, browser.without_scripts, servers, everybody, etcd_cpu_ms)

@@ -5,10 +5,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from beside_etcd.tables import median_and_range, table
-from beside_etcd.voters import FEW, HTTP, HTTPS, MANY, PLAIN, SCRIPTS, SEALED
+from beside_etcd.voters import FEW, GOALS, HTTP, HTTPS, MANY, PLAIN, SCRIPTS, VISITS
 
 Rounds = Sequence[Mapping[str, Any]]
-MAX_ETCD_WRITES = {PLAIN: 13, SCRIPTS: 13, SEALED: 20}
+MAX_ETCD_WRITES = {(PLAIN, HTTP): 13, **GOALS}
 MAX_CROWD_RATIO = 1.1
 
 
@@ -42,13 +42,13 @@ def goal_rows(rounds: Rounds) -> list[list[str]]:
     """Return rows of the goals' table: what, measured, goal."""
     rows = [
         [
-            f"CPU for a whole voter ({what}) by HTTP, {FEW} at once, in etcd writes",
-            _in_etcd_writes(_of(rounds, what, HTTP, FEW)),
+            f"CPU for a whole voter ({what}) by {over}, {FEW} at once, in etcd writes",
+            _in_etcd_writes(_of(rounds, what, over, FEW)),
             f"{limit} or less",
         ]
-        for what, limit in MAX_ETCD_WRITES.items()
+        for (what, over), limit in MAX_ETCD_WRITES.items()
     ]
-    for what in MAX_ETCD_WRITES:
+    for what in VISITS:
         pairs = list(zip(*(_of(rounds, what, HTTPS, each) for each in (FEW, MANY)), strict=True))
         ratios = [_cpu_ms(many) / _cpu_ms(few) for few, many in pairs]
         refused = sum(few["refused"] + many["refused"] for few, many in pairs)
@@ -95,6 +95,6 @@ def voters_table(rounds: Rounds) -> str:
         "in etcd writes",
         "MiB a web server",
     ]
-    writes = [one["etcd_cpu_ms"] for one in _of(rounds, PLAIN, HTTP, FEW) if one["etcd_cpu_ms"]]
+    writes = [one["etcd_cpu_ms"] for one in _of(rounds, SCRIPTS, HTTP, FEW) if one["etcd_cpu_ms"]]
     note = f"\nAn etcd write, {FEW} at once: {median_and_range(writes)} ms.\n" if writes else ""
     return table(columns, rows) + note

@@ -337,10 +337,9 @@ def test_a_secret_ballot_takes_five_requests_and_one_for_each_photo(club, launch
     before = len(log.read_text())
     window = Window(launch(FULL_BROWSER), site, locale="de")  # only this one asks for icons
     page = window.open(club.link(SECRET, "gil").removeprefix(club.site))
-    page.locator("main img[src^=blob]").wait_for()
+    page.locator("img.photo[src^=blob]").wait_for()
     page.get_by_role("radio", name="Annika").check()
-    page.click("main [type=submit]")
-    page.locator("main:has([name=shared]) .buttons button").first.click()
+    press(page, "Stimmzettel prüfen", "Stimmzettel abgeben")
     expect(page.locator("#status + p")).not_to_be_empty()
     eventually(lambda: "POST cast" in log.read_text()[before:], "the last request is logged")
     served = re.findall(r"(?:GET|POST) (\w+): ", log.read_text()[before:])
