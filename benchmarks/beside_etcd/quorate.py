@@ -75,11 +75,12 @@ class Quorate(Processes):
         """Run all nodes."""
         names = [f"voter {number}" for number in range(voters)]
         with LocalCluster(folder) as cluster, Client(cluster.folder) as client:
-            cls._enroll(client, names)
+            cls.enroll(client, names)
             yield cls(cluster, names)
 
     @staticmethod
-    def _enroll(client: Client, everybody: Sequence[str]) -> None:
+    def enroll(client: Client, everybody: Sequence[str]) -> None:
+        """Put these voters on the roll, with random keys."""
         for first in range(0, len(everybody), ENROLLED_AT_ONCE):
             names = everybody[first : first + ENROLLED_AT_ONCE]
             keys = {
