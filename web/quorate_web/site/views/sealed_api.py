@@ -279,7 +279,7 @@ def _answer_json(node: str, answer: CastSealedBallotResponse) -> dict[str, objec
 async def site(ctx: RequestContext) -> Response:
     """Return the organisation's settings, since the booth's files are the same for every site."""
     settings = ctx.site.settings
-    response = JSONResponse(
+    response: Response = JSONResponse(
         {
             "colour": settings.colour,
             "contact": settings.contact,
@@ -329,8 +329,11 @@ async def following(ctx: RequestContext) -> Response:
 
 async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
     """Return a voter's entry and sealed elections. Some have an entry of their own."""
-    entry = await ctx.client.get_my_entry(by=token)
-    listed = [each async for each in list_mine(ctx, token) if each.election.sealed]
+
+    async def sealed() -> list[MyElection]:
+        return [each async for each in list_mine(ctx, token) if each.election.sealed]
+
+    entry, listed = await asyncio.gather(ctx.client.get_my_entry(by=token), sealed())  # one batch
     due = list(filter(_is_due, listed))[:MAX_BALLOTS_WITH_LOGIN] if "ballots" in ctx.filled else []
     ballots = {each.election.name: await _ballot_json(ctx, each) for each in due}
     elections = [_election_json(each) | ballots.get(each.election.name, {}) for each in listed]
