@@ -201,6 +201,7 @@ class Meeting:
         members_only: its terms say so, and no officer has made it public since.
         shown: the unopened vote that the chair has put before the members.
         on_paper: the members and cards that are marked for paper in `current`.
+        without_vote: the items that have no questions, each after its place in `agenda`, from 1.
     """
 
     name: str
@@ -218,6 +219,15 @@ class Meeting:
     members_only: bool = False
     shown: MeetingVote | None = None
     on_paper: frozenset[int] = frozenset()
+    without_vote: tuple[tuple[int, MeetingVote], ...] = ()
+
+    @property
+    def agenda(self) -> list[MeetingVote]:
+        """The votes and the items without a vote, in their order."""
+        items = list(self.votes)
+        for place, item in self.without_vote:
+            items.insert(place - 1, item)
+        return items
 
     @property
     def quorum(self) -> QuorumCheck | None:
@@ -231,6 +241,10 @@ class Meeting:
         """Whether attendance and proxies were deleted, with the last of the opened votes."""
         opened = [each for each in self.votes if each.presence]
         return bool(opened) and all(each.deleted for each in opened)
+
+    def item(self, name: str) -> MeetingVote | None:
+        """Return the agenda's item of that name, with or without a vote."""
+        return next((each for each in self.agenda if each.name == name), None)
 
     def vote(self, name: str) -> MeetingVote | None:
         """Return the vote of that name."""

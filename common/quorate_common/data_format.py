@@ -38,6 +38,7 @@ class DataFormat(enum.IntEnum):
     """An annulled show of hands can be entered again after the end of its meeting.
 
     Also the totals of paper marks that a deletion keeps, and no casting vote beside uncounted ones.
+    An agenda can have items without a vote.
     """
 
 

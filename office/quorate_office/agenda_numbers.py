@@ -1,9 +1,10 @@
-"""The numbers of a meeting's votes. They follow from the votes' names, so every server agrees.
+"""The numbers of a meeting's agenda. They follow from the items' names, so every server agrees.
 
 Rule 1. The invitation's votes, and those that are added at the end, count from 1.
 Rule 2. A vote that is inserted later has the number before it and a letter. Its name ends in both.
 Rule 3. A run-off, a repeat, or a show of hands in place of a vote gets the next letter that is free
         for that vote's number, in the order in which they are held.
+Rule 4. An item without a vote is numbered like a vote.
 """
 
 import re
@@ -19,9 +20,9 @@ _FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands))+$")
 
 
 def vote_numbers(meeting: Meeting) -> dict[str, str]:
-    """Return each vote's number, such as "2" or "2a", by its name."""
+    """Return each item's number, such as "2" or "2a", by its name."""
     numbers, places = dict[str, str](), count(1)
-    for vote in meeting.votes:
+    for vote in meeting.agenda:
         if (first := _FOLLOW_UP.sub("", vote.name)) == vote.name or not meeting.vote(first):
             inserted = _INSERTED.fullmatch(vote.name.removeprefix(meeting.name))
             numbers[vote.name] = inserted[1] if inserted else str(next(places))
@@ -38,9 +39,9 @@ def new_vote_name(meeting: Meeting, act_id: bytes, position: int) -> str:
     """
     name, numbers = f"{meeting.name}-{act_id.hex()[:6]}", vote_numbers(meeting)
     known = min((each for each in numbers if each.startswith(name)), default="")
-    if known or not 0 < position <= len(meeting.votes):
+    if known or not 0 < position <= len(meeting.agenda):
         return known or name
-    before = numbers[meeting.votes[position - 2].name] if position > 1 else "0"
+    before = numbers[meeting.agenda[position - 2].name] if position > 1 else "0"
     return f"{name}-{_lettered(before, numbers.values())}"
 
 

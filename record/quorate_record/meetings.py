@@ -218,7 +218,7 @@ class MeetingTerms(_Document):
 
 @dataclass(frozen=True)
 class VoteDraft(_Document):
-    """A vote before it opens.
+    """A vote before it opens. Without questions, it is an agenda item that has no vote.
 
     Attributes:
         secret: its ballots are sealed.
@@ -275,15 +275,18 @@ class VoteDraft(_Document):
             "description": self.description,
             "excluded": sorted(set(self.excluded)),
             "publish_by_hand": self.publish_by_hand,
+            "questions": [each.as_json() for each in self.questions],
             "roll_call": self.roll_call,
             "secret": self.secret,
             "weighted": self.weighted,
         }
-        questions = [each.as_json() for each in self.questions]
-        return {"questions": questions, "title": self.title, **_given(optional)}
+        return {"title": self.title, **_given(optional)}
 
     @classmethod
     def _read(cls, fields: FieldReader) -> Self:
+        title = fields.text("title", MAX_TITLE_BYTES, least=1)
+        if not fields.has("questions"):
+            return cls(title, (), description=_description(fields))
         questions = tuple(
             _rule(Question.from_json, each, f"questions[{at}].")
             for at, each in enumerate(fields.array("questions", 1, MAX_QUESTIONS))
@@ -296,7 +299,7 @@ class VoteDraft(_Document):
             raise fields.error("roll_call", "a vote cannot be both secret and a roll call")
         excluded = fields.array("excluded", 1, MAX_EXCLUDED) if fields.has("excluded") else []
         return cls(
-            title=fields.text("title", MAX_TITLE_BYTES, least=1),
+            title=title,
             questions=questions,
             secret=_flag(fields, "secret"),
             excluded=_numbers(excluded, "excluded"),

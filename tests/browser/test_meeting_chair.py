@@ -1,5 +1,6 @@
 """The chair's page on a laptop: what a paper voter costs, and where the next step is."""
 
+import json
 import re
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -43,6 +44,7 @@ def at_cluster(work):
 def meeting(*words):
     done = programs.run("quorate", "meeting", *words)
     assert done.returncode == 0, done.stderr
+    return done.stdout
 
 
 def cast(choices):
@@ -186,3 +188,42 @@ def test_the_next_step_is_on_the_screen_and_votes_keep_their_numbers(chair):
         )
     headings = chair.open("/meeting/minutes?name=agm").locator("h3[id^=vote-]").all_inner_texts()
     assert [each.partition(".")[0] for each in headings] == numbers
+
+
+@pytest.mark.extended
+def test_items_without_a_vote_have_the_same_numbers_everywhere(chair, server):
+    item = '[[questions]]\ntext = "{}"\nvote = false\n'.format
+    page = chair.begin(item("Welcome") + MOTION + item("Other <b>business"))
+    assert "unchanged" in meeting("create", "agm.toml")
+    assert programs.run("quorate", "mail", "invite", "agm", "--yes").returncode == 0
+    invited = "Agenda:\n1. Welcome (no vote)\n2. Renew the roof?\n3. Other <b>business (no vote)"
+    assert invited in text_of(server.mails[0][1])
+    assert "item without a vote" in programs.run("quorate", "meeting", "open", "agm", "1").stderr
+    chair.click("Add an item without a vote")
+    page.fill("#title", "Reprot")
+    page.select_option("#position", label="Before: Renew the roof?")
+    assert not barriers(page, "an item without a vote")
+    chair.click("Save")
+    page.click("summary:has-text('Reprot')")
+    chair.click("Edit")
+    page.fill("#title", "Report")
+    chair.click("Save")
+    meeting("reword", "agm", "1", "Opening")
+    chair.open("/meeting?name=agm")
+    chair.open_vote()
+    chair.click("Close the vote")
+    chair.sees("dopted")
+    chair.click("Repeat this vote")
+    numbers = ["1", "1a", "2", "2a", "3"]
+    for path in ("/meeting/notes", "/meeting"):
+        assert not barriers(chair.open(f"{path}?name=agm"), f"items in {Path(path).name}")
+    assert [it.get_attribute("data-number") for it in page.locator(".votes > li").all()] == numbers
+    minutes = json.loads(meeting("minutes", "agm", "--json", "--vote-note", "1a=Heard."))
+    assert [each["number"] for each in minutes["agenda"]] == numbers
+    assert (minutes["agenda"][1]["note"], len(minutes["votes"])) == ("Heard.", 2)
+    printed = " ".join(chair.open("/meeting/minutes?name=agm").inner_text("main").split())
+    assert "1. Opening 1a. Report The chair's note: Heard. 2. Renew" in printed
+    assert not barriers(page, "minutes with items")
+    meeting("remove", "agm", "1a")
+    assert "Report" not in meeting("show", "agm")
+    meeting("audit", "agm")

@@ -8,7 +8,7 @@ from urllib.parse import urlencode
 
 import pytest
 
-from quorate_client import Client, Profile, Unknown
+from quorate_client import Client, Profile, Unknown, VoteDraft
 from quorate_office.meetings.votes import annul_vote, draft_of, motion
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.live_meetings import MAX_PHONES
@@ -241,3 +241,10 @@ def test_phones_are_told_when_no_node_answers_and_when_the_server_stops(council:
         council.signal(council.site_urls[2], signal.SIGTERM)
         with pytest.raises(EOFError):  # a stream that is cut off raises IncompleteRead
             stream.next("view", state="open")
+
+
+def test_the_agenda_lists_an_item_without_a_vote(council: Council) -> None:
+    meeting = Assembly(council)
+    assert council.office(lambda client: client.put_vote(meeting.name, VoteDraft("Report", ())))
+    meeting.prepare()
+    assert f"Report Without a vote {ROOF.text}" in meeting.enter(council.someone()).text

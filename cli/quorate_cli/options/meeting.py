@@ -16,7 +16,7 @@ from quorate_counting.display import quoted
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings import weighting
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.meetings.votes import find_vote
+from quorate_office.meetings.votes import find_item
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory, Member
@@ -79,9 +79,9 @@ def vote_name(client: Client, name: str, which: str | None, *, asks: bool = True
     if not which:
         return ""
     meeting = client.get_meeting(name)
-    vote, numbers = find_vote(meeting, which), vote_numbers(meeting)
+    vote, numbers = find_item(meeting, which), vote_numbers(meeting)
     if which not in {vote.name, numbers[vote.name]}:
-        both = [vote, *(each for each in meeting.votes if numbers[each.name] == which)]
+        both = [vote, *(each for each in meeting.agenda if numbers[each.name] == which)]
         named = (f"vote {numbers[it.name]} ({it.name}, {quoted(it.draft.title)})" for it in both)
         doubt = f"place {which} in the list is {', not '.join(named)}; give the vote's name instead"
         console.warn(doubt)

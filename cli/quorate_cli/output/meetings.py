@@ -9,6 +9,7 @@ from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, 
 from quorate_counting.publishing.rules import describe_quorum
 from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import weighting
 from quorate_office.meetings.attendance import Attendee
@@ -95,6 +96,8 @@ def _manner(vote: MeetingVote) -> str:
 
 def vote_state(meeting: Meeting, vote: MeetingVote) -> str:
     """Return a vote's state for a table: `open, secret, 2 on paper`."""
+    if not vote.draft.questions:
+        return "no vote"
     words = (
         "waits for paper" if vote.awaits_paper else vote.state.name.lower(),
         "on the screen" * (vote == meeting.shown),
@@ -137,6 +140,21 @@ def meeting_json(meeting: Meeting) -> dict[str, object]:
         "ended": time_json(meeting.ended_us),
         **attendance_json(meeting),
         "votes": [vote_json(vote) for vote in meeting.votes],
+        "agenda": list(agenda_json(meeting).values()),
+    }
+
+
+def agenda_json(meeting: Meeting) -> dict[str, dict[str, object]]:
+    """Return every item of the agenda in its order, by name."""
+    numbers = vote_numbers(meeting)
+    return {
+        each.name: {
+            "item": each.name,
+            "number": numbers[each.name],
+            "title": each.draft.title,
+            "has_vote": bool(each.draft.questions),
+        }
+        for each in meeting.agenda
     }
 
 

@@ -276,18 +276,20 @@ class MeetingsApi(RollApi, AdminApi):
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
         if draft.needs_format_6:  # an older node would call the draft invalid
             await self._check_format(DataFormat.SEALED_V4)
+        if not draft.questions:
+            await self._check_format(DataFormat.HANDS_AGAIN)
         written = normalize("NFC", draft.written.decode()).encode()  # as a sealed record needs it
         fields = _naming(meeting, found.terms.meeting_id) | {
             "draft": to_base64(digest(written)),
             "position": position,
             "replaces": to_base64(replaces),
         }
-        numbered = (f"{meeting}-{number}" for number in count(len(found.votes) + 1))
-        free = (each for each in numbered if found.vote(each) is None)
+        numbered = (f"{meeting}-{number}" for number in count(len(found.agenda) + 1))
+        free = (each for each in numbered if found.item(each) is None)
         for vote in [name] if name else islice(free, MAX_ATTEMPTS):
             result = await self._act("meeting-vote", fields | {"vote": vote}, act_id, written)
             if not name and result.outcome is ActionOutcome.ID_TAKEN:  # by an earlier attempt?
-                same = [each for each in found.votes if each.draft.written == written]
+                same = [each for each in found.agenda if each.draft.written == written]
                 if same:
                     return VoteResult(ActionOutcome.DONE, name=same[-1].name)
             if result.outcome is not ActionOutcome.NAME_TAKEN:
@@ -298,7 +300,7 @@ class MeetingsApi(RollApi, AdminApi):
         """Delete a vote that has not opened (registrar)."""
         if (found := await self._find_meeting(meeting)) is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
-        if (vote := found.vote(name)) is None:
+        if (vote := found.item(name)) is None:
             return MeetingResult(ActionOutcome.DRAFT_NOT_FOUND)
         fields = {"draft": "", "position": 0, "replaces": to_base64(vote.draft.digest)}
         named = _naming(meeting, found.terms.meeting_id)
@@ -525,6 +527,7 @@ def _meeting(name: str, answer: pb.GetMeetingResponse) -> Meeting:
         members_only=answer.members_only,
         shown=next((each for each in votes if each.name == answer.shown), None),
         on_paper=frozenset(answer.on_paper),
+        without_vote=tuple((at, _vote(it)) for at, it in sorted(answer.without_vote.items())),
     )
 
 

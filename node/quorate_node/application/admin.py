@@ -208,7 +208,7 @@ class AdminApplication:
         if isinstance(action, PutVote) and action.draft:
             meeting = await self._replica.read(lambda state: state.meetings.get(action.name))
             draft = VoteDraft.read(act.attachment)
-            if meeting is None:
+            if meeting is None or not draft.questions:
                 return []
             asked = draft.definition(meeting.terms, 0)
             found = await self.draft_warnings(asked, is_secret=draft.secret)

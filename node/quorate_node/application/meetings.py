@@ -141,7 +141,12 @@ class MeetingApplication:
                 state=pb.MeetingState.ValueType(meeting.stage),
                 revision=meeting.attendance.revision,
                 presence=live.presence,
-                votes=[vote_message(state, vote) for vote in meeting.votes],
+                votes=[vote_message(state, vote) for vote in meeting.votes if vote.has_questions],
+                without_vote={
+                    place: vote_message(state, item)
+                    for place, item in enumerate(meeting.votes, 1)
+                    if not item.has_questions
+                },
                 current="" if current is None else current.name,
                 members_only=meeting.access.members_only,
                 shown=meeting.shown,

@@ -15,7 +15,7 @@ from quorate_record.meetings import VoteDraft
 
 
 class AgendaItem(NamedTuple):
-    """A vote of a meeting, with its result once that is published."""
+    """A vote with its result once that is published, or an item whose draft has no questions."""
 
     draft: VoteDraft
     publication: Publication | None = None
@@ -42,8 +42,8 @@ def _line(text: str) -> str:
 
 
 def read_agenda(client: Client, meeting: Meeting) -> Sequence[AgendaItem]:
-    """Return the votes that are not annulled, in their order."""
-    standing = (each for each in meeting.votes if each.state != VoteState.ANNULLED)
+    """Return the items that are not annulled, in their order."""
+    standing = (each for each in meeting.agenda if each.state != VoteState.ANNULLED)
     numbers = vote_numbers(meeting)
     return [AgendaItem(it.draft, _publication(client, it), numbers[it.name]) for it in standing]
 

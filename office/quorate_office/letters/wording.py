@@ -70,6 +70,8 @@ TEXTS: Mapping[str, str] = {
     ),
     "meeting.paper": "Without a phone, you can vote on paper there.",
     "meeting.agenda": "To be voted on:",
+    "meeting.items": "Agenda:",
+    "meeting.no_vote": "{item} (no vote)",
     "meeting.secret": "{item} (secret vote)",
     "meeting.roll_call": "{item} (roll call)",
     "meeting.more": "Your link shows the whole agenda.",
@@ -423,7 +425,8 @@ class Wording:
         """
         if not items:
             return ""
-        heading, more = self.plain("meeting.agenda"), self.plain("meeting.more")
+        key = "meeting.agenda" if all(each.draft.questions for each in items) else "meeting.items"
+        heading, more = self.plain(key), self.plain("meeting.more")
         if fits(whole := "\n".join([heading, *self._agenda_lines(items, is_whole=True)])):
             return whole
         lines = list[str]()
@@ -439,6 +442,8 @@ class Wording:
             if item.draft.secret or item.draft.roll_call:
                 key = "meeting.secret" if item.draft.secret else "meeting.roll_call"
                 line = self.plain(key, item=line)
+            elif not item.draft.questions:
+                line = self.plain("meeting.no_vote", item=line)
             line = f"{item.number or number}. {line}"
             yield "\n".join([line, *item.outcomes(self._translations.gettext)])
 

@@ -20,7 +20,7 @@ def add_vote(  # noqa: PLR0913 - a vote and its place
     act_id: bytes | None = None,
 ) -> VoteResult:
     """Prepare a vote, by default as the last. A repeat with its `name` or `act_id` adds none."""
-    if meeting.vote(name):
+    if meeting.item(name):
         return VoteResult(ActionOutcome.DONE, name=name)
     position = min(position, MAX_MEETING_VOTES)
     require(

@@ -115,7 +115,7 @@ def change_meeting(
 
     Raises MeetingRefused, InvalidRequest and LocalError, after which the meeting is as it was.
     """
-    old = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
+    old = {vote.name: vote.draft.digest for vote in known.agenda} if known else {}
     changed = {vote: draft for vote, draft in drafts.items() if draft.digest != old.get(vote)}
     _check_votes(client, known, changed)
     check_rules(terms, changed.values())
@@ -140,7 +140,7 @@ def change_meeting(
 
 
 def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, VoteDraft]) -> None:
-    votes = {vote.name: vote for vote in known.votes} if known else {}
+    votes = {vote.name: vote for vote in known.agenda} if known else {}
     if (count := len(votes.keys() | changed.keys())) > MAX_MEETING_VOTES:
         reason = f"the meeting would have {count} votes, and {MAX_MEETING_VOTES} are allowed"
         raise _refusal(ActionOutcome.MEETING_FULL, reason)
@@ -172,7 +172,7 @@ def _undo(
         client.delete_meeting(name)
         return
     for vote, draft in reversed(list(stored.items())):
-        if before := known.vote(vote):
+        if before := known.item(vote):
             client.put_vote(name, before.draft, name=vote, replaces=draft.digest)
         else:
             client.delete_vote(name, vote)

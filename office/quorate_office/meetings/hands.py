@@ -221,7 +221,7 @@ def _check_room_for_copy(client: Client, meeting: Meeting, vote: MeetingVote) ->
         if client.get_roll_head().data_format < DataFormat.HANDS_AGAIN:
             because = Message(NEEDS_FORMAT_7, code="hands-needs-upgrade")
             raise MeetingRefused(ActionOutcome.MEETING_ENDED, because)
-    if len(meeting.votes) >= MAX_MEETING_VOTES:
+    if len(meeting.agenda) >= MAX_MEETING_VOTES:
         raise MeetingRefused(ActionOutcome.MEETING_FULL)
     if election_or_empty(client, hands_name(vote.name)).name:
         raise MeetingRefused(ActionOutcome.NAME_TAKEN)

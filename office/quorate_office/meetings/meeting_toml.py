@@ -1,6 +1,7 @@
 """A meeting's TOML file: its rules, and one `[[questions]]` table for each prepared vote.
 
 A question has the keys that it has in an election file, and those of `_VOTE_FIELDS`.
+With `vote = false`, the table is an agenda item without a vote.
 """
 
 import secrets
@@ -48,7 +49,7 @@ _FIELDS = (
     "paper",
     "questions",
 )
-_VOTE_FIELDS = ("title", "secret", "roll_call", "small", "excluded")
+_VOTE_FIELDS = ("title", "secret", "roll_call", "small", "excluded", "vote")
 _KINDS: Mapping[type, str] = {
     bool: "true or false",
     int: "a whole number",
@@ -88,6 +89,10 @@ text = "Who shall chair the cooperative?"
 choices = ["Ann Archer", "Ben Bold", "Cyn Cole"]
 majority = { more_than = "1/2" }   # or else a run-off
 secret = true
+
+# [[questions]]
+# text = "Any other business"
+# vote = false                     # only an item of the agenda
 """
 
 
@@ -156,6 +161,8 @@ def _parse(table: Table) -> WrittenMeeting:
 
 def _vote(shared: Table, table: Table, number: int, small: str, *, weighted: bool) -> WrittenVote:
     place = ("questions", number)
+    if not _value(table, place, "vote", default=True):
+        return WrittenVote(_item(table, place), ())
     if table.get("quorum") is False:
         raise ElectionFileError((*place, "quorum"), "the meeting's quorum applies to every vote")
     asked = {key: value for key, value in table.items() if key not in _VOTE_FIELDS}
@@ -185,11 +192,23 @@ def _vote(shared: Table, table: Table, number: int, small: str, *, weighted: boo
         raise ElectionFileError((*place, "roll_call"), problem_text)
     every_ballot = draft.secret and small == "accept"
     draft = replace(draft, count_every_ballot=every_ballot, roll_call=roll_call)
+    return WrittenVote(_as_stored(draft, place), [str(each) for each in excluded])
+
+
+def _item(table: Table, place: tuple[str | int, ...]) -> VoteDraft:
+    check_keys(table, place, ("text", "description", "vote"))
+    title = " ".join(_value(table, place, "text", "").split())
+    if problem := legibility_error(title) if title else "is missing":
+        raise ElectionFileError((*place, "text"), problem)
+    description = _value(table, place, "description", "")
+    return _as_stored(VoteDraft(title, (), description=description), place)
+
+
+def _as_stored(draft: VoteDraft, place: tuple[str | int, ...]) -> VoteDraft:
     try:
-        draft = VoteDraft.read(normalize("NFC", draft.written.decode()).encode())  # as it is stored
+        return VoteDraft.read(normalize("NFC", draft.written.decode()).encode())
     except ValueError as error:
         raise ElectionFileError(place, str(error)) from None
-    return WrittenVote(draft, [str(each) for each in excluded])
 
 
 def _small(table: Table, place: tuple[str | int, ...], default: str) -> str:
@@ -316,7 +335,7 @@ def _refuse_differences(
     differing += (
         name
         for name, draft in drafts.items()
-        if (vote := known.vote(name)) and vote.draft.digest != draft.digest
+        if (vote := known.item(name)) and vote.draft.digest != draft.digest
     )
     if differing:
         raise LocalError(

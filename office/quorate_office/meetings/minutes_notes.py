@@ -43,7 +43,7 @@ def keep_wording(
     client: Client, folder: Path, meeting: Meeting, vote: MeetingVote, new: VoteDraft
 ) -> None:
     """Store the wording that `new` is about to replace, since the cluster keeps only its hash."""
-    if (old := wording_of(vote.draft)) == wording_of(new) or vote.opened_us:
+    if (old := wording_of(vote.draft)) == wording_of(new) or vote.opened_us or not new.questions:
         return
     field = earlier_field(vote.name)
     if not any((folder / each).exists() for each in (STORE_FILE, CODES_FILE)):
@@ -60,7 +60,7 @@ def keep_wording(
 
 def max_lengths(meeting: Meeting) -> dict[str, int]:
     """Return a meeting's fields, each with its limit in characters."""
-    notes = {vote_field(vote.name): MAX_VOTE_NOTE_LENGTH for vote in meeting.votes}
+    notes = {vote_field(vote.name): MAX_VOTE_NOTE_LENGTH for vote in meeting.agenda}
     earlier = {earlier_field(vote.name): _MAX_EARLIER_LENGTH for vote in meeting.votes}
     return _MAX_LENGTHS | notes | earlier
 

@@ -16,6 +16,7 @@ from quorate_counting.publishing.rules import describe_quorum
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import format_weight
 from quorate_counting.result import Result
+from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
@@ -115,6 +116,7 @@ def write_minutes(
         names=distinct_names(minutes.attendance),
         notes=minutes.notes,
         number=wording.number,
+        numbers=vote_numbers(meeting),
         officers=minutes.officers,
         only_represented=only_represented(minutes.attendance),
         organisation=organisation.strip(),

@@ -14,6 +14,7 @@ from quorate_client import (
     ActionResult,
     CastBallotOutcome,
     Client,
+    LocalError,
     Meeting,
     MeetingState,
     MeetingVote,
@@ -108,9 +109,18 @@ def is_unopened(vote: MeetingVote) -> bool:
 
 
 def find_vote(meeting: Meeting, which: str) -> MeetingVote:
-    """Return a vote by its name, its place from 1, or a number such as 2a. Raises LocalError."""
-    by_place = {str(place): vote for place, vote in enumerate(meeting.votes, 1)}
-    by_name = {vote.name: vote for vote in meeting.votes}
+    """Like `find_item`, but raise LocalError for an item without a vote too."""
+    if not (found := find_item(meeting, which)).draft.questions:
+        raise LocalError(
+            f"{quoted(found.draft.title)} is an item without a vote; add a motion to vote on it"
+        )
+    return found
+
+
+def find_item(meeting: Meeting, which: str) -> MeetingVote:
+    """Return an item by its name, its place from 1, or a number such as 2a. Raises LocalError."""
+    by_place = {str(place): vote for place, vote in enumerate(meeting.agenda, 1)}
+    by_name = {vote.name: vote for vote in meeting.agenda}
     by_number = {number: by_name[name] for name, number in vote_numbers(meeting).items()}
     if found := (by_number | by_place | by_name).get(which):
         return found
@@ -324,7 +334,7 @@ def add_after(
     client: Client, meeting: Meeting, first: MeetingVote, name: str, draft: VoteDraft
 ) -> str:
     """Prepare a vote behind another, unless it is there. Return its name. Raises MeetingRefused."""
-    names = [vote.name for vote in meeting.votes]
+    names = [vote.name for vote in meeting.agenda]
     if name not in names:
         require_no_other_vote(meeting, name)
         put = client.put_vote(meeting.name, draft, name=name, position=names.index(first.name) + 2)

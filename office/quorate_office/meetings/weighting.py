@@ -159,7 +159,7 @@ def describe_weighting(
     meeting: Meeting, vote: MeetingVote, gettext: Translate = untranslated
 ) -> str:
     """Return a label for how a vote counts. It is empty if no member has a weight."""
-    if not has_weights(meeting, vote):
+    if not (has_weights(meeting, vote) and vote.draft.questions):
         return ""
     asked = vote.draft.definition(meeting.terms, 0)
     weighted = set(map(asked.is_weighted, asked.questions))

@@ -421,6 +421,27 @@ Global___GetMeetingRequest: _TypeAlias = GetMeetingRequest  # noqa: Y015
 class GetMeetingResponse(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class WithoutVoteEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.int
+        @_builtins.property
+        def value(self) -> Global___MeetingVote: ...
+        def __init__(
+            self,
+            *,
+            key: _builtins.int = ...,
+            value: Global___MeetingVote | None = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _typing.Literal["value", b"value"]  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     TERMS_FIELD_NUMBER: _builtins.int
     STATE_FIELD_NUMBER: _builtins.int
     REVISION_FIELD_NUMBER: _builtins.int
@@ -435,6 +456,7 @@ class GetMeetingResponse(_message.Message):
     MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
     SHOWN_FIELD_NUMBER: _builtins.int
     ON_PAPER_FIELD_NUMBER: _builtins.int
+    WITHOUT_VOTE_FIELD_NUMBER: _builtins.int
     terms: _builtins.bytes
     """canonical JSON"""
     state: Global___MeetingState.ValueType
@@ -470,6 +492,10 @@ class GetMeetingResponse(_message.Message):
     def on_paper(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
         """the members and cards that are marked for paper in the current vote, ascending"""
 
+    @_builtins.property
+    def without_vote(self) -> _containers.MessageMap[_builtins.int, Global___MeetingVote]:
+        """The agenda's items that have no questions, by their place in the whole agenda, from 1. `votes` fill the others."""
+
     def __init__(
         self,
         *,
@@ -487,10 +513,11 @@ class GetMeetingResponse(_message.Message):
         members_only: _builtins.bool = ...,
         shown: _builtins.str = ...,
         on_paper: _abc.Iterable[_builtins.int] | None = ...,
+        without_vote: _abc.Mapping[_builtins.int, Global___MeetingVote] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "end_time", b"end_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "current", b"current", "end_time", b"end_time", "entitled", b"entitled", "members_only", b"members_only", "on_paper", b"on_paper", "presence", b"presence", "present", b"present", "proxies", b"proxies", "revision", b"revision", "shown", b"shown", "state", b"state", "terms", b"terms", "votes", b"votes"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "current", b"current", "end_time", b"end_time", "entitled", b"entitled", "members_only", b"members_only", "on_paper", b"on_paper", "presence", b"presence", "present", b"present", "proxies", b"proxies", "revision", b"revision", "shown", b"shown", "state", b"state", "terms", b"terms", "votes", b"votes", "without_vote", b"without_vote"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

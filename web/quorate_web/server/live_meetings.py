@@ -286,7 +286,7 @@ class LiveMeeting:
 
 def _outline(meeting: Meeting) -> object:
     """Return all of a meeting that a page shows, except for attendance."""
-    votes = [(each.name, each.state, each.draft, each.awaits_paper) for each in meeting.votes]
+    votes = [(each.name, each.state, each.draft, each.awaits_paper) for each in meeting.agenda]
     current = meeting.current and (meeting.current.name, meeting.current.opened_us)
     return meeting.terms, meeting.state, votes, current, meeting.shown and meeting.shown.name
 

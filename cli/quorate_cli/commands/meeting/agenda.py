@@ -27,7 +27,7 @@ from quorate_counting import Question, QuestionError
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
-from quorate_office.meetings.votes import draft_of, find_vote, title_for
+from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for
 from quorate_record.meetings import VoteDraft
 
 _ROLL_CALL = "The minutes say how each member voted."
@@ -168,9 +168,12 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     changes = _changes(text, candidates, seats, majority, base)
     with settings.client() as client:
         meeting = client.get_meeting(name)
-        vote = find_vote(meeting, vote_name(client, name, which))
+        rules = candidates, seats, majority, secret, roll_call, weighted, exclude
+        vote = (find_vote if any(rules) else find_item)(meeting, vote_name(client, name, which))
         draft = vote.draft
-        if changes:
+        if not draft.questions:
+            draft = replace(draft, title=" ".join((text or draft.title).split()))
+        elif changes:
             if len(draft.questions) > 1:
                 raise LocalError(f"{vote.name} has several questions; remove it, and add it again")
             [old] = draft.questions
@@ -210,7 +213,7 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
     """
     with settings.client() as client:
         meeting = client.get_meeting(name)
-        vote = find_vote(meeting, vote_name(client, name, which))
+        vote = find_item(meeting, vote_name(client, name, which))
         agenda.remove_vote(client, meeting, vote.name, Path())
         _warn_of_new_numbers(client, meeting)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
@@ -311,12 +314,12 @@ def _question(fields: dict[str, object]) -> Question:
 def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb: str) -> None:
     meeting = client.get_meeting(name)
     print_vote_warnings(client, meeting, put.warnings, put.name)
-    vote = find_vote(meeting, put.name)
-    place = meeting.votes.index(vote) + 1
-    number = vote_numbers(meeting)[vote.name]
+    vote = find_item(meeting, put.name)
+    place = meeting.agenda.index(vote) + 1
+    number, noun = vote_numbers(meeting)[vote.name], "vote" if vote.draft.questions else "item"
     console.print_result(
         {"meeting": name, "outcome": "DONE", "number": place, **vote_json(vote)},
-        f"{verb}: vote {number} ({vote.name}{vote_traits(meeting, vote)}), {vote.draft.title}",
+        f"{verb}: {noun} {number} ({vote.name}{vote_traits(meeting, vote)}), {vote.draft.title}",
         *(
             f"  {rule}"
             for question in vote.draft.questions

@@ -18,7 +18,7 @@ from quorate_cli.options.meeting import (
     vote_name,
 )
 from quorate_cli.output import console
-from quorate_cli.output.meetings import attendees_json, meeting_json, vote_json
+from quorate_cli.output.meetings import agenda_json, attendees_json, meeting_json, vote_json
 from quorate_client import Client, QuorateError
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.export import write_json
@@ -146,6 +146,10 @@ def _minutes_json(found: Minutes) -> dict[str, object]:
     officers = [{"officer": each.officer, "by": each.by} for each in found.officers]
     more: dict[str, object] = {
         "votes": votes,
+        "agenda": [
+            item | {"note": found.notes.get(notes.vote_field(name))}
+            for name, item in agenda_json(found.meeting).items()
+        ],
         "members": attendees_json([each for each in listed if not is_guest(each.member)]),
         "guests": attendees_json([each for each in listed if is_guest(each.member)]),
         "officers": officers,

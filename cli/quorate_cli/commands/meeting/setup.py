@@ -131,7 +131,7 @@ def _overview(meeting: Meeting) -> list[str]:
             ballots_of(vote),
             _title(meeting, vote),
         )
-        for place, vote in enumerate(meeting.votes, 1)
+        for place, vote in enumerate(meeting.agenda, 1)
     ]
     columns = "place", "no", "vote", "state", "ballots", "title"
     first = int(all(place == number for place, number, *_ in rows))  # one column does for both

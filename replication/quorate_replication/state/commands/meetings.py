@@ -209,7 +209,7 @@ def end(state: StateStore, meeting: Meeting, _: object, __: pb.Act, now_us: int)
 
 def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, _: int) -> Outcome:
     """Prepare, reword, move or delete a vote that has not opened."""
-    before = meeting.vote(action.vote)
+    before = meeting.item(action.vote)
     if (rejection := _check_replacement(state, before, action)) is not None:
         return rejection
     votes = [each for each in meeting.votes if each is not before]
@@ -230,7 +230,9 @@ def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, 
         ):
             return Outcome.MEETING_FULL
     state.meetings.set_votes(meeting, tuple(votes))
-    if not action.draft and meeting.shown == action.vote:
+    if meeting.shown == action.vote and not any(
+        it.name == action.vote and it.has_questions for it in votes
+    ):
         state.meetings.mutable(meeting).shown = ""
     return Outcome.ACCEPTED
 

@@ -143,8 +143,10 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
         case PutMeeting(terms=digest) if digest:
             is_new = MeetingTerms.read(act.attachment).needs_format_6
             return DataFormat.SEALED_V4 if is_new else DataFormat.OFFICERS
-        case PutVote(draft=digest) if digest and VoteDraft.read(act.attachment).needs_format_6:
-            return DataFormat.SEALED_V4
+        case PutVote(draft=digest) if digest:
+            draft = VoteDraft.read(act.attachment)
+            of_vote = DataFormat.SEALED_V4 if draft.needs_format_6 else DataFormat.OFFICERS
+            return of_vote if draft.questions else DataFormat.HANDS_AGAIN
         case SealedAction() if act.what == "announce":
             definition = FieldReader(from_json(act.attachment)).mapping("definition")
             return data_format_of(FieldReader(definition).integer("version"))

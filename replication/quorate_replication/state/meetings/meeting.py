@@ -57,6 +57,11 @@ class Vote(NamedTuple):
         """Whether it was opened, and its entitled set has since been deleted."""
         return self.presence is not None and not self.entitled
 
+    @property
+    def has_questions(self) -> bool:
+        """Whether it can be voted on. A text cannot match, since JSON escapes its quotes."""
+        return b'"questions":' in self.draft
+
     def prepared(self) -> "Vote":
         """Return the vote as it was before its opening."""
         return Vote(self.name, self.draft)
@@ -89,7 +94,11 @@ class Meeting:
         return replace(self, attendance=self.attendance.copy(), requests=self.requests.copy())
 
     def vote(self, name: str) -> Vote | None:
-        """Return the vote of that name."""
+        """Return the vote of that name. An item without questions is none, so it never opens."""
+        return found if (found := self.item(name)) and found.has_questions else None
+
+    def item(self, name: str) -> Vote | None:
+        """Return the item of that name, with or without a vote."""
         return next((each for each in self.votes if each.name == name), None)
 
     @property

@@ -135,7 +135,7 @@ def _fingerprint(meeting: Meeting) -> str:
 async def chair(ctx: DeskContext) -> Response:
     """Show the current vote with the chair's next step, and the list of votes."""
     meeting = await read_meeting(ctx)
-    items = {vote.name: await _item(ctx, meeting, vote) for vote in meeting.votes}
+    items = {vote.name: await _item(ctx, meeting, vote) for vote in meeting.agenda}
     current, upcoming = votes.current_vote(meeting), votes.upcoming_vote(meeting)
     is_planned = meeting.state == MeetingState.PLANNED
     here, terms = f"/meeting?{urlencode({'name': meeting.name})}", meeting.terms

@@ -18,7 +18,7 @@ from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_office.agenda_numbers import new_vote_name
 from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.meetings.votes import find_vote, is_unopened, open_vote, title_for
+from quorate_office.meetings.votes import find_item, is_unopened, open_vote, title_for
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
 from quorate_web.desk.elections.election_form import (
@@ -66,12 +66,14 @@ _SECRET_ROLL_CALL = lazy("A vote cannot be both secret and a roll call. Untick o
 
 @meeting_action("/meeting")
 async def form(ctx: DeskContext) -> Response:
-    """Show a vote for rewording, or the form for a new motion or election."""
+    """Show a vote for rewording, or the form for a new motion, election or other item."""
     meeting = await read_meeting(ctx)
+    if ctx.query("kind") == "item":
+        return await _show(ctx, meeting, {"kind": ["item"]})
     if not ctx.query("vote"):
         is_election = ctx.query("kind") == "election"
         return await _show(ctx, meeting, _new_fields(meeting, is_election=is_election))
-    vote = find_vote(meeting, ctx.query("vote"))
+    vote = find_item(meeting, ctx.query("vote"))
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
     names = await read_names(ctx, meeting, vote.draft.excluded)
@@ -81,7 +83,7 @@ async def form(ctx: DeskContext) -> Response:
 
 def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
     """Return an empty form. During the meeting, a new vote is the next one."""
-    waiting = (at for at, vote in enumerate(meeting.votes, 1) if is_unopened(vote))
+    waiting = (meeting.agenda.index(vote) + 1 for vote in meeting.votes if is_unopened(vote))
     place = next(waiting, 0) if meeting.state == MeetingState.OPEN else 0
     question = {"method": "plurality", "seats": "1"} if is_election else {"method": "motion"}
     fields = {
@@ -94,12 +96,14 @@ def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
 
 def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> FormFields:
     draft = vote.draft
+    usual_title = title_for(draft.questions[0].text) if draft.questions else ""
     fields = {
         "excluded": "\n".join(sorted(excluded)),
+        "kind": "" if draft.questions else "item",
         "replaces": draft.digest.hex(),
         "roll_call": "yes" if draft.roll_call else "",
         "secret": "yes" if draft.secret else "",
-        "title": "" if draft.title == title_for(draft.questions[0].text) else draft.title,
+        "title": "" if draft.title == usual_title else draft.title,
         "vote": vote.name,
         "weighted": WEIGHTED[weighting.weighting_of(draft)],
     }
@@ -141,9 +145,12 @@ async def save(ctx: DeskContext) -> Response:
     meeting, filled = await read_meeting(ctx), ctx.filled
     if ctx.query("options"):
         return await _show(ctx, meeting, filled)
-    old = meeting.vote(form_value(filled, "vote"))
+    old = meeting.item(form_value(filled, "vote"))
     try:
-        draft = _read_weighting(filled, meeting, await _read_draft(ctx, meeting, old))
+        if form_value(filled, "kind") == "item":
+            draft = _read_item(filled, old)
+        else:
+            draft = _read_weighting(filled, meeting, await _read_draft(ctx, meeting, old))
         put = await _put(ctx, meeting, draft, old)
     except FormError as invalid:
         return await _show(ctx, meeting, filled, invalid.errors)
@@ -189,6 +196,14 @@ async def _put(
         return await ctx.desk.run(lambda client: add(client, meeting, draft))
     reword = partial(agenda.reword_vote, position=position, seen=form_value(ctx.filled, "replaces"))
     return await ctx.desk.run(lambda client: reword(client, ctx.desk.folder, meeting, old, draft))
+
+
+def _read_item(filled: FormFields, old: MeetingVote | None) -> VoteDraft:
+    """Return the form's item without a vote. Raises FormError."""
+    if not (title := " ".join(form_value(filled, "title").split())):
+        raise FormError(FieldError("title", lazy("Enter a title.")))
+    check_length("title", title, MAX_TITLE_BYTES)
+    return VoteDraft(title, (), description=old.draft.description if old else "")
 
 
 async def _read_draft(ctx: DeskContext, meeting: Meeting, old: MeetingVote | None) -> VoteDraft:

@@ -228,7 +228,7 @@ def _agenda(ctx: RequestContext, snapshot: Snapshot) -> Agenda:
     if ctx.language not in scene.agenda:
         gettext = renderer.localizers[ctx.language].catalogue.gettext
         items, numbers = list[str](), vote_numbers(snapshot.meeting)
-        for vote in snapshot.meeting.votes:
+        for vote in snapshot.meeting.agenda:
             found = scene.outcomes.get(vote.name)
             outcomes = sections(found, gettext) if found else ()
             variables = {"vote": vote, "number": numbers[vote.name], "outcomes": outcomes}

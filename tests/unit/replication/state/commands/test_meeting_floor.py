@@ -20,6 +20,7 @@ from quorate_record.offline_votes import Hands, Papers
 from quorate_replication.state.audit_log import SHARED
 from quorate_replication.state.commands import hands
 from quorate_replication.state.commands.meetings import entitled_set
+from quorate_replication.state.commands.officers import needs_newer_format
 from quorate_replication.state.outcome import Outcome
 from support import actions
 from support.actions import act, delete, record_result, result_in
@@ -312,3 +313,16 @@ def test_from_format_7_an_annulled_show_of_hands_gets_one_copy_after_the_end():
     assert (copy(), copy()) == (Outcome.ACCEPTED, Outcome.NAME_TAKEN)
     hall.restart()
     assert hall.do(showing(hall, Hands((2, 1, 0, 0)), "fee-hands")) is Outcome.ACCEPTED
+
+
+def test_an_item_without_a_vote_never_opens():
+    hall, report = Hall(), VoteDraft('Report on "questions":', ())
+    hall.arrive(1, 2)
+    hall.given(hall.put_vote("fee", motion()), hall.act("meeting-show", vote="fee"))
+    own = {"draft": to_base64(report.digest)}
+    attempts = hall.opening("fee", **own), hall.act("meeting-show", vote="fee")
+    hall.given(put := hall.put_vote("fee", report, replaces=motion()))
+    hall.restart()
+    assert (hall.meeting.item("fee").draft, hall.meeting.shown) == (report.written, "")
+    assert {hall.do(each) for each in attempts} == {Outcome.DRAFT_NOT_FOUND}
+    assert needs_newer_format(hall.state, put.act, DataFormat.SEALED_V4)
