@@ -566,3 +566,9 @@ class WrittenElection:
         default_factory=dict[str, bytes], compare=False, repr=False
     )
     ignores_weights: bool = field(default=False, compare=False, repr=False)
+
+
+def count_ballot_changes(election: Election) -> int:
+    """Return the number of notices and withdrawals. None is undone, so it versions the ballot."""
+    withdrawals = sum(len(each.choices) for each in election.withdrawn.values())
+    return len(election.corrections.notices) + withdrawals

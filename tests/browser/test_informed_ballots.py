@@ -1,14 +1,17 @@
 """Statements, photos, a shuffle and a withdrawal, on the plain page and in the booth."""
 
 from pathlib import Path
+from urllib.parse import quote
 
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from quorate_client import ActionOutcome, Client, VoterKey
+from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
 from support import booth_voter
+from support.cluster import eventually
 from support.informed import DESCRIPTION, FILES, LONG_HASH, QUESTIONS
 from support.pages import Council
 from support.pages.accessibility import barriers
@@ -107,3 +110,61 @@ def test_the_booth(council: Council, chromium: Browser, tmp_path: Path) -> None:
     assert BallotFile.read(voter.save_ballot(tmp_path / "ballot").read_bytes()).answers == VOTE
     assert not voter.complaints
     voter.page.context.close()
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("kind", ["scripts", "no scripts", "booth"])
+def test_a_withdrawal_during_the_review_shows_before_the_cast(council, chromium, kind) -> None:
+    council.office(upload)
+    questions, site, member = (QUESTIONS[0], QUESTIONS[2]), council.site_urls[0], council.someone()
+    if kind == "booth":
+        name, terms = "Late withdrawal", {"questions": questions, "seconds": 3600}
+        e = council.office(lambda client: hold(client, name, {}, {}, **terms).definition.e)
+        letter = {"name": member.name, "code": member.code, "e": format_fingerprint(e)}
+        number = str(list(council.codes).index(member.name) + 1)
+        window = booth_voter.Visitor(chromium, site, number=number, **letter)
+        window.press("Go to my ballot")
+    else:
+        name = council.announce(*questions)
+        window = Window(chromium, site, java_script_enabled=kind == "scripts")
+        window.open(f"/?next={name}")
+        window.log_in(member)
+    page, main = window.page, window.page.locator("main")
+
+    def press(*buttons: str) -> None:
+        for each in buttons:
+            page.get_by_role("button", name=each).click()
+
+    page.check("[name=q0][value='1']")
+    for rank, each in enumerate(("Cyn", "Dan", "Ann", "Ben"), 1):
+        if kind == "no scripts":
+            page.get_by_role("combobox", name=each).select_option(str(rank))
+        else:
+            press(f"Next rank: {each}")
+    press("Check my ballot")
+    expect(main).to_contain_text("Cast my ballot")
+    withdraw_dan(council, name)
+    if kind == "booth":
+        status = f"{site}/sealed/now?e={to_base64(e)}"
+        eventually(lambda: page.request.get(status).json()["withdrawn"], "the site knows")
+    else:
+        member.log_in()
+        assert "Dan has withdrawn" in member.get(f"/ballot?name={quote(name)}").text
+    press("Cast my ballot")
+    expect(main).to_contain_text("The ballot has changed")
+    expect(main).to_contain_text("Dan has withdrawn")
+    assert council.cast(name) == 0
+    assert kind == "no scripts" or not barriers(page, f"changed ballot, {kind}")
+    press("Change")
+    expect(main).to_contain_text("Rank exactly 3.")
+    expect(page.locator("[name=q0][value='1']")).to_be_checked()
+    press("Check my ballot")
+    expect(main).to_contain_text("CynAnnBen")
+    with page.expect_request("**/cast") as sent:
+        press("Cast my ballot")
+    expect(page.locator("h1")).to_contain_text("Your ballot is c")
+    assert council.cast(name) == 1
+    stale = sent.value.post_data_json | {"seen": "0"}  # as if the change had come after the cast
+    again = page.request.post(sent.value.url, form=stale, headers={"Origin": site})
+    assert again.json()["answers"] if kind == "booth" else again.url.endswith("/receipt")
+    page.context.close()

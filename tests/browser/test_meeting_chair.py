@@ -197,7 +197,7 @@ def test_items_without_a_vote_have_the_same_numbers_everywhere(chair, server):
     assert "unchanged" in meeting("create", "agm.toml")
     assert programs.run("quorate", "mail", "invite", "agm", "--yes").returncode == 0
     invited = "Agenda:\n1. Welcome (no vote)\n2. Renew the roof?\n3. Other <b>business (no vote)"
-    assert invited in text_of(server.mails[0][1])
+    assert invited in text_of(server.to("ada@example.org")[0])
     assert "item without a vote" in programs.run("quorate", "meeting", "open", "agm", "1").stderr
     chair.click("Add an item without a vote")
     page.fill("#title", "Reprot")

@@ -6,18 +6,21 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
+from threading import Event
 
 import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, NotFound, Profile, reading_with
-from quorate_office.elections.corrections import replace_code
+from quorate_office.elections.corrections import post_notice, replace_code
 from quorate_office.mail import Kind, Mailer, Request, entries, link_requests
+from quorate_office.mail.runs import Runs
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.members import add_member, remove_member
+from quorate_office.store.database import Store
 from quorate_proto.signing.encoding import from_base64
 from support.cli_user import Desk
 from support.cluster import LocalCluster
@@ -133,6 +136,7 @@ def test_the_mail_follows_the_electorate_through_every_mishap(officer, client, s
         assert len(newly_mailed(server, officer, "extension", "board")) == 5
         assert newly_mailed(server, officer, "extension", "board") == []
     assert f"{datetime.now(UTC) + timedelta(days=3):%A, %-d %B}" in last_text(server, "Ada")
+    check_corrections(officer, client, server)
     link_requests.take_request(Path(), "dan@example.org", "", time.time())
     link_requests.send_requested(Path(), partial(Client, "cluster"), partial(Mailer, Path()))
     letters = {each.name: each.code for each in electorate.letters()}
@@ -194,3 +198,26 @@ def test_a_meetings_invitation_follows_the_member_list(officer, client, server):
     assert client.cast_vote(client.get_meeting("agm").current.name, [[0]], by=fay)
     told = officer.type("roll", "edit", "Fay", "--email", "f@example.org", f"--codes={CODES}")
     assert re.search("still works.*replace the code after the vote", told)
+
+
+def check_corrections(officer, client, server):
+    assert "has no notice" in officer.type("mail", "correction", "board", exit_code=6)
+    gone = client.get_election_details("board").definition.questions[0].choices[1]
+    for command, text in (("notice", "Vote {soon}."), ("withdraw-candidate", gone)):
+        assert "quorate mail correction" in officer.type(
+            "election", command, "board", text, "--yes"
+        )
+        assert len(newly_mailed(server, officer, "correction", "board")) == 5
+        assert newly_mailed(server, officer, "correction", "board") == []
+    news = f"{gone} has withdrawn and cannot be chosen.\n\nNotice on the ballot: “Vote {{soon}}.”"
+    assert news in last_text(server, "Ben")
+
+    post_notice(client, "board", "Second.")
+    stop, request = Event(), Request("board", Kind.CORRECTION)
+    with Store(Path()) as store:
+        run = Runs(store).add("board", Kind.CORRECTION)
+    Mailer(Path()).send(client, request, stop=stop, progress=lambda _: stop.set(), run=run)
+    post_notice(client, "board", "Third.")
+    Mailer(Path()).send(client, request, run=run)  # as a restarted desk does
+    assert newly_mailed(server, officer, "correction", "board") == []
+    assert all("Third." in last_text(server, each) for each in ("Ada", "Ben", "Fay"))

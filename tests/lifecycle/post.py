@@ -138,7 +138,7 @@ class Post:
                 titled = subject.replace("Please vote again: ", "Repeat: ")
                 [occasion] = [it for it in club.occasions if it.title in titled]
                 self.hand_over(person, occasion, link[0], text, words_of(text_of(mail, "html")))
-                if not re.search("Reminder|More time|check your vote", subject):
+                if not re.search("Reminder|More time|Change to the|check your vote", subject):
                     sent = occasion.name, self._world.code_of(person, occasion), address
                     assert sent not in club.mailed, f"{person} is invited to {occasion} twice"
                     club.mailed.add(sent)

@@ -84,6 +84,13 @@ class Voter:
     def _outcome(self, path, form):
         return json.loads(self._request(path, form, Accept="application/json")[1])["outcome"]
 
+    def notices(self, election):
+        """Return the notices that an open ballot's script would fetch."""
+        path = f"/time-left?name={election.name}"
+        if election.is_sealed:
+            path = f"/sealed/now?e={to_base64(self._world.definition(election).e)}"
+        return json.loads(self._request(path, **self._world.authorization(election))[1])["notices"]
+
     def fill_in(self, election, choice):
         """Return a function for each ballot at hand, which casts it and says if it was counted."""
         self._log_in()
@@ -132,10 +139,13 @@ class Voter:
         signature = keys.ballot_key.sign(signed_messages.ballot(definition.e, key, ballot))
         fields = {"election": definition.e, "key": key, "ballot": ballot, "signature": signature}
         form = {name: to_base64(value) for name, value in fields.items()} | {"number": number}
+        form["seen"] = len(election.notices)
         headers = self._world.authorization(election)
 
         def cast():
             answers = json.loads(self._request("/sealed/cast", form, **headers)[1])["answers"]
+            if not answers:  # the ballot has changed
+                return False
             [outcome] = {each["outcome"] for each in answers}  # one for each node that was asked
             return outcome == CAST_SEALED_BALLOT_OUTCOME_ACCEPTED
 

@@ -118,6 +118,17 @@ _add_sending_command(
     """,
 )
 _add_sending_command(
+    "correction",
+    Kind.CORRECTION,
+    """Tell the voters of withdrawals and of notices on the ballot, with their link and code.
+
+    For the registrar, until voting ends. Each voter gets it once, whether or not they have voted.
+    After another withdrawal or notice, run it again.
+
+    Example: quorate mail correction board
+    """,
+)
+_add_sending_command(
     "restore",
     Kind.RESTORE,
     """Tell the voters that a restore has lost ballots, and how to vote again.

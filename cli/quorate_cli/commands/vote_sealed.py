@@ -134,9 +134,11 @@ class Booth:
             if not self.election.is_identified:
                 _confirm_fingerprint()
             console.print_note(*introduction(definition, weight, path))
+            notices = 0
             if definition.codes:
                 details = client.get_election_details(definition.title)
                 console.print_note(*notice_lines(details))
+                notices = len(details.election.corrections.notices)
             seed, withdrawn = f"{definition.title}\0{by.name}", self.election.withdrawn
             paper = Paper(
                 definition.description,
@@ -144,6 +146,8 @@ class Booth:
                 withdrawn,
                 client.get_attachment,
                 definition.weight_unit,
+                notices,
+                lambda: client.get_election_details(definition.title),
             )
             vote = source.vote(definition.questions, title=definition.title, paper=paper)
             client.seal_vote(self.election, vote, path, by=by)

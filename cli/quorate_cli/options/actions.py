@@ -1,7 +1,7 @@
 """Helpers for commands that change the cluster: ids, outcomes, and hints after an interruption."""
 
 from collections.abc import Generator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 import typer
 
@@ -14,7 +14,7 @@ from quorate_cli.output.outcomes import (
     RetryableError,
     require_outcome,
 )
-from quorate_client import ActionOutcome, ActionResult, Unknown
+from quorate_client import ActionOutcome, ActionResult, QuorateError, Unknown
 from quorate_proto.signing.actions import ID_BYTES
 
 
@@ -68,3 +68,11 @@ def retry_hint(settings: Settings, check_command: Sequence[str], *words: str) ->
         except Unknown as error:
             again = command_line("quorate", *words[:2], *settings.flags(), *words[2:])
             raise RetryableError(str(error), error.request_id, again) from error
+
+
+def offer_correction_mail(settings: Settings, name: str) -> None:
+    """Name the command that tells the voters of a withdrawal or a notice. A meeting needs none."""
+    with suppress(QuorateError), settings.client() as client:  # the action is done
+        if not (settings.json or client.get_election(name).meeting):
+            words = "quorate", "mail", "correction", *console.with_names(settings.flags(), name)
+            console.print_note(f"Tell the voters: {console.command_line(*words)}")

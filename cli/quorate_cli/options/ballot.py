@@ -7,6 +7,7 @@ blank mark equals one of them, a different mark is used.
 
 import json
 from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC
 from pathlib import Path
@@ -19,12 +20,14 @@ from quorate_cli.options.common import Settings, check_name
 from quorate_cli.options.prompts import ask
 from quorate_cli.output import console
 from quorate_cli.output.ballots import notice_lines
+from quorate_cli.output.elections import withdrawal_lines
 from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_cli.output.questions import detail_lines, explanation_lines, prose_lines, yes_no_words
 from quorate_cli.output.results import fit_width
 from quorate_cli.output.times import format_time
 from quorate_client import ElectionDetails, ElectionState, LocalError, NotDone, NotFound, VoterKey
 from quorate_client.files.ballot_file import Answers
+from quorate_client.models import count_ballot_changes
 from quorate_common.files.parsing import parse_json
 from quorate_counting import Answer, Question, check
 from quorate_counting.definition import Definition
@@ -53,6 +56,10 @@ class Paper:
     fetch: Callable[[str], bytes] | None = None
     """Returns an attachment by its hash."""
     weight_unit: str = ""
+    notices: int = 0
+    """How many the voter has seen."""
+    look: Callable[[], ElectionDetails] | None = None
+    """Returns the election as it is now."""
 
     def gone(self, question: Question) -> Collection[int]:
         """Return the candidates who have withdrawn from a question."""
@@ -86,9 +93,28 @@ def fill_in(
         if len(questions) > 1:
             console.print_note("", f"Question {number} of {len(questions)}")
         vote.append(_ask(question, title, paper))
-    while change := _review(questions, vote):
-        vote[change - 1] = _ask(questions[change - 1], title, paper)
-    return paper.completed(questions, vote)
+    while True:
+        if change := _review(questions, vote):
+            vote[change - 1] = _ask(questions[change - 1], title, paper)
+        elif newer := _show_changes(questions, paper):
+            paper = newer
+        else:
+            return paper.completed(questions, vote)
+
+
+def _show_changes(questions: Sequence[Question], paper: Paper) -> Paper | None:
+    """Show the notices and withdrawals if there are new ones, and return the paper with them."""
+    seen = paper.notices + sum(map(len, paper.withdrawn.values()))
+    with suppress(NotDone, NotFound):  # casting reports that
+        if paper.look and count_ballot_changes((now := paper.look()).election) > seen:
+            gone = (f"Withdrawn: {each}" for each in withdrawal_lines(questions, now.withdrawn))
+            console.print_note(
+                "", "Not cast yet: the ballot has changed.", *gone, *notice_lines(now)
+            )
+            return replace(
+                paper, withdrawn=now.withdrawn, notices=len(now.election.corrections.notices)
+            )
+    return None
 
 
 def _review(questions: Sequence[Question], vote: Sequence[Answer]) -> int:
@@ -338,6 +364,8 @@ class BallotSource:
                 now.withdrawn,
                 client.get_attachment,
                 definition.weight_unit,
+                len(now.election.corrections.notices),
+                None if repeated else lambda: client.get_election_details(election),
             )
             return _shortest(definition, self.vote(questions, title=definition.title, paper=paper))
 

@@ -1,7 +1,7 @@
 """Cures for mistakes in an election that is under way. Each is safe to repeat.
 
 They raise LocalError if nothing can be done, and NotFound for an unknown election or member. The
-caller offers the mail that should follow: an invitation, or the news of more time.
+caller offers the mail that should follow: an invitation, or the news of a change.
 """
 
 from typing import NamedTuple

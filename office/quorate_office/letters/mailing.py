@@ -56,6 +56,7 @@ class LetterElection:
     has an electorate, and otherwise empty. `read_token` is for links, if it is for members only.
     `paper` says that it allows paper ballots. `agenda` has a meeting's votes. A restore at
     `restored_at_us` has lost the ballots that came after `restored_to_us`; 0 without one.
+    `notices` and `withdrawn`, the candidates' names, are set for the mail about them.
     """
 
     name: str
@@ -75,6 +76,8 @@ class LetterElection:
     agenda: Sequence[AgendaItem] = field(default=(), compare=False)
     restored_to_us: int = 0
     restored_at_us: int = 0
+    notices: tuple[str, ...] = ()
+    withdrawn: tuple[str, ...] = ()
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":

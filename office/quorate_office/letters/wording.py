@@ -166,6 +166,8 @@ TEXTS: Mapping[str, str] = {
     "mail.reminder.done": "If you have already voted, thank you.",
     "mail.extension.subject": "More time to vote: {title}",
     "mail.extension.text": "Voting in “{title}” now ends later than we first said.",
+    "mail.correction.subject": "Change to the ballot: {title}",
+    "mail.correction.text": "The ballot of “{title}” has changed.",
     "mail.restore.subject": "Please check your vote: {title}",
     "mail.restore.text": (
         "Our voting system failed during “{title}”, and we had to restore it from a backup. We "

@@ -61,8 +61,9 @@ class Audience:
     sealed: SealedElection | None = None
 
     def occasion(self, kind: Kind) -> str:
-        """Return the `identity` of a new batch. Each later end or restore gets its own mail."""
+        """Return the `identity` of a new batch. Each end, restore or correction has its own."""
         times = {Kind.EXTENSION: self.election.ends_us, Kind.RESTORE: self.election.restored_at_us}
+        times[Kind.CORRECTION] = len(self.election.notices) + len(self.election.withdrawn)
         return f"{self.identity} {times[kind]}" if kind in times else self.identity
 
 
@@ -96,11 +97,27 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
             if kind == Kind.RESTORE:
                 require_restored(subject)
             election, is_verified = election_from_cluster(client, name)
-            if kind != Kind.INVITATION and subject.HasField("paper"):
+            if kind == Kind.CORRECTION:
+                election = _with_corrections(election, client.get_election_details(name))
+            elif kind != Kind.INVITATION and subject.HasField("paper"):
                 on_paper = _marked(client, subject)
     return Audience(
         election, identity, (), {}, None, publication, is_verified, (), on_paper, sealed
     )
+
+
+def _with_corrections(election: LetterElection, now: ElectionDetails) -> LetterElection:
+    questions = now.definition.questions
+    withdrawn = tuple(
+        f"{each.choices[at]} ({each.text})" if questions[1:] else each.choices[at]
+        for each in questions
+        for at in now.withdrawn.get(each.id, ())
+    )
+    notices = tuple(each.text for each in now.election.corrections.notices)
+    if not (withdrawn or notices):
+        problem = f"the ballot of {election.name} has no notice, and no candidate has withdrawn"
+        raise local_error(problem, code="mail-not-corrected", name=election.name)
+    return replace(election, notices=notices, withdrawn=withdrawn)
 
 
 def _marked(client: Client, election: Election) -> frozenset[str]:

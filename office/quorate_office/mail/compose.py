@@ -18,7 +18,7 @@ from quorate_counting.publishing.sections import wording
 from quorate_counting.publishing.turnout import describe_counting
 from quorate_counting.publishing.verdict import announcement
 from quorate_office.i18n import translations
-from quorate_office.letters.mailing import Mailing
+from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import LOGO_ID, Mail, one_line
 from quorate_office.mail.queue import Kind
@@ -95,6 +95,7 @@ class Composer:
         )
         self._opening = [
             *(own or [self._say(f"{about}.text", title=self._title)]),
+            *_corrections(mailing.ballot, language),
             *(self._period() if publication is None else _outcomes(publication, language)),
             *filter(None, [visible(mailing.ballot.notes, keep="\n\t"), agenda]),
         ]
@@ -164,7 +165,7 @@ class Composer:
         if loss := self._wording.loss(self._mailing):  # having voted may no longer be enough
             return [*loss, period]
         after = {Kind.NOTICE: "mail.notice.next", Kind.REMINDER: "mail.reminder.done"}
-        after[Kind.EXTENSION] = after[Kind.REMINDER]
+        after[Kind.EXTENSION] = after[Kind.CORRECTION] = after[Kind.REMINDER]
         return [period, *([self._say(after[self._kind])] if self._kind in after else [])]
 
     def _button(self, letter: Letter) -> tuple[str, str]:
@@ -189,6 +190,14 @@ class Composer:
         if letter.code:
             notes.append(say("mail.keep"))
         return facts, notes
+
+
+def _corrections(ballot: LetterElection, language: str) -> Iterator[str]:
+    gettext = translations(language).gettext
+    for name in ballot.withdrawn:
+        yield gettext("%(name)s has withdrawn and cannot be chosen.") % {"name": one_line(name)}
+    for text in ballot.notices:
+        yield gettext("Notice on the ballot: “{text}”").format(text=one_line(text))
 
 
 def _outcomes(publication: Publication, language: str) -> Sequence[str]:

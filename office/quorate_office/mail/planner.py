@@ -126,6 +126,10 @@ class Planner:
         self.batches = [each for each in named if each.is_about(subject.identity)]
         self.batch, self._is_first_look = batch, batch is None
         own = [each for each in self.batches if each.kind == request.kind]
+        if request.kind == Kind.CORRECTION and batch is not None:
+            # A newer correction takes over the run. Else the rest would get its text twice.
+            current = (each.id for each in own if each.identity == subject.occasion(each.kind))
+            self.batch = max(current, default=None)
         if batch is None and own and not request.again:
             last, is_reminder = own[-1], request.kind == Kind.REMINDER
             is_old = is_reminder and is_over(last.counts, queue.last_sent(last.id), time.time())

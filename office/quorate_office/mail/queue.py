@@ -62,11 +62,13 @@ class Kind(StrEnum):
     """It says that there is more time to vote."""
     RESTORE = "restore"
     """It says that a restore has lost ballots, and how to vote again."""
+    CORRECTION = "correction"
+    """It has the withdrawals and the notices on the ballot."""
 
     @property
     def has_code(self) -> bool:
         """Whether the mail lets its reader vote."""
-        return self in {Kind.INVITATION, Kind.REMINDER, Kind.EXTENSION, Kind.RESTORE}
+        return self not in {Kind.NOTICE, Kind.RESULTS}
 
 
 class State(StrEnum):

@@ -1,7 +1,9 @@
 """Cures for mistakes, in stories whose elections and meetings have their own electorates."""
 
+from lifecycle.installation import until
 from lifecycle.model import LATECOMERS
 from lifecycle.officers.command_line import CommandLine
+from support.mail_server import text_of
 
 
 def admit_latecomers(world, choose):
@@ -48,5 +50,16 @@ def post_notice(world, choose):
     election = choose.one("which", [each for each in world.club.open if not each.meeting])
     notice = f"Read <b>{choose.key}</b> & no more."
     world.say(f"a notice on {election}")
+    voters = (world.post.voter_in(it, election) for it in world.club.members if election.uncast(it))
+    voter = next(filter(None, voters), None)
+    ballots = voter.fill_in(election, election.choices[0]) if voter else ()
     world.officer.post_notice(election, notice)
     election.notices.append(notice)
+    if ballots:
+        until(lambda: notice in voter.notices(election), "the voting site has the notice")
+        assert not any(cast() for cast in ballots), "a ballot is cast without the notice"
+    due = [*filter(world.post.reaches, filter(election.rights, world.club.people))]
+    for readers in (due, []):
+        world.officer.mail(election, "correction")
+        told = [person for person, mail in world.post.deliver() if notice in text_of(mail)]
+        assert sorted(told, key=id) == sorted(readers, key=id), f"{told} hear of the notice"

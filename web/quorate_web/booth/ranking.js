@@ -14,6 +14,7 @@ export function rankByButtons(list) {
   const rows = [];
   for (const item of list.children) rows.push(rowOf(list, item, rows, status));
   show(rows);
+  list.addEventListener("change", () => show(rows));
   return () => show(rows);
 }
 

@@ -130,7 +130,7 @@ def _terms(election: Election) -> tuple[object, ...]:
     """Return all of an election that a ballot page depends on and that can change."""
     withdrawn = {question: list(each.choices) for question, each in election.withdrawn.items()}
     identity = election.definition_hash, list(election.choices)
-    return identity, election.state, election.end_time, withdrawn
+    return identity, election.state, election.end_time, withdrawn, len(election.corrections.notices)
 
 
 def _put(entries: dict[K, V], key: K, value: V, limit: int) -> None:

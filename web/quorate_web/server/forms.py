@@ -7,6 +7,8 @@ The fields of question N (from 0) begin with `qN`: `q0` has the numbers of the c
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
+from itertools import filterfalse
 from typing import NamedTuple, cast
 
 from quorate_counting import Question
@@ -192,8 +194,26 @@ def carried(filled: FormFields) -> dict[str, list[str]]:
     return {
         name: values
         for name, values in filled.items()
-        if name in {"election", "id", "owner"} or _FIELD.fullmatch(name)
+        if name in {"election", "id", "owner", "seen"} or _FIELD.fullmatch(name)
     }
+
+
+def is_outdated(filled: FormFields, changes: int) -> bool:
+    """Return whether a cast says that its voter has `seen` fewer notices and withdrawals."""
+    seen = form_value(filled, "seen")
+    return bool(_NUMBER.fullmatch(seen)) and int(seen) < changes
+
+
+def close_ranks(questions: Sequence[Question], filled: FormFields, gone: Withdrawn) -> FormFields:
+    """Return a form in which the choices behind a withdrawn candidate have moved up."""
+    moved = dict(filled)
+    for number, question in enumerate(questions):
+        if question.kind == "ranking" and (out := set(gone.get(question.id, ()))):
+            with suppress(_InvalidAnswerError):
+                ranks = cast("list[list[int]]", _read_ranking(question, f"q{number}", filled))
+                for place, rank in enumerate(filterfalse(out.issuperset, ranks), 1):
+                    moved |= {f"q{number}.{choice}": [str(place)] for choice in rank}
+    return moved
 
 
 def _read_choices(question: Question, field: str, filled: FormFields) -> Answer:

@@ -11,7 +11,12 @@ from quorate_cli.commands.roll_member import (
     ShareOption,
     changing_roll,
 )
-from quorate_cli.options.actions import action_id, interrupt_hint, require_done
+from quorate_cli.options.actions import (
+    action_id,
+    interrupt_hint,
+    offer_correction_mail,
+    require_done,
+)
 from quorate_cli.options.codes import CodesOption, load_codes
 from quorate_cli.options.common import RequestIdOption, Settings, name_argument, with_settings
 from quorate_cli.options.prompts import YesOption, confirm
@@ -201,3 +206,4 @@ def notice(
             outcome = require_done(corrections.post_notice(client, election, text, act_id=repeated))
     document = {"election": election, "outcome": outcome}
     console.print_result(document, f"posted: the notice on {election}", as_json=settings.json)
+    offer_correction_mail(settings, election)

@@ -12,6 +12,7 @@ from quorate_cli.commands.election.sealed_setup import draft_sealed
 from quorate_cli.options.actions import (
     action_id,
     interrupt_hint,
+    offer_correction_mail,
     print_warnings,
     require_done,
     retry_hint,
@@ -92,6 +93,7 @@ def withdraw_candidate(  # noqa: PLR0913 - an action's usual options
         "candidate": who.name,
     }
     console.print_result(document, f"withdrawn: {whom}", as_json=settings.json)
+    offer_correction_mail(settings, name)
 
 
 @with_settings

@@ -8,13 +8,13 @@ import pytest
 
 from quorate_cli.commands import vote
 from quorate_cli.options import ballot, prompts
-from quorate_client import NotDone
+from quorate_client import ElectionDetails, NotDone
 from quorate_counting import Question
 from quorate_counting.definition import Definition
 from quorate_counting.paper import display_order
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome, CastBallotRequest
-from quorate_proto.v1.election_pb2 import ElectionState
+from quorate_proto.v1.election_pb2 import Election, ElectionState
 from support import informed
 from support.terminal import AS_ALICE, Terminal, Typist, command_in, shell, typed
 
@@ -105,6 +105,18 @@ def test_numbers_follow_the_voters_order_and_skip_withdrawn_candidates(
     assert "needs at least two thirds of yes and no votes" in shown
     assert "Mend the jetty." in shown
     assert "Ann has withdrawn" in shown
+
+
+def test_a_withdrawal_during_the_prompt_shows_before_the_cast(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    asked = (Question("q", "Who?", ("Ann", "Ben", "Cyn"), "plurality"),)
+    now = ElectionDetails(
+        Election(withdrawn={"q": {"choices": [0]}}), Definition("", asked, (), 0), None
+    )
+    type_in(monkeypatch, "Ann", "yes", "1", "Ben", "yes")
+    assert ballot.fill_in(asked, title="", paper=ballot.Paper(look=lambda: now)) == ((1,),)
+    assert "the ballot has changed.\nWithdrawn: Ann" in capsys.readouterr().err
 
 
 def test_no_answer_casts_no_ballot(lunch: Terminal, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -3,6 +3,7 @@
  * Sending a ballot until a majority of the nodes has signed for it.
  *
  * Every retry, through any web server, sends the same bytes, so the ballot counts once.
+ * Only the first try can be held back for a correction: after it, the ballot may count already.
  */
 
 import { toBase64 } from "../formats/bytes.js";
@@ -14,22 +15,36 @@ import { postForm, Unavailable, withFailover } from "./http.js";
 
 const ROUNDS = 3;
 
+/** The web server has not relayed the ballot, because of a notice or a withdrawal in `now`. */
+export class Outdated {
+  /** @param {import("./election.js").Status} now */
+  constructor(now) {
+    this.now = now;
+  }
+}
+
 /**
  * Try the web servers in turn, and return why the last one failed, if any did.
  *
  * @param {Quorum} quorum
+ * @param {number} [seen] how many notices and withdrawals the voter has seen
  */
-export async function sendBallot(quorum) {
+export async function sendBallot(quorum, seen) {
   /** @type {unknown} */
   let failure = null;
+  let tries = 0;
   const send = async (/** @type {string} */ server) => {
-    await relay(quorum, server).catch((error) => (failure = error));
+    if (failure instanceof Outdated) return;
+    const mark = tries++ ? undefined : seen;
+    const now = await relay(quorum, server, mark).catch((error) => void (failure = error));
+    if (now && mark !== undefined && tries === 1) return void (failure = new Outdated(now));
     // A web server may lie about all nodes, so after a refusal the next one is asked.
     if (!quorum.result?.isCast) throw new Unavailable(0);
   };
   for (let round = 0; round < ROUNDS && !quorum.isOver; round++) {
     if (round) await backOff(round);
     await withFailover(send).catch(() => {}); // the quorum has the outcome
+    if (failure instanceof Outdated) break;
   }
   return failure;
 }
@@ -37,8 +52,9 @@ export async function sendBallot(quorum) {
 /**
  * @param {Quorum} quorum
  * @param {string} server
+ * @param {number} [seen]
  */
-async function relay(quorum, server) {
+async function relay(quorum, server, seen) {
   const { definition, number, key, cast, signature } = quorum.ballot;
   const fields = {
     election: toBase64(definition.e),
@@ -46,7 +62,9 @@ async function relay(quorum, server) {
     key: toBase64(key),
     ballot: toBase64(cast),
     signature: toBase64(signature),
+    ...(seen !== undefined && { seen: String(seen) }),
   };
-  const { answers } = await postForm(server, "/sealed/cast", fields, readTokenOf(fields.election));
+  const { answers, now } = await postForm(server, "/sealed/cast", fields, readTokenOf(fields.election));
   for (const { node, ...answer } of answers) await quorum.add(node, answer);
+  return now;
 }

@@ -50,14 +50,15 @@ function answerSummary(question, answer, number, count, withdrawn) {
   const left = answer.length && kindOf(question) !== "choosing" && !abstains ? skipped.length : 0;
   const warning = (/** @type {{name: string}} */ values) =>
     _("%(name)s has withdrawn. Your ballot is counted without them.", values);
+  const news = (/** @type {{name: string}} */ values) => _("%(name)s has withdrawn and cannot be chosen.", values);
   return make(
     "section",
     { class: "answer chosen", "aria-labelledby": id },
     heading,
     lines,
-    gone
-      .filter((at) => named.includes(at))
-      .map((at) => make("p", { class: "flaw" }, withName(warning, () => question.choices[at]))),
+    gone.map((at) =>
+      make("p", { class: named.includes(at) ? "flaw" : "withdrawn" }, withName(named.includes(at) ? warning : news, () => question.choices[at])),
+    ),
     left > 0 && make("p", { class: "hint" }, localized("review.left", { count: left })),
   );
 }

@@ -43,6 +43,23 @@ export class Deadline {
     return this.#now.withdrawn;
   }
 
+  /** How many notices and withdrawals there are. */
+  get changes() {
+    return (this.#now.notices ?? []).length + Object.values(this.withdrawn ?? {}).flat().length;
+  }
+
+  /** Call `update` whenever the status may have changed. @param {HTMLElement} notice @param {() => void} update */
+  watch(notice, update) {
+    this.#shown.push({ notice, update });
+  }
+
+  /** @param {import("../api/election.js").Status} now as it has just been received */
+  receive(now) {
+    this.#now = now;
+    this.#receivedAt = Date.now();
+    for (const { update } of this.#shown) update();
+  }
+
   get #leftMs() {
     const { ends, time = this.#receivedAt } = this.#now; // an older web server sends no time
     return ends - time - (Date.now() - this.#receivedAt);
@@ -107,10 +124,7 @@ export class Deadline {
     if (!isVisible || Math.abs(Date.now() - this.#askedAt) < pauseMs) return;
     this.#askedAt = Date.now();
     fetchStatus(this.#definition).then(
-      (now) => {
-        this.#now = now;
-        this.#receivedAt = Date.now();
-      },
+      (now) => this.receive(now),
       () => {}, // the countdown goes on with what is known
     );
   }

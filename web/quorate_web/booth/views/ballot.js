@@ -55,6 +55,15 @@ export function showBallot(visit, orders) {
     questions.map((_, number) => fieldset(number)),
     make("button", { type: "submit" }, localized("fill.go")),
   );
+  const known = withdrawn.map((each) => each.length);
+  deadline.watch(form, () => {
+    for (const [number, question] of questions.entries()) {
+      const gone = withdrawnFrom(question, deadline.withdrawn);
+      if (gone.length <= known[number]) continue;
+      [withdrawn[number], known[number]] = [gone, gone.length];
+      form.querySelector(`#question-${number}`)?.replaceWith(refill(fieldset(number), new FormData(form)));
+    }
+  });
   const weight = ballotWeight(definition, voter);
   showStep(
     verbatim("h1", headingOf(definition)),
@@ -66,6 +75,19 @@ export function showBallot(visit, orders) {
     definition.description && prose(definition.description),
     form,
   );
+}
+
+/** Enter a form's choices in a new fieldset. Ranks close up. @param {HTMLElement} fieldset @param {FormData} filled */
+function refill(fieldset, filled) {
+  for (const input of fieldset.querySelectorAll("input")) {
+    if (input.type === "number") input.value = String(filled.get(input.name) ?? "");
+    else input.checked = filled.getAll(input.name).includes(input.value);
+  }
+  const ranked = [...fieldset.querySelectorAll("select")].filter(({ name }) => filled.get(name));
+  const ranks = ranked.map(({ name }) => Number(filled.get(name)));
+  ranked.forEach((select, at) => (select.value = String(new Set(ranks.filter((rank) => rank <= ranks[at])).size)));
+  fieldset.querySelector(".ranks")?.dispatchEvent(new Event("change"));
+  return fieldset;
 }
 
 /**

@@ -2,7 +2,7 @@
 /** Casting a ballot, and showing the outcome. */
 
 import { SLOW_MS } from "../api/back_off.js";
-import { sendBallot } from "../api/cast.js";
+import { Outdated, sendBallot } from "../api/cast.js";
 import { Unavailable } from "../api/http.js";
 import { button, buttonRow, paragraph, title } from "../ui/components.js";
 import { make } from "../ui/dom.js";
@@ -28,21 +28,27 @@ const REFUSALS = {
 };
 
 /**
- * Store a ballot, send it, and show the outcome.
+ * Store a ballot, send it, and show the outcome. If it is held back, return the new status instead.
  *
  * @param {import("../voter/ballot_file.js").Ballot} ballot
  * @param {BallotStore} [wantedStore] none on a shared device
+ * @param {number} [seen] as for `sendBallot`
  */
-export async function castBallot(ballot, wantedStore) {
+export async function castBallot(ballot, wantedStore, seen) {
   const store = (await wantedStore?.save(ballot)) ? wantedStore : undefined;
   warnOnLeave(!store);
   const quorum = new Quorum(ballot);
   const status = make("p", { class: "hint", role: "status" });
   document.getElementById("main")?.append(status);
   const slow = setTimeout(() => status.append(live(() => _("Still sending. Keep this page open."))), SLOW_MS);
-  const failure = await sendBallot(quorum);
+  const failure = await sendBallot(quorum, seen);
   clearTimeout(slow);
   status.remove();
+  if (failure instanceof Outdated) {
+    store?.remove(); // else a reload would cast it
+    warnOnLeave(true);
+    return failure.now;
+  }
   if (quorum.canNeverCount) store?.remove();
   else await store?.save(quorum.ballot);
   if (quorum.isOver) warnOnLeave(false);

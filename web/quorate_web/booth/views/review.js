@@ -4,12 +4,15 @@
 import { voteSummary } from "../form/summary.js";
 import { button, buttonRow, hint, title } from "../ui/components.js";
 import { make } from "../ui/dom.js";
-import { localized } from "../ui/i18n.js";
+import { _, live, localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
 import { makeBallot } from "../voter/ballot_file.js";
 import { castBallot } from "./cast.js";
 import { leaveSharedDevice, prepareToLeave } from "./next.js";
 import { continueWith } from "./restore.js";
+
+/** That a ballot was held back is only a server's word. So the same vote is sent with the same seed. */
+const lastBallots = new WeakMap();
 
 /**
  * Show the voter's answers.
@@ -27,12 +30,25 @@ export function showReview(visit, vote) {
     onchange: () => storage.replaceChildren(shared.checked ? localized("review.shared-how") : ""),
   });
   const storage = make("p", { class: "hint", id: "storage", "aria-live": "polite" });
-  const cast = button("review.cast", () => sealAndCast(visit, vote, shared.checked));
+  const heading = title("review.title");
+  const answers = () => voteSummary(definition.questions, vote, deadline.withdrawn);
+  const summary = make("div", {}, answers());
+  let seen = deadline.changes;
+  const cast = button("review.cast", async () => {
+    const now = await sealAndCast(visit, vote, shared.checked, seen);
+    if (!now) return;
+    deadline.receive(now);
+    seen = deadline.changes;
+    summary.replaceChildren(answers());
+    heading.replaceChildren(live(() => _("The ballot has changed. Check your choices, and then cast it.")));
+    heading.focus();
+    scrollTo(0, 0);
+  });
   showStep(
-    title("review.title"),
+    heading,
     deadline.notice(cast, { isUrgentOnly: true }),
     deadline.officersNotices(),
-    voteSummary(definition.questions, vote, deadline.withdrawn),
+    summary,
     make("label", { class: "tick" }, shared, localized("review.shared")),
     storage,
     hint("review.final"),
@@ -44,13 +60,17 @@ export function showReview(visit, vote) {
  * @param {import("./login.js").Visit} visit
  * @param {unknown[]} vote
  * @param {boolean} isShared
+ * @param {number} seen
  */
-async function sealAndCast({ deadline, definition, store, voter }, vote, isShared) {
+async function sealAndCast({ deadline, definition, store, voter }, vote, isShared, seen) {
   const { keys, number, weight } = voter;
   if (isShared) leaveSharedDevice();
-  const ballot = await makeBallot({ definition, number, weight, signer: keys.ballot, vote });
+  const last = lastBallots.get(deadline);
+  const isSame = last && JSON.stringify(last.vote) === JSON.stringify(vote);
+  const ballot = isSame ? last : await makeBallot({ definition, number, weight, signer: keys.ballot, vote });
+  lastBallots.set(deadline, ballot);
   // Another tab may have sent a ballot meanwhile. That one may count, so its seed must survive.
   const earlier = await store.load();
   if (earlier) continueWith(earlier, deadline, store, "again.other-tab");
-  else await castBallot(ballot, isShared ? undefined : store);
+  else return castBallot(ballot, isShared ? undefined : store, seen);
 }

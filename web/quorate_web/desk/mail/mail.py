@@ -37,7 +37,7 @@ from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
-KINDS = (Kind.INVITATION, Kind.REMINDER, Kind.EXTENSION, Kind.RESTORE, Kind.RESULTS)
+KINDS = tuple(each for each in Kind if each != Kind.NOTICE)
 MAX_ELECTIONS_SHOWN = 30
 _SETTLE_S = 1.0
 """How long a response waits for a run. Short ones then show no progress bar."""
@@ -124,7 +124,7 @@ async def _show(
     state = await mail_state(ctx, election)
     batch, again = state.latest(kind), kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
     plan, obstacle = (None, None) if active else await _plan(ctx, topic, again=again)
-    may_begin = again or batch is None or kind in {Kind.EXTENSION, Kind.RESTORE}
+    may_begin = again or batch is None or kind in {Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION}
     is_new = plan is not None and plan.batch is None and may_begin
     editing = editing or bool(ctx.query("edit"))
     variables = {

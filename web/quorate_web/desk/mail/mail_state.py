@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import NamedTuple
 
 from quorate_client import LocalError
+from quorate_client.models import count_ballot_changes
 from quorate_common.commands import command_output
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.elections import practice
@@ -97,6 +98,13 @@ class MailState(NamedTuple):
     def latest(self, kind: str) -> Batch | None:
         """Return the last batch of a kind."""
         return next((each for each in reversed(self.batches) if each.kind == kind), None)
+
+    def lacks_correction(self, election: Election) -> bool:
+        """Return whether the latest withdrawal or notice is still to be mailed."""
+        changes, batch = count_ballot_changes(election), self.latest(Kind.CORRECTION)
+        if batch and batch.identity.endswith(f" {changes}"):
+            return bool(batch.pending) and not self.running
+        return changes > 0 and not election.meeting
 
     @property
     def invited(self) -> bool:

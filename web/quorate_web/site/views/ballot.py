@@ -8,6 +8,7 @@ Rule 3. A ballot with an id may have been cast before, whatever this attempt ret
         told that it is not cast only if the cluster says so.
 Rule 4. A receipt shows that a ballot is counted, and nothing of its content.
 Rule 5. A login with the code of another election reaches no ballot. It is asked for the right one.
+Rule 6. After a withdrawal or a notice that its review page lacked, a ballot is reviewed again.
 """
 
 import re
@@ -33,6 +34,7 @@ from quorate_client import (
     new_request_id,
 )
 from quorate_client.files.ballot_file import SavedBallot, encode_ballot
+from quorate_client.models import count_ballot_changes
 from quorate_counting.answers import Answer
 from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.paper import complete
@@ -43,7 +45,9 @@ from quorate_web.server import messages
 from quorate_web.server.forms import (
     AnswerError,
     carried,
+    close_ranks,
     form_value,
+    is_outdated,
     lay_out,
     read_ballot,
     summarize_answer,
@@ -350,10 +354,14 @@ async def review(ctx: RequestContext, session: Session) -> Response:
         return answer
     if errors:
         return await _show_ballot(ctx, now, 422, errors=errors, session=session)
+    changes = count_ballot_changes(now.election)
     return ctx.render(
         "review.html",
         session=session,
-        carried=carried(ctx.filled) | {"id": [(ballot_id or new_request_id()).hex()]},
+        carried=carried(ctx.filled)
+        | {"id": [(ballot_id or new_request_id()).hex()], "seen": [str(changes)]},
+        has_changed=is_outdated(ctx.filled, changes),
+        withdrawn=now.withdrawn,
         definition=now.definition,
         election=now.election,
         left_ms=messages.time_left_ms(now),
@@ -418,6 +426,8 @@ async def cast(ctx: RequestContext) -> Response:
     name = form_value(ctx.filled, "election")
     try:
         now, answers, errors = await read_answers(ctx, name)
+        if is_outdated(ctx.filled, count_ballot_changes(now.election)):
+            return await review(ctx, session)
         if errors:
             return await _show_ballot(ctx, now, 422, errors=errors)
         vote = [
@@ -490,7 +500,7 @@ async def _show_ballot(  # noqa: PLR0913 - all but two are optional
         left_ms=messages.time_left_ms(now),
         name=now.election.name,
         read_token=_read_token(ctx, now),
-        filled=ctx.filled,
+        filled=close_ranks(questions, ctx.filled, now.withdrawn),
         errors=errors or [],
         asked=tuple(lay_out(now.definition, seed, now.withdrawn)),
         is_common=not (ctx.filled or statements or any(each.shuffle for each in questions)),

@@ -7,7 +7,7 @@ Rule 3. The booth needs no cookie. So any web server of the site can answer any 
 Rule 4. The record is downloaded whole, so the server does not learn which ballot a voter looks for.
 Rule 5. The nodes are asked for an election's stage once in CACHE_S, and when their feed reports a
         change; for its record only when that has changed. So ten thousand open pages cost the nodes
-        as much as one. Every ballot is relayed, whatever the cached stage says.
+        as much as one. No ballot is refused for what the cached stage says.
 Rule 6. The latest record of each election is kept in a temporary folder. The least recently used
         election is evicted first. Requests for elections that do not exist evict nothing.
         A record is also removed, without any request, soon after the nodes have deleted it.
@@ -52,7 +52,7 @@ from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_web.server import messages
 from quorate_web.server.cluster import ClusterClient
-from quorate_web.server.forms import form_value
+from quorate_web.server.forms import form_value, is_outdated
 from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
 from quorate_web.server.static_files import StaticFile, static_files
@@ -101,6 +101,8 @@ class CachedElection:
         )
         self.digest = CachedValue(client, partial(self._read, partial(client.get_record_digest, e)))
         self.listed = CachedValue(client, partial(self._read, partial(self._listed, client)))
+        self.accepted = set[int]()
+        """Hashes of the signatures of accepted ballots. Their repeats are relayed in any case."""
         self._clock_offset = CachedValue(client, partial(_clock_offset, client))
         self._fetch = partial(client.fetch_record, e)
         self._folder = folder
@@ -242,7 +244,10 @@ MAX_VOTER_NUMBER = 2**53
 
 @page
 async def cast(ctx: RequestContext) -> Response:
-    """Relay a ballot to the nodes, and return each node's answer for the booth to evaluate."""
+    """Relay a ballot to the nodes, and return each node's answer for the booth to evaluate.
+
+    If its voter has `seen` too few notices and withdrawals, a new ballot gets the status instead.
+    """
     filled, number = ctx.filled, form_value(ctx.filled, "number")
     if (
         not number.isascii()
@@ -250,7 +255,8 @@ async def cast(ctx: RequestContext) -> Response:
         or not 0 < int(number[:20]) < MAX_VOTER_NUMBER
     ):
         raise HTTPException(400)
-    election = await (await find_election(ctx, form_value(filled, "election"))).election.get()
+    cached = await find_election(ctx, form_value(filled, "election"))
+    election = await cached.election.get()
     ballot = Envelope(
         definition=election.definition,
         number=int(number),
@@ -258,7 +264,17 @@ async def cast(ctx: RequestContext) -> Response:
         ballot=decode_field(form_value(filled, "ballot")),
         signature=decode_field(form_value(filled, "signature"), SIGNATURE_BYTES),
     )
+    if (
+        "seen" in filled
+        and election.stage.name == "OPEN"
+        and hash(ballot.signature) not in cached.accepted
+    ):
+        notices = (await cached.listed.get()).corrections.notices
+        if is_outdated(filled, len(notices) + sum(map(len, election.withdrawn.values()))):
+            return JSONResponse({"answers": [], "now": await _status_json(cached)})
     answers = await ctx.client.relay_sealed(ballot)
+    if any(each.receipt for each in answers.values()):
+        cached.accepted.add(hash(ballot.signature))
     return JSONResponse(
         {"answers": [_answer_json(node, answer) for node, answer in sorted(answers.items())]}
     )
