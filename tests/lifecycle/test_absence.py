@@ -124,7 +124,9 @@ def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
     planned.run("annul", 1, "--reason=Too early", "--yes")
     planned.run("open")
     assert new.cast_as_instructed(planned.portal, meeting.agenda[0]) == 1
-    planned.run("hands", 1, f"--total={meeting.agenda[0].choices[0]}=1", "--yes")
+    planned.run(
+        "hands", 1, f"--total={meeting.agenda[0].choices[0]}={planned.other.weight}", "--yes"
+    )
     planned.run("open")
     planned.here.client.close_election(meeting.agenda[1].name)
     until(lambda: not planned.stored[0].instructions, "the desk deletes them")

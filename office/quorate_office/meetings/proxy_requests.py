@@ -227,13 +227,14 @@ def _drop_instructions(
     over = {name for name in names if not keeps_instructions(meeting.vote(name))}
     counts = list[tuple[str, int]]()
     for name in over:
-        vote = meeting.vote(f"{name}-hands") or meeting.vote(name)
-        if vote and vote.presence and not (vote.draft.secret or vote.deleted):
+        held = (it for it in map(meeting.vote, (f"{name}-hands", name)) if it and it.presence)
+        if (vote := next(held, None)) and not (vote.draft.secret or vote.deleted):
             given = {n: it.instructions.get(name) for n, it in requests.items()}
             members = {n for n, each in given.items() if each and each.fits(vote)}
             voters = client.get_entitled(meeting.name, vote.name).voters
             cards = [card for card, of in voters.items() if card != of and of in members]
-            cast = cards if vote.hands_us else _login_keys(client, meeting, cards, vote.name)
+            by_hands = vote.hands_us or vote.state == VoteState.ANNULLED  # which hands may replace
+            cast = cards if by_hands else _login_keys(client, meeting, cards, vote.name)
             counts.append((_count_field(vote), len(cast)))
 
     def drop(now: Request) -> Request:
@@ -254,4 +255,8 @@ def instructed_ballots(client: Client, folder: Path, meeting: Meeting) -> dict[s
     sql = "SELECT field, text FROM meetings JOIN meeting_notes ON meeting = id WHERE meeting_id = ?"
     with Store(folder, create=False) as store:
         notes = dict(store.query(sql, (meeting.terms.meeting_id,)))
-    return {it.name: int(count) for it in meeting.votes if (count := notes.get(_count_field(it)))}
+    return {
+        it.name + "-hands" * (it.state == VoteState.ANNULLED): int(count)
+        for it in meeting.votes
+        if (count := notes.get(_count_field(it)))
+    }

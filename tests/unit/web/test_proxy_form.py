@@ -1,0 +1,68 @@
+"""A proxy form with every kind of question, and an item without a vote before them."""
+
+from dataclasses import replace
+
+import pytest
+
+from quorate_client import Meeting, MeetingState, MeetingVote, VoteState
+from quorate_counting import Question
+from quorate_counting.rules import Presence
+from quorate_office.letters.agenda import AgendaItem
+from quorate_office.letters.mailing import LetterElection, Mailing
+from quorate_office.letters.proxy_form import proxy_form, wording_digest
+from quorate_office.meetings.proxy_requests import Request
+from quorate_record.meetings import MeetingTerms, VoteDraft
+from quorate_web.desk.fields import FormError
+from quorate_web.desk.portal.proxy_form import ballot_fields, form_items, read_request
+
+METHODS = "plurality", "approval", "irv", "score"
+QUESTIONS = ({"id": it, "text": it, "method": it, "choices": ["A", "B", "<C>"]} for it in METHODS)
+DRAFT = VoteDraft("Board", tuple(map(Question.from_json, QUESTIONS)))
+VOTE = MeetingVote("agm-1", DRAFT, VoteState.PREPARED)
+TERMS = MeetingTerms(bytes(16), "AGM", ("members",), max_proxies=1)
+MEETING = Meeting("agm", TERMS, MeetingState.PLANNED, 0, Presence(), (VOTE,))
+
+
+def read(fields):
+    [item] = form_items(MEETING, Request(1, "ada"), str)
+    filled = {item.prefix + name: values for name, values in fields.items()}
+    return read_request(MEETING, filled | {"chair": ["yes"], "item": [item.prefix]})[1]
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"q0": ["2"], "q1": ["0", "2"], "q2.1": ["1"], "q2.0": ["2"], "q3.2": ["0"]},
+        {"q0": [""]},
+        {"q3.0": ["5"]},
+    ],
+)
+def test_the_holder_gets_the_fields_that_the_member_filled_in(fields):
+    assert ballot_fields(read(fields)[VOTE.name], VOTE) == fields
+    assert not ballot_fields(read(fields | {"earlier": ["yes"]})[VOTE.name], VOTE)
+
+
+def test_an_untouched_item_is_no_instruction():
+    assert not read({"q0": ["none"], "q2.0": [""], "q3.0": [""]})
+
+
+@pytest.mark.parametrize("fields", [{"q0": ["0", "1"]}, {"q2.0": ["2"]}, {"q3.0": ["x"]}])
+def test_an_invalid_answer_is_refused(fields):
+    with pytest.raises(FormError):
+        read(fields)
+
+
+def test_only_the_wording_counts_as_an_amendment():
+    first, *others = DRAFT.questions
+    reordered = replace(DRAFT, questions=(replace(first, choices=("B", "A", "<C>")), *others))
+    assert wording_digest(replace(DRAFT, excluded=(7,), weighted=True)) == wording_digest(DRAFT)
+    assert len({*map(wording_digest, (DRAFT, reordered, replace(DRAFT, description="Now")))}) == 3
+
+
+def test_the_paper_has_the_votes_under_the_agendas_numbers():
+    agenda = AgendaItem(VoteDraft("Report", ()), number="1"), AgendaItem(DRAFT, number="2")
+    about = replace(LetterElection.of_meeting("agm", TERMS), agenda=agenda)
+    page = proxy_form(Mailing("Club", "", (), ballot=about), "fr", "<Ada>")
+    assert "Procuration" in page
+    assert "<strong>2. " in page
+    assert not [each for each in ("Report", "<Ada>", "<C>") if each in page]
