@@ -89,6 +89,9 @@ def write_minutes(
     # The last vote's quorum was a share of these members.
     presence = (meeting.current and meeting.current.presence) or meeting.presence
     listed = [each for each in minutes.attendance if each.stays or each.proxies]
+    records, numbers = list(minutes.votes), vote_numbers(meeting)
+    for place, item in meeting.without_vote:
+        records.insert(place - 1, VoteRecord(0, item, label=numbers[item.name]))
     source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")
     template = page_environment().from_string(source)
     return template.render(
@@ -116,7 +119,6 @@ def write_minutes(
         names=distinct_names(minutes.attendance),
         notes=minutes.notes,
         number=wording.number,
-        numbers=vote_numbers(meeting),
         officers=minutes.officers,
         only_represented=only_represented(minutes.attendance),
         organisation=organisation.strip(),
@@ -129,7 +131,7 @@ def write_minutes(
         vote_field=vote_field,
         votes=[
             (each, sections(each.publication, gettext) if each.publication else ())
-            for each in minutes.votes
+            for each in records
         ],
         weight=weight,
     ).encode()
