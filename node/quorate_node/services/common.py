@@ -97,6 +97,8 @@ async def write_within(context: Context, response: object, timeout_s: float, why
             await context.write(response)
     except TimeoutError:
         raise Refusal(grpc.StatusCode.DEADLINE_EXCEEDED, why) from None
+    except grpc.aio.InternalError:  # as when it wanted only a record's hash
+        raise Refusal(grpc.StatusCode.UNAVAILABLE, "the client has hung up") from None
 
 
 def outcome_table(enum: Any, **renamed: str) -> dict[Outcome, Any]:  # noqa: ANN401 - any protobuf enum

@@ -1,8 +1,10 @@
 """Helpers of all services: deadlines, error mapping, authorization and limits."""
 
+import asyncio
 import logging
 from types import SimpleNamespace
 from typing import Any, cast
+from unittest.mock import AsyncMock
 
 import grpc
 import pytest
@@ -23,6 +25,7 @@ from quorate_node.services.common import (
     check_well_formed,
     timestamp_us,
     unary_rpc,
+    write_within,
 )
 from quorate_replication import NotCommitted, Outcome, OutcomeUnknown, Overloaded
 from quorate_replication.state import limits
@@ -241,3 +244,9 @@ def test_a_timestamp_becomes_microseconds_or_a_time_that_is_refused(
         assert time_us == exact_us
     else:
         assert not limits.is_time(time_us)
+
+
+def test_a_client_that_leaves_a_stream_is_no_internal_error():
+    context = AsyncMock(**{"write.side_effect": grpc.aio.InternalError()})
+    with pytest.raises(Refusal, match="hung up"):
+        asyncio.run(write_within(context, b"", 1, ""))
