@@ -102,11 +102,14 @@ class ClaimingLedger(Ledger):
         queue: has the deliveries.
         run: the id of the run's note, if it has one. Nothing more is claimed once that is gone.
         wait: waits for some seconds, and returns false if the run is stopped meanwhile.
+        daily_limit: the account's.
     """
 
-    def __init__(self, queue: MailQueue, run: str, wait: Callable[[float], bool]) -> None:
+    def __init__(
+        self, queue: MailQueue, run: str, wait: Callable[[float], bool], daily_limit: int = 0
+    ) -> None:
         super().__init__(queue, is_shared=True)
-        self._run, self._wait = run, wait
+        self._run, self._wait, self._daily_limit = run, wait, daily_limit
         self._tried = dict[str, Delivery]()  # by token, as their last attempt has left them
         self._unrecorded = dict[str, Delivery]()
         self._claimed = dict[str, Delivery]()  # as they were before
@@ -167,5 +170,5 @@ class ClaimingLedger(Ledger):
         with self._queue.store.transaction():
             self._queue.record(self._unrecorded.values(), refunded=[*unused, *handovers])
             if is_noted := not self._run or Runs(self._queue.store).find(self._run) is not None:
-                self._queue.claim(claim, handovers)
+                self._queue.claim(claim, handovers, self._daily_limit)
         return is_noted

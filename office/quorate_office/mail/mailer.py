@@ -372,7 +372,7 @@ class Mailer(Carrier, Reminders, Tracking):
 
             ledger = Ledger(queue, is_shared=is_shared)
             if is_shared and not plan.is_practice:
-                ledger = ClaimingLedger(queue, run, loop.wait)
+                ledger = ClaimingLedger(queue, run, loop.wait, account.daily_limit)
             pacer = Pacer(account, queue.handovers(time.time(), account.daily_limit or 1))
             until, sent = time.time() + REPLAN_S, queue.counts(stored)[State.SENT]
             ending = loop.run(

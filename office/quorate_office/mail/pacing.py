@@ -5,10 +5,7 @@ from collections.abc import Iterable
 from math import inf
 
 from quorate_office.mail.queue import DAY_S
-from quorate_office.organisation.mail_account import MailAccount, parse_server
-
-ASSUMED_REMOTE_S, ASSUMED_LOCAL_S = 0.3, 0.005
-"""For estimates only: the time for one mail at a provider, and at a server on this machine."""
+from quorate_office.organisation.mail_account import MailAccount
 
 
 class Pacer:
@@ -53,18 +50,9 @@ def estimate_s(account: MailAccount, handovers: Iterable[float], mails: int, now
     """Return how long `mails` mails take from `now`, if the server accepts each at once."""
     if not mails:
         return 0.0
-    recent, limit = [*handovers], account.daily_limit
-    is_local = bool(account.server) and parse_server(account.server).is_loopback
-    own_s = ASSUMED_LOCAL_S if is_local else ASSUMED_REMOTE_S
-    step_s = max(own_s, 60 / account.rate if account.rate else 0.0)
-
-    def span_s(later: int) -> float:
-        """Return the least time from one mail to that so many places behind it."""
-        days, rest = divmod(later, limit) if limit else (0, later)
-        return days * max(DAY_S, limit * step_s) + rest * step_s
-
+    recent, limit, span_s = [*handovers], account.daily_limit, account.span_s
     last = max(now, Pacer(account, recent[-1:]).rate_allows_at()) + span_s(mails - 1)
     # Each of the first mails waits until the one `limit` places before it is a day old.
     for place in range(max(0, limit - len(recent)), min(limit, mails)):
         last = max(last, recent[place - limit] + DAY_S + span_s(mails - 1 - place))
-    return last + own_s - now
+    return last + account.one_mail_s - now

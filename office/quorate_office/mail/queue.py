@@ -20,10 +20,12 @@ from collections import Counter
 from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from contextlib import closing, contextmanager
 from enum import StrEnum
+from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple, Self
 
 from quorate_client.files.io import writing
+from quorate_office.organisation.mail_account import KEPT_HANDOVERS
 from quorate_office.store.database import BUSY_TIMEOUT_S, Store
 from quorate_office.store.schema.mail import (
     CATEGORIES,
@@ -39,11 +41,14 @@ from quorate_proto.signing.folding import fold
 # ruff: noqa: S608 - only constants are put into statements
 
 DAY_S = 86_400
+SAVED_AT_ONCE = 2000
 QUEUE_FILE = Path(RELEASED_QUEUE).name
 _LOCK_TIMEOUT_S = 0.5  # outlasts a reader's look at the lock
 _SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"
 _MAX_SEARCH_WORDS = 20
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
+_REUSE_HANDOVER = """UPDATE mail_handovers SET at = ?
+    WHERE rowid = (SELECT rowid FROM mail_handovers ORDER BY at LIMIT 1)"""
 _UPSERT = """
     INSERT INTO mail_deliveries VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
     ON CONFLICT (voter, batch) DO UPDATE SET name = ?3, address = ?4, code_hash = ?5, token = ?6,
@@ -296,10 +301,14 @@ class MailQueue:
         A new batch ends the earlier ones of its kind. It also drops the batches of an earlier
         election of the same name, and a new reminder takes those that are due off the schedule.
         `also` is called in the same transaction.
+
+        A large new batch is stored in parts, so that it holds up neither the desk nor the nodes.
+        After an interruption, the next plan adds the rest.
         """
         former = {each.voter: each for each in self.deliveries(batch or 0, only)}
         changed = [each for each in deliveries if former.pop(each.voter, None) != each]
-        rows = [listing(each.name, each.address, each.state) for each in changed]
+        rows = ((*each, *listing(each.name, each.address, each.state)) for each in changed)
+        first = [*islice(rows, SAVED_AT_ONCE if batch is None else None)]
         with self.store.transaction() as database:
             execute = database.execute
             if batch is None:
@@ -322,10 +331,11 @@ class MailQueue:
                 "DELETE FROM mail_deliveries WHERE batch = ? AND voter = ?",
                 ((batch, voter) for voter in former),
             )
-            database.executemany(
-                _UPSERT, ((batch, *each, *row) for each, row in zip(changed, rows, strict=True))
-            )
+            database.executemany(_UPSERT, ((batch, *row) for row in first))
             also()
+        while part := [*islice(rows, SAVED_AT_ONCE)]:
+            with self.store.transaction() as database:
+                database.executemany(_UPSERT, ((batch, *row) for row in part))
         return batch or 0
 
     def begin_sending(self, token: str, now: float) -> None:
@@ -352,13 +362,20 @@ class MailQueue:
                     "WHERE rowid = (SELECT max(rowid) FROM mail_handovers)"
                 )
 
-    def claim(self, tokens: Iterable[str], handovers: Iterable[float]) -> None:
-        """Like `begin_sending`, for several mails that are about to be tried."""
+    def claim(self, tokens: Iterable[str], handovers: Iterable[float], limit: int = 0) -> None:
+        """Like `begin_sending`, for several mails that are about to be tried.
+
+        A handover is a record of a shared store. So those that the daily `limit` cannot need go.
+        """
         with self.store.transaction() as database:
             update = "UPDATE mail_deliveries SET state = ?, category = ? WHERE token = ?"
             sending = State.SENDING, CATEGORY_OF[State.SENDING]
             database.executemany(update, ((*sending, token) for token in tokens))
-            database.executemany("INSERT INTO mail_handovers VALUES (?)", zip(handovers))
+            new = [*handovers]
+            [(known,)] = database.execute("SELECT count(*) FROM mail_handovers")
+            is_full = known - len(new) >= max(limit, KEPT_HANDOVERS)
+            insert = "INSERT INTO mail_handovers VALUES (?)"
+            database.executemany(_REUSE_HANDOVER if is_full else insert, zip(new))
 
     def record(self, deliveries: Iterable[Delivery], *, refunded: Iterable[float]) -> None:
         """Record where claimed mails stand, and take some handovers off the daily limit again."""

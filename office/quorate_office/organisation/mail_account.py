@@ -14,6 +14,10 @@ from quorate_common.messages import Message, message_of
 from quorate_common.system import split_command
 from quorate_counting.display import quoted
 
+KEPT_HANDOVERS = 10_000
+"""The times of so many mails are kept, so that a daily limit also holds if it is entered late."""
+ASSUMED_REMOTE_S, ASSUMED_LOCAL_S = 0.3, 0.005
+"""For estimates only: the time for one mail at a provider, and at a server on this machine."""
 MAX_TEXT_CHARS = 500
 MAX_COUNT = 1_000_000
 SMTP_PORTS: Mapping[str, int] = {"smtp": 587, "smtps": 465}
@@ -155,6 +159,18 @@ class MailAccount:
             split_command(self.token_command)
         except ValueError as error:
             raise SettingError("token_command", f"is not a command: {error}") from None
+
+    @property
+    def one_mail_s(self) -> float:
+        """How long the server is assumed to take for a mail."""
+        is_local = bool(self.server) and parse_server(self.server).is_loopback
+        return ASSUMED_LOCAL_S if is_local else ASSUMED_REMOTE_S
+
+    def span_s(self, later: int) -> float:
+        """Return the least time from one mail to that so many places behind it."""
+        step_s = max(self.one_mail_s, 60 / self.rate if self.rate else 0.0)
+        days, rest = divmod(later, self.daily_limit) if self.daily_limit else (0, later)
+        return days * max(86_400, self.daily_limit * step_s) + rest * step_s
 
     @property
     def is_set_up(self) -> bool:

@@ -2,9 +2,9 @@
 
 import pytest
 
-from quorate_office.mail.pacing import ASSUMED_REMOTE_S, Pacer, estimate_s
+from quorate_office.mail.pacing import Pacer, estimate_s
 from quorate_office.mail.queue import DAY_S
-from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.mail_account import ASSUMED_REMOTE_S, MailAccount
 
 NOW = 1_900_000_000.0
 

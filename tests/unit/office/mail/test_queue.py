@@ -8,7 +8,7 @@ import pytest
 
 from quorate_client import LocalError
 from quorate_office.mail import Kind, Mailer, State
-from quorate_office.mail.queue import MailQueue
+from quorate_office.mail.queue import Delivery, MailQueue
 from quorate_office.mail.runs import Runs
 from quorate_office.store.database import STORE_FILE, Store
 
@@ -79,3 +79,21 @@ def test_a_damaged_queue_is_not_taken_for_an_empty_one(tmp_path):
     for _ in range(2):
         with pytest.raises(LocalError, match=r"queue\.sqlite: the mail queue cannot be used"):
             Mailer(tmp_path).batches()
+
+
+@pytest.mark.parametrize(("limit", "kept"), [(0, 6), (9, 12)])
+def test_claims_keep_only_the_handovers_that_a_limit_may_need(tmp_path, monkeypatch, limit, kept):
+    monkeypatch.setattr("quorate_office.mail.queue.KEPT_HANDOVERS", 4)
+    with MailQueue.open(tmp_path) as queue:
+        for at in range(0, 30, 2):
+            queue.claim([], [at, at + 1], limit)
+        assert queue.handovers(30) == [*range(30 - kept, 30)]
+
+
+def test_a_large_batch_is_saved_in_parts(tmp_path, monkeypatch):
+    monkeypatch.setattr("quorate_office.mail.queue.SAVED_AT_ONCE", 2)
+    rows, first = [Delivery(it, it, "", "", it, State.WAITING) for it in "abcde"], []
+    mail = {"election": "board", "kind": Kind.INVITATION, "identity": "", "now": 1}
+    with MailQueue.open(tmp_path) as queue:
+        batch = queue.save(None, rows, **mail, also=lambda: first.extend(queue.deliveries(1)))
+        assert (first, queue.deliveries(batch)) == (rows[:2], rows)
