@@ -19,7 +19,7 @@ x-node: &node
   tmpfs: ["/tmp:size=16m"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  mem_limit: 512m  # several times the normal use; a leak kills the container, not the host
+  mem_limit: 1536m  # enough for 100,000 members; a leak kills the container, not the host
   pids_limit: 400  # a dozen threads, and more for each core of the host
   cpus: 1.0
   logging:
@@ -232,6 +232,7 @@ services:
       - web:/web:ro
       - *acme-root
     tmpfs: ["/tmp:size=256m"]
+    mem_limit: 1g  # counting holds the whole record
     ports:
       - "127.0.0.1:${QUORATE_DESK_PORT:-7800}:7800"
       - "127.0.0.1:${QUORATE_PORTAL_PORT:-}:7810"  # unset: any free port, so it is in nobody's way
@@ -314,6 +315,8 @@ services:
     profiles: [cli]
     entrypoint: ["quorate"]
     command: ["--help"]
+    tmpfs: ["/tmp:size=256m"]
+    mem_limit: 1g  # for importing a large list, or counting
     working_dir: /home/quorate
     networks: [cluster]
     volumes: ["officers:/home/quorate", "organisation:/home/quorate/public"]

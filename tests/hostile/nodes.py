@@ -1,4 +1,4 @@
-"""A cluster whose nodes may have 512 MB each, as in docker-compose.yml, and what they use."""
+"""A cluster whose nodes may have 512 MB each, and what they use."""
 
 import os
 import subprocess

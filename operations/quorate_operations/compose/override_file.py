@@ -27,7 +27,7 @@ x-node: &node
   tmpfs: ["/tmp:size=16m"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  mem_limit: 512m  # several times the normal use; a leak kills the container, not the host
+  mem_limit: 1536m  # enough for 100,000 members; a leak kills the container, not the host
   pids_limit: 400  # a dozen threads, and more for each core of the host
   cpus: 1.0
   logging:
