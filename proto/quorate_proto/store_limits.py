@@ -4,6 +4,7 @@ RECORD_ID_BYTES = 16
 REQUEST_ID_BYTES = 16
 HOLDER_BYTES = 16
 
+MAX_STORE_BYTES = 256 << 20
 MAX_RECORD_BYTES = 2 << 20
 MAX_PART_BYTES = 240 << 10
 """An uploaded part, or a commit's own `changes`. Each must fit into one log entry."""

@@ -18,7 +18,7 @@ from typing import cast
 
 from quorate_proto.signing.encoding import from_json
 from quorate_record.audit import roll
-from quorate_record.audit.audit import audit
+from quorate_record.audit.audit import Progress, audit
 from quorate_record.audit.outcome import describe_closest_margin
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report
@@ -95,12 +95,12 @@ class AuditRequest:
     receipts: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
 
 
-def run_audit(request: AuditRequest) -> Report:
+def run_audit(request: AuditRequest, progress: Progress | None = None) -> Report:
     """Return the report on the first record, with the findings from all other files."""
     reports: dict[str, Report] = {}
     records: dict[str, Record] = {}
     for name, written in request.records.items():
-        reports[name], record = _audit_archive(name, written, request)
+        reports[name], record = _audit_archive(name, written, request, progress)
         if record is not None:
             records[name] = record
     known = _attributable(records, reports)
@@ -128,7 +128,7 @@ def _attributable(
 
 
 def _audit_archive(
-    name: str, written: bytes, request: AuditRequest
+    name: str, written: bytes, request: AuditRequest, progress: Progress | None
 ) -> tuple[Report, Record | None]:
     try:
         files = archive.read(written)
@@ -136,7 +136,7 @@ def _audit_archive(
         report = Report()
         report.add_finding(name, f"is not a record: {error}")
         return report, None
-    return audit(files, e=request.e, ca=request.ca)
+    return audit(files, e=request.e, ca=request.ca, progress=progress)
 
 
 def _compare(records: Mapping[str, Record], known: Mapping[str, Record], report: Report) -> None:

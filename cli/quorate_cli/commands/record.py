@@ -28,7 +28,7 @@ from quorate_cli.output import console
 from quorate_cli.output.ballots import file_named_after
 from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import Deleted
-from quorate_cli.output.progress import download_progress
+from quorate_cli.output.progress import download_progress, electorate_progress
 from quorate_client import LocalError, NotFound, SealedElection
 from quorate_client.files.io import read_file_or_pipe
 from quorate_client.keys import load_private_keys
@@ -222,16 +222,18 @@ def audit_record(  # noqa: PLR0913 - one argument per option
 
     Example: quorate audit board.qrecord --fingerprint UY75-BWHO-EULZ-E24J-TLXP-MWDF-QP4V-ALKM
     """
-    report = run_audit(
-        AuditRequest(
-            records=_contents(files, MAX_RECORD_BYTES),
-            e=b"" if fingerprint is None else parse_fingerprint(fingerprint),
-            ca=b"" if ca is None else from_base64(ca),
-            letters=_contents(roll, MAX_LIST_BYTES),
-            evidence=_contents(evidence, MAX_EVIDENCE_BYTES),
-            receipts=_contents(receipt, MAX_EVIDENCE_BYTES),
+    with electorate_progress("ballots", shown=not as_json) as step:
+        report = run_audit(
+            AuditRequest(
+                records=_contents(files, MAX_RECORD_BYTES),
+                e=b"" if fingerprint is None else parse_fingerprint(fingerprint),
+                ca=b"" if ca is None else from_base64(ca),
+                letters=_contents(roll, MAX_LIST_BYTES),
+                evidence=_contents(evidence, MAX_EVIDENCE_BYTES),
+                receipts=_contents(receipt, MAX_EVIDENCE_BYTES),
+            ),
+            step,
         )
-    )
     now_us = time.time_ns() // 1000
     if as_json:
         console.print_json(audit_report.as_json(report, now_us))

@@ -30,14 +30,16 @@ def count_progress(what: str, total: int, *, shown: bool) -> Generator[Callable[
 
 
 @contextmanager
-def electorate_progress(*, shown: bool) -> Generator[Callable[[int, int], None]]:
-    """Yield a callback that takes the entries written and their total. The first shows the bar."""
+def electorate_progress(
+    what: str = "voters", *, shown: bool
+) -> Generator[Callable[[int, int], None]]:
+    """Yield a callback that takes the items done and their total. The first shows the bar."""
     with ExitStack() as stack:
         bars = list[Callable[[int], None]]()
 
         def step(done: int, total: int) -> None:
             if not bars:
-                bars.append(stack.enter_context(count_progress("voters", total, shown=shown)))
+                bars.append(stack.enter_context(count_progress(what, total, shown=shown)))
             bars[0](done)
 
         yield step

@@ -69,6 +69,7 @@ T = TypeVar("T")
 
 CHUNK_BYTES = 64 << 10
 MIN_UPLOAD_TIMEOUT_S = 60.0  # a node audits the upload, and a majority stores it
+_AUDITED_BYTES_PER_S = 20_000  # at least, also by a busy node
 ASK_OTHERS_S = 5.0
 
 
@@ -400,13 +401,16 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
             lambda channel, left_s: RecordServiceStub(channel).PutOpening(
                 _upload_messages(e, layer, files, self._read_token(e)), timeout=left_s
             ),
+            extra_s=sum(map(len, files.values())) / _AUDITED_BYTES_PER_S,
         )
         return bytes(answer.step)
 
-    async def _upload(self, route: Route, send: Callable[[aio.Channel, float], Awaitable[T]]) -> T:
+    async def _upload(
+        self, route: Route, send: Callable[[aio.Channel, float], Awaitable[T]], extra_s: float = 0
+    ) -> T:
         """Send a stream to one node after another, until one has taken it."""
-        deadline, definite = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S), True
-        untried = list(route.health.endpoints)
+        deadline = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S + extra_s)
+        untried, definite = list(route.health.endpoints), True
         failure = Failure(definite=True, reason="no node has answered")
         while untried and (left_s := deadline - time.monotonic()) > 0:
             endpoint = route.health.best(untried, time.monotonic())

@@ -26,9 +26,10 @@ class StoreApplication:
 
     async def read(self, after: int, timeout_s: float) -> pb.ReadRecordsResponse:
         """Return a page of the changes after a revision."""
-        summary, page, leases = await self._read(
+        summary, size, page, leases = await self._read(
             lambda state: (
                 state.office.summary,
+                state.office.size,
                 state.office.page(after),
                 state.office.running_leases(state.clock.now_us),
             ),
@@ -39,6 +40,7 @@ class StoreApplication:
             revision=summary.revision,
             head=summary.head,
             horizon=summary.horizon,
+            used_bytes=size,
             recovery_key=b"" if after else summary.recovery_key,
             leases=[pb.StoreLease(name=name, holder=of.holder) for name, of in leases.items()],
         )

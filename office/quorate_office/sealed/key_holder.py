@@ -19,6 +19,7 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_office.refusal import require_no_paper_awaited
+from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.sealed.key_records import record_opening
@@ -37,6 +38,8 @@ from quorate_record.trustees.session import TooEarlyError, TrusteeSession
 
 NODES_TIMEOUT_S = 120.0
 """For each step of the nodes. They wait a minute for a missing node before they sign the board."""
+COUNT_STEPS = 3
+"""The nodes sign the board; the ballots are audited and opened; the count is checked."""
 _LAYER = 1
 _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 _PUBLISHED = {SealedStage.PROVISIONAL, SealedStage.FINAL}
@@ -54,13 +57,20 @@ def find_held(client: Client, folder: Path, name: str) -> tuple[SealedElection, 
     return election, ElectionKey.find(folder, election.definition.election_id)
 
 
-def open_and_publish(
-    client: Client, folder: Path, name: str, passphrase: str, *, never_opened: bool
+def open_and_publish(  # noqa: PLR0913 - the officer's answers
+    client: Client,
+    folder: Path,
+    name: str,
+    passphrase: str,
+    *,
+    never_opened: bool,
+    progress: Progress = lambda _done, _total: None,
 ) -> ActionResult:
     """Open the ballots with the officer's key, check the count, and publish it.
 
     The outcome is ELECTION_OPEN until voting has ended. Raises LocalError and NotDone.
     """
+    progress(0, COUNT_STEPS)
     election, key = find_held(client, folder, name)
     election = await_board(client, election)
     if election.stage == SealedStage.ANNULLED:
@@ -69,8 +79,10 @@ def open_and_publish(
         return ActionResult(ActionOutcome.ELECTION_OPEN)
     if election.response.waits_for:
         with key.unlock(passphrase) as trustee:
+            progress(1, COUNT_STEPS)
             folders = [key.folder, *[folder] * is_shared(folder)]
             open_ballots(client, folders, election, trustee, never_opened=never_opened)
+    progress(2, COUNT_STEPS)
     return check_and_publish(client, election)
 
 

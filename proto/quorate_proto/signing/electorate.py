@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from quorate_proto.signing import merkle
 from quorate_proto.signing.encoding import digest, tag, text, u64
 
+MAX_ENTRIES = 1_000_000  # in all electorates of a cluster
 ID_BYTES = 16
 READ_TOKEN_BYTES = 32
 MEMBER = "member"

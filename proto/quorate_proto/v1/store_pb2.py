@@ -24,15 +24,15 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1cquorate_proto/v1/store.proto\x12\nquorate.v1\"(\n\x0bStoreRecord\x12\n\n\x02id\x18\x01 \x01(\x0c\x12\r\n\x05value\x18\x02 \x01(\x0c\"u\n\x0cStoreChanges\x12(\n\x07records\x18\x01 \x03(\x0b\x32\x17.quorate.v1.StoreRecord\x12\r\n\x05\x63lear\x18\x02 \x01(\x08\x12\x1a\n\rpublic_record\x18\x03 \x01(\x0cH\x00\x88\x01\x01\x42\x10\n\x0e_public_record\"*\n\nStoreLease\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06holder\x18\x02 \x01(\x0c\"#\n\x12ReadRecordsRequest\x12\r\n\x05\x61\x66ter\x18\x01 \x01(\x04\"\xd0\x01\n\x13ReadRecordsResponse\x12(\n\x07records\x18\x01 \x03(\x0b\x32\x17.quorate.v1.StoreRecord\x12\x0c\n\x04next\x18\x02 \x01(\x04\x12\x10\n\x08revision\x18\x03 \x01(\x04\x12\x0c\n\x04head\x18\x04 \x01(\x0c\x12\x0f\n\x07horizon\x18\x05 \x01(\x04\x12\x14\n\x0crecovery_key\x18\x06 \x01(\x0c\x12&\n\x06leases\x18\x07 \x03(\x0b\x32\x16.quorate.v1.StoreLease\x12\x12\n\ncluster_id\x18\x08 \x01(\t\"\xcd\x01\n\x14\x43ommitRecordsRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\x0c\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\x0c\n\x04head\x18\x03 \x01(\x0c\x12\r\n\x05parts\x18\x04 \x01(\r\x12\x0f\n\x07\x63hanges\x18\x05 \x01(\x0c\x12&\n\x06\x66\x65nces\x18\x06 \x03(\x0b\x32\x16.quorate.v1.StoreLease\x12\r\n\x05purge\x18\x07 \x01(\x08\x12\x19\n\x0crecovery_key\x18\x08 \x01(\x0cH\x00\x88\x01\x01\x42\x0f\n\r_recovery_key\"C\n\x15\x43ommitRecordsResponse\x12*\n\x07outcome\x18\x01 \x01(\x0e\x32\x19.quorate.v1.CommitOutcome\"K\n\x14PutCommitPartRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\x0c\x12\x0e\n\x06number\x18\x02 \x01(\r\x12\x0f\n\x07\x63ontent\x18\x03 \x01(\x0c\"%\n\x15PutCommitPartResponse\x12\x0c\n\x04\x66ull\x18\x01 \x01(\x08\"\\\n\x0fPutLeaseRequest\x12%\n\x05lease\x18\x01 \x01(\x0b\x32\x16.quorate.v1.StoreLease\x12\x13\n\x0b\x64uration_ms\x18\x02 \x01(\r\x12\r\n\x05renew\x18\x03 \x01(\x08\" \n\x10PutLeaseResponse\x12\x0c\n\x04held\x18\x01 \x01(\x08\",\n\x16GetPublicRecordRequest\x12\x12\n\nknown_hash\x18\x01 \x01(\x0c\";\n\x17GetPublicRecordResponse\x12\x14\n\x07\x63ontent\x18\x01 \x01(\x0cH\x00\x88\x01\x01\x42\n\n\x08_content\">\n\x08\x42randing\x12\x10\n\x08settings\x18\x01 \x01(\x0c\x12\x0c\n\x04logo\x18\x02 \x01(\x0c\x12\x12\n\nlacks_mail\x18\x03 \x01(\x08*\xbb\x01\n\rCommitOutcome\x12\x1e\n\x1a\x43OMMIT_OUTCOME_UNSPECIFIED\x10\x00\x12\x17\n\x13\x43OMMIT_OUTCOME_DONE\x10\x01\x12\x19\n\x15\x43OMMIT_OUTCOME_FENCED\x10\x02\x12\x1b\n\x17\x43OMMIT_OUTCOME_CONFLICT\x10\x03\x12 \n\x1c\x43OMMIT_OUTCOME_PARTS_MISSING\x10\x04\x12\x17\n\x13\x43OMMIT_OUTCOME_FULL\x10\x05\x32\xad\x03\n\x0cStoreService\x12N\n\x0bReadRecords\x12\x1e.quorate.v1.ReadRecordsRequest\x1a\x1f.quorate.v1.ReadRecordsResponse\x12T\n\rCommitRecords\x12 .quorate.v1.CommitRecordsRequest\x1a!.quorate.v1.CommitRecordsResponse\x12T\n\rPutCommitPart\x12 .quorate.v1.PutCommitPartRequest\x1a!.quorate.v1.PutCommitPartResponse\x12\x45\n\x08PutLease\x12\x1b.quorate.v1.PutLeaseRequest\x1a\x1c.quorate.v1.PutLeaseResponse\x12Z\n\x0fGetPublicRecord\x12\".quorate.v1.GetPublicRecordRequest\x1a#.quorate.v1.GetPublicRecordResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1cquorate_proto/v1/store.proto\x12\nquorate.v1\"(\n\x0bStoreRecord\x12\n\n\x02id\x18\x01 \x01(\x0c\x12\r\n\x05value\x18\x02 \x01(\x0c\"u\n\x0cStoreChanges\x12(\n\x07records\x18\x01 \x03(\x0b\x32\x17.quorate.v1.StoreRecord\x12\r\n\x05\x63lear\x18\x02 \x01(\x08\x12\x1a\n\rpublic_record\x18\x03 \x01(\x0cH\x00\x88\x01\x01\x42\x10\n\x0e_public_record\"*\n\nStoreLease\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06holder\x18\x02 \x01(\x0c\"#\n\x12ReadRecordsRequest\x12\r\n\x05\x61\x66ter\x18\x01 \x01(\x04\"\xe4\x01\n\x13ReadRecordsResponse\x12(\n\x07records\x18\x01 \x03(\x0b\x32\x17.quorate.v1.StoreRecord\x12\x0c\n\x04next\x18\x02 \x01(\x04\x12\x10\n\x08revision\x18\x03 \x01(\x04\x12\x0c\n\x04head\x18\x04 \x01(\x0c\x12\x0f\n\x07horizon\x18\x05 \x01(\x04\x12\x14\n\x0crecovery_key\x18\x06 \x01(\x0c\x12&\n\x06leases\x18\x07 \x03(\x0b\x32\x16.quorate.v1.StoreLease\x12\x12\n\ncluster_id\x18\x08 \x01(\t\x12\x12\n\nused_bytes\x18\t \x01(\x04\"\xcd\x01\n\x14\x43ommitRecordsRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\x0c\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\x0c\n\x04head\x18\x03 \x01(\x0c\x12\r\n\x05parts\x18\x04 \x01(\r\x12\x0f\n\x07\x63hanges\x18\x05 \x01(\x0c\x12&\n\x06\x66\x65nces\x18\x06 \x03(\x0b\x32\x16.quorate.v1.StoreLease\x12\r\n\x05purge\x18\x07 \x01(\x08\x12\x19\n\x0crecovery_key\x18\x08 \x01(\x0cH\x00\x88\x01\x01\x42\x0f\n\r_recovery_key\"C\n\x15\x43ommitRecordsResponse\x12*\n\x07outcome\x18\x01 \x01(\x0e\x32\x19.quorate.v1.CommitOutcome\"K\n\x14PutCommitPartRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\x0c\x12\x0e\n\x06number\x18\x02 \x01(\r\x12\x0f\n\x07\x63ontent\x18\x03 \x01(\x0c\"%\n\x15PutCommitPartResponse\x12\x0c\n\x04\x66ull\x18\x01 \x01(\x08\"\\\n\x0fPutLeaseRequest\x12%\n\x05lease\x18\x01 \x01(\x0b\x32\x16.quorate.v1.StoreLease\x12\x13\n\x0b\x64uration_ms\x18\x02 \x01(\r\x12\r\n\x05renew\x18\x03 \x01(\x08\" \n\x10PutLeaseResponse\x12\x0c\n\x04held\x18\x01 \x01(\x08\",\n\x16GetPublicRecordRequest\x12\x12\n\nknown_hash\x18\x01 \x01(\x0c\";\n\x17GetPublicRecordResponse\x12\x14\n\x07\x63ontent\x18\x01 \x01(\x0cH\x00\x88\x01\x01\x42\n\n\x08_content\">\n\x08\x42randing\x12\x10\n\x08settings\x18\x01 \x01(\x0c\x12\x0c\n\x04logo\x18\x02 \x01(\x0c\x12\x12\n\nlacks_mail\x18\x03 \x01(\x08*\xbb\x01\n\rCommitOutcome\x12\x1e\n\x1a\x43OMMIT_OUTCOME_UNSPECIFIED\x10\x00\x12\x17\n\x13\x43OMMIT_OUTCOME_DONE\x10\x01\x12\x19\n\x15\x43OMMIT_OUTCOME_FENCED\x10\x02\x12\x1b\n\x17\x43OMMIT_OUTCOME_CONFLICT\x10\x03\x12 \n\x1c\x43OMMIT_OUTCOME_PARTS_MISSING\x10\x04\x12\x17\n\x13\x43OMMIT_OUTCOME_FULL\x10\x05\x32\xad\x03\n\x0cStoreService\x12N\n\x0bReadRecords\x12\x1e.quorate.v1.ReadRecordsRequest\x1a\x1f.quorate.v1.ReadRecordsResponse\x12T\n\rCommitRecords\x12 .quorate.v1.CommitRecordsRequest\x1a!.quorate.v1.CommitRecordsResponse\x12T\n\rPutCommitPart\x12 .quorate.v1.PutCommitPartRequest\x1a!.quorate.v1.PutCommitPartResponse\x12\x45\n\x08PutLease\x12\x1b.quorate.v1.PutLeaseRequest\x1a\x1c.quorate.v1.PutLeaseResponse\x12Z\n\x0fGetPublicRecord\x12\".quorate.v1.GetPublicRecordRequest\x1a#.quorate.v1.GetPublicRecordResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'quorate_proto.v1.store_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_COMMITOUTCOME']._serialized_start=1190
-  _globals['_COMMITOUTCOME']._serialized_end=1377
+  _globals['_COMMITOUTCOME']._serialized_start=1210
+  _globals['_COMMITOUTCOME']._serialized_end=1397
   _globals['_STORERECORD']._serialized_start=44
   _globals['_STORERECORD']._serialized_end=84
   _globals['_STORECHANGES']._serialized_start=86
@@ -42,25 +42,25 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_READRECORDSREQUEST']._serialized_start=249
   _globals['_READRECORDSREQUEST']._serialized_end=284
   _globals['_READRECORDSRESPONSE']._serialized_start=287
-  _globals['_READRECORDSRESPONSE']._serialized_end=495
-  _globals['_COMMITRECORDSREQUEST']._serialized_start=498
-  _globals['_COMMITRECORDSREQUEST']._serialized_end=703
-  _globals['_COMMITRECORDSRESPONSE']._serialized_start=705
-  _globals['_COMMITRECORDSRESPONSE']._serialized_end=772
-  _globals['_PUTCOMMITPARTREQUEST']._serialized_start=774
-  _globals['_PUTCOMMITPARTREQUEST']._serialized_end=849
-  _globals['_PUTCOMMITPARTRESPONSE']._serialized_start=851
-  _globals['_PUTCOMMITPARTRESPONSE']._serialized_end=888
-  _globals['_PUTLEASEREQUEST']._serialized_start=890
-  _globals['_PUTLEASEREQUEST']._serialized_end=982
-  _globals['_PUTLEASERESPONSE']._serialized_start=984
-  _globals['_PUTLEASERESPONSE']._serialized_end=1016
-  _globals['_GETPUBLICRECORDREQUEST']._serialized_start=1018
-  _globals['_GETPUBLICRECORDREQUEST']._serialized_end=1062
-  _globals['_GETPUBLICRECORDRESPONSE']._serialized_start=1064
-  _globals['_GETPUBLICRECORDRESPONSE']._serialized_end=1123
-  _globals['_BRANDING']._serialized_start=1125
-  _globals['_BRANDING']._serialized_end=1187
-  _globals['_STORESERVICE']._serialized_start=1380
-  _globals['_STORESERVICE']._serialized_end=1809
+  _globals['_READRECORDSRESPONSE']._serialized_end=515
+  _globals['_COMMITRECORDSREQUEST']._serialized_start=518
+  _globals['_COMMITRECORDSREQUEST']._serialized_end=723
+  _globals['_COMMITRECORDSRESPONSE']._serialized_start=725
+  _globals['_COMMITRECORDSRESPONSE']._serialized_end=792
+  _globals['_PUTCOMMITPARTREQUEST']._serialized_start=794
+  _globals['_PUTCOMMITPARTREQUEST']._serialized_end=869
+  _globals['_PUTCOMMITPARTRESPONSE']._serialized_start=871
+  _globals['_PUTCOMMITPARTRESPONSE']._serialized_end=908
+  _globals['_PUTLEASEREQUEST']._serialized_start=910
+  _globals['_PUTLEASEREQUEST']._serialized_end=1002
+  _globals['_PUTLEASERESPONSE']._serialized_start=1004
+  _globals['_PUTLEASERESPONSE']._serialized_end=1036
+  _globals['_GETPUBLICRECORDREQUEST']._serialized_start=1038
+  _globals['_GETPUBLICRECORDREQUEST']._serialized_end=1082
+  _globals['_GETPUBLICRECORDRESPONSE']._serialized_start=1084
+  _globals['_GETPUBLICRECORDRESPONSE']._serialized_end=1143
+  _globals['_BRANDING']._serialized_start=1145
+  _globals['_BRANDING']._serialized_end=1207
+  _globals['_STORESERVICE']._serialized_start=1400
+  _globals['_STORESERVICE']._serialized_end=1829
 # @@protoc_insertion_point(module_scope)

@@ -164,6 +164,7 @@ class ReadRecordsResponse(_message.Message):
     RECOVERY_KEY_FIELD_NUMBER: _builtins.int
     LEASES_FIELD_NUMBER: _builtins.int
     CLUSTER_ID_FIELD_NUMBER: _builtins.int
+    USED_BYTES_FIELD_NUMBER: _builtins.int
     next: _builtins.int
     """the `after` of the next page; 0 on the last page"""
     revision: _builtins.int
@@ -176,6 +177,8 @@ class ReadRecordsResponse(_message.Message):
     """only with `after` 0"""
     cluster_id: _builtins.str
     """as in cluster.toml; a cluster that is restored from a backup has a new one"""
+    used_bytes: _builtins.int
+    """of the quota; nodes before version 0.5 send 0"""
     @_builtins.property
     def records(self) -> _containers.RepeatedCompositeFieldContainer[Global___StoreRecord]:
         """Each record's newest change, oldest first. A record that changes while the pages are read comes again. So all
@@ -197,10 +200,11 @@ class ReadRecordsResponse(_message.Message):
         recovery_key: _builtins.bytes = ...,
         leases: _abc.Iterable[Global___StoreLease] | None = ...,
         cluster_id: _builtins.str = ...,
+        used_bytes: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["cluster_id", b"cluster_id", "head", b"head", "horizon", b"horizon", "leases", b"leases", "next", b"next", "records", b"records", "recovery_key", b"recovery_key", "revision", b"revision"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["cluster_id", b"cluster_id", "head", b"head", "horizon", b"horizon", "leases", b"leases", "next", b"next", "records", b"records", "recovery_key", b"recovery_key", "revision", b"revision", "used_bytes", b"used_bytes"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

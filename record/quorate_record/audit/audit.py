@@ -12,7 +12,7 @@ their ballots on the board, and again before the last layer is decrypted. Two wi
 show trustees when that became possible.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import takewhile
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -49,11 +49,18 @@ from quorate_record.formats.setup import announcement_extras, announcement_gaps
 from quorate_record.formats.signed_messages import Head
 from quorate_record.meetings import is_card_group
 
+Progress = Callable[[int, int], None]
+"""Called with the number of ballots checked, and their total."""
 
-def board_problems(record: Record, people: Mapping[int, RollEntry]) -> Iterator[tuple[int, str]]:
+
+def board_problems(
+    record: Record, people: Mapping[int, RollEntry], progress: Progress | None = None
+) -> Iterator[tuple[int, str]]:
     """Yield the index and the reason for each invalid row."""
     before = 0
     for place, row in enumerate(record.rows):
+        if progress:
+            progress(place, len(record.rows))
         if row.number <= before:
             yield place, "is not in ascending order of voter numbers"
         before = row.number
@@ -113,7 +120,7 @@ def misplaced_rows(record: Record, steps: Sequence[bytes]) -> Iterator[tuple[int
 
 
 def audit(
-    files: Mapping[str, bytes], *, e: bytes = b"", ca: bytes = b""
+    files: Mapping[str, bytes], *, e: bytes = b"", ca: bytes = b"", progress: Progress | None = None
 ) -> tuple[Report, Record | None]:
     """Audit the files of an archive. Return the report, and the record unless it is unreadable.
 
@@ -131,7 +138,7 @@ def audit(
     coverage = signature_coverage(record, steps[-1] if steps else b"", report)
     roll = _audit_roll(record, coverage, report)
     if record.board is not None:
-        for place, problem in board_problems(record, roll.people):
+        for place, problem in board_problems(record, roll.people, progress):
             report.add_finding(f"{archive.BOARD_ROWS}, row {place + 1}", problem, coverage.board)
         proves = "each is signed by a different voter on the roll"
         by_mark = ", or by the key of their paper mark" if record.marks else ""

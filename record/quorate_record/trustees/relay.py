@@ -26,6 +26,7 @@ from quorate_record.trustees.files import (
     Takeover,
 )
 
+MAX_OPENING_BYTES = 64 << 20
 MAX_FILE_BYTES = 16 << 10
 """An acceptance among seven trustees, the largest file, has about 4 KiB."""
 MAX_OFFICER_BYTES = 192 << 10

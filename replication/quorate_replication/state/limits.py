@@ -10,6 +10,7 @@ from itertools import islice
 from typing import TypeVar
 
 from quorate_proto.internal import snapshot_pb2 as pb
+from quorate_proto.signing import electorate
 from quorate_record import action_types, meetings
 
 MAX_NAME_BYTES = 256
@@ -94,7 +95,7 @@ MAX_ROLL_BATCH = 1000
 """Changes that a registrar signs at once."""
 MAX_ROLL_LOG_BYTES = 384 << 20
 """The signed roll's log. A million voters take 240 MiB."""
-MAX_ENTRIES = 1_000_000
+MAX_ENTRIES = electorate.MAX_ENTRIES
 """Of all electorates, whose logs together have the limit of the roll's. Deletion frees them."""
 MAX_WAITING_ELECTORATES = 20
 """Electorates that nothing is announced with."""

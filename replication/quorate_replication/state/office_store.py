@@ -24,14 +24,12 @@ from google.protobuf.message import DecodeError
 
 from quorate_proto import store_limits as api
 from quorate_proto.internal import snapshot_pb2
-from quorate_proto.store_limits import RECORD_ID_BYTES
+from quorate_proto.store_limits import MAX_STORE_BYTES, RECORD_ID_BYTES
 from quorate_proto.v1 import store_pb2 as pb
 from quorate_replication.state.collections import SortedMap, SortedView
 from quorate_replication.state.limits import SnapshotError
 from quorate_replication.state.outcome import Outcome
 
-MAX_STORE_BYTES = 256 << 20
-"""Half the memory of a node under Docker Compose."""
 OVERHEAD_BYTES = 256
 """The memory that a record or a part takes besides its content. It counts towards the quotas."""
 MAX_TOMBSTONES = 100_000

@@ -4,11 +4,13 @@ import re
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from threading import Event
+from types import SimpleNamespace
 
 import pytest
 from starlette.testclient import TestClient
 
 from quorate_client import ActionOutcome, ActionResult, ElectionDetails, GetResultsOutcome, Results
+from quorate_client.errors import local_error
 from quorate_common.data_format import DataFormat
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
@@ -17,6 +19,7 @@ from quorate_office.elections import drafting, practice
 from quorate_office.jobs import turnout
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
+from quorate_office.sealed import key_holder
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import TURNOUT
@@ -339,6 +342,30 @@ def test_a_large_election_shows_its_progress_and_is_announced_once(desk, cluster
     may_end.set()
     eventually(lambda: desk.get("/announcing/now?name=lunch").json()["over"], "it is announced")
     assert desk.get(page.url).url.path == "/election"
+    assert len(calls) == 1
+
+
+def test_a_large_count_shows_its_progress_runs_once_and_reports_a_late_error(
+    desk, cluster, monkeypatch
+):
+    cluster.elections["lunch"], may_end, calls = LUNCH, Event(), []
+    large = SimpleNamespace(definition=SimpleNamespace(classes=[SimpleNamespace(holders=5000)]))
+
+    def count(*_, progress, **__):
+        calls.append(progress(1, 3))
+        may_end.wait(60)
+        raise local_error("wrong passphrase", code="passphrase-wrong")
+
+    monkeypatch.setattr(key_holder, "find_held", lambda *_: (large, None))
+    monkeypatch.setattr(key_holder, "open_and_publish", count)
+    monkeypatch.setattr(progress, "AWAIT_S", 0)
+    for _ in range(2):
+        page = desk.post("/secret/open", data={"name": "lunch"})
+        eventually(lambda: calls, "it has begun")
+    assert 'Steps done: <span id="done">1</span> / 3' in desk.get("/election?name=lunch").text
+    may_end.set()
+    eventually(lambda: desk.get("/announcing/now?name=lunch").json()["over"], "it has ended")
+    assert "not the passphrase" in desk.get(page.url).text
     assert len(calls) == 1
 
 

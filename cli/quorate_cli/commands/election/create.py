@@ -65,6 +65,7 @@ from quorate_client import (
 from quorate_counting.definition import ELECTION_CODES, Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.questions import Question
+from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import example as written_example
 from quorate_office.election_toml import format_election_file, read_election_file
 from quorate_office.elections import drafting
@@ -111,8 +112,8 @@ def draft(
             return
         with interrupt_hint(["election", "drafts", *settings.flags()]):
             act, put, is_new = drafting.save_draft(client, file.parent, wanted)
-    require_done(act)
-    warnings = list(put.warnings)
+        require_done(act)
+        warnings = [*put.warnings, *capacity_warnings(client, file.parent, wanted.definition)]
     document = {
         "election": wanted.name,
         "outcome": "DONE" if is_new else "UNCHANGED",
@@ -233,9 +234,10 @@ def announce(  # noqa: PLR0913 - one argument per option
         seen = found.definition_hash or drafting.election_or_empty(client, name).definition_hash
         if not seen:
             raise rejected("DRAFT_NOT_FOUND", name)
-        letters = _codes_for(found, codes)
+        letters, warnings = _codes_for(found, codes), [*found.warnings]
         if found.name:
-            show_preview(settings, definition_of(found), found.warnings)
+            warnings += capacity_warnings(client, (codes or Path()).parent, definition_of(found))
+            show_preview(settings, definition_of(found), warnings)
             if letters is not None and definition_of(found).codes == ELECTION_CODES:
                 warn_if_empty(letters)
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
@@ -255,7 +257,7 @@ def announce(  # noqa: PLR0913 - one argument per option
         "outcome": outcome,
         "definition_hash": to_base64(seen),
         "end_time": format_iso(ends),
-        "warnings": list(found.warnings),
+        "warnings": warnings,
     }
     message = f"{'already ' * (outcome == 'UNCHANGED')}announced: {name}, {voting_period(election)}"
     console.print_result(document, message, as_json=settings.json)

@@ -21,6 +21,7 @@ from quorate_cli.output.times import format_time
 from quorate_client import LocalError, SealedStage
 from quorate_client.files.io import write_file
 from quorate_counting.definition import ELECTION_CODES
+from quorate_office.capacity import setup_warnings
 from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.announcing import Announcement
@@ -86,7 +87,7 @@ def announce_file(
                 warnings = [*warnings, ROLL_FROZEN_LATE if shown.late_roll else ROLL_FROZEN]
             lines = sealed_definition_lines(shown, frozen=not is_held)
             console.print_preview(*lines, as_json=settings.json)
-            console.warn(*warnings)
+            console.warn(*warnings, *setup_warnings(client, setup))
             if is_held and shown.codes == ELECTION_CODES:
                 warn_if_empty(setup.codes())
             confirm(f"Announce {shown.title}? It can't be changed afterwards.", yes=yes)
@@ -210,10 +211,13 @@ def open_(  # noqa: PLR0913 - one argument per option
         elif election.stage in {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}:
             early = "; `quorate election close` ends it now" * election.definition.close_by_hand
             raise Rejected("ELECTION_OPEN", f"voting ends at {format_time(election.ends)}{early}")
-        with interrupt_hint(settings.election_command("status", name)):
+        with (
+            interrupt_hint(settings.election_command("status", name)),
+            electorate_progress("steps", shown=not settings.json) as step,
+        ):
             require_done(
                 key_holder.open_and_publish(
-                    client, Path(), name, passphrase, never_opened=never_opened
+                    client, Path(), name, passphrase, never_opened=never_opened, progress=step
                 )
             )
         election = setups.find_sealed(client, name)

@@ -43,6 +43,7 @@ from quorate_client import (
 )
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES
+from quorate_office.capacity import setup_warnings
 from quorate_office.page_check import installed_manifest
 from quorate_office.refusal import describe_awaited_paper
 from quorate_office.relay.officer import TrusteeRelay
@@ -83,7 +84,7 @@ def draft_sealed(settings: Settings, client: Client, file: Path, written: Writte
     setup = SetupFolder(file)
     act, is_new, missing = setups.draft(client, setup)
     require_done(act)
-    warnings, (_, terms) = act.warnings, setup.election()
+    warnings, (_, terms) = (*act.warnings, *setup_warnings(client, setup)), setup.election()
     console.print_preview(
         *definition_lines(written.definition),
         "",
@@ -128,7 +129,7 @@ def freeze(
         if is_new := not is_done:
             lines = sealed_definition_lines(shown, frozen=False)
             console.print_preview(*lines, as_json=settings.json)
-            print_warnings(warnings)
+            print_warnings([*warnings, *setup_warnings(client, setup, shown)])
             if shown.codes == ELECTION_CODES:
                 warn_if_empty(setup.codes())
             question = "Freeze the roll until this election is over?"

@@ -16,6 +16,7 @@ from starlette.responses import Response
 from quorate_client import ActionOutcome, LocalError, NotFound, QuorateError, WrittenElection
 from quorate_common.data_format import DataFormat
 from quorate_counting.definition import Definition
+from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
 from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of
@@ -64,6 +65,7 @@ from quorate_web.server.forms import (
     summarize_answer,
 )
 from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 HASH_BYTES = 32
@@ -303,12 +305,14 @@ async def _draft(ctx: DeskContext, found: Draft, status: int = 200) -> Response:
     definition, sizes = definition_of(found), await count_groups(ctx)
     voters = sum(sizes.get(group, 0) for group in definition.groups)
     page = f"/draft?{urlencode({'name': found.name})}"
+    limits = await ctx.desk.run(lambda it: capacity_warnings(it, ctx.desk.folder, definition))
     return ctx.render_desk(
         "elections/draft.html",
         status,
         definition=definition,
         draft=found,
         hash=to_base64(found.definition_hash),
+        limits=list(map(error_text, limits)),
         preflight=await preflight_for(ctx, definition.groups, page),
         rules=stated_rules(ctx, definition, voters),
         unsure=status != 200,  # noqa: PLR2004 - HTTP

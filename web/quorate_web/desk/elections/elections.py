@@ -40,6 +40,7 @@ from quorate_office.roll.shares.units import weight_unit
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_proto.signing.encoding import to_base64
 from quorate_web.desk.elections.election_form import usual_end
+from quorate_web.desk.elections.progress import progress_page
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import turnout_chart
@@ -58,6 +59,8 @@ from quorate_web.server.request import redirect
 @desk_page
 async def election(ctx: DeskContext) -> Response:
     """Show an election's state."""
+    if not ctx.is_refresh and (page := progress_page(ctx, ctx.query("name"))):
+        return page
     return await _show(ctx, ctx.query("name"))
 
 
@@ -211,7 +214,9 @@ async def show_error(
 
     `is_stuck` offers to continue the count despite evidence.
     """
-    return await _show(ctx, form_value(ctx.filled, "name"), error, is_stuck=is_stuck)
+    return await _show(
+        ctx, form_value(ctx.filled, "name") or ctx.query("name"), error, is_stuck=is_stuck
+    )
 
 
 def _quorums(now: ElectionDetails) -> dict[QuorumCheck, list[int]]:

@@ -14,6 +14,7 @@ from starlette.responses import Response
 
 from quorate_client import ActionOutcome, LocalError, SealedElection
 from quorate_common.messages import message_of
+from quorate_office.capacity import setup_warnings
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.election_files import load_setup
 from quorate_office.sealed.election_key import ElectionKey, WantedKey, parse_backup, unlock_file
@@ -59,6 +60,8 @@ async def _show_draft(
     found, problem = None, None
     try:
         found = await ctx.desk.run(lambda client: announcing.review(client, setup))
+        limits = await ctx.desk.run(lambda client: setup_warnings(client, setup))
+        found = found._replace(warnings=[*found.warnings, *limits])
     except LocalError as error:
         problem = describe_error(error)
     if found and found.is_done:
@@ -222,18 +225,27 @@ async def restore_for_draft(ctx: DeskContext) -> Response:
 async def open_ballots(ctx: DeskContext) -> Response:
     """Open the ballots, check the count and publish it, or finish an interrupted attempt."""
     name, passphrase = form_value(ctx.filled, "name"), form_value(ctx.filled, "passphrase")
+    here = f"/election?{urlencode({'name': name})}"
+    work = partial(key_holder.open_and_publish, never_opened=confirmed(ctx))
     try:
-        act = await ctx.desk.run(
-            lambda client: key_holder.open_and_publish(
-                client, ctx.desk.folder, name, passphrase, never_opened=confirmed(ctx)
-            )
+        voters = sum(each.holders for each in (await _held(ctx, name))[0].definition.classes)
+        act = await progress.run(
+            ctx,
+            progress.Counting(name, here, here, voters=voters, show_error=_show_count_error),
+            lambda client, report: work(client, ctx.desk.folder, name, passphrase, progress=report),
         )
     except LocalError as error:
-        code, reason = getattr(message_of(error), "code", ""), describe_error(error)
-        if code == "passphrase-wrong":
-            return await show_error(ctx, FieldError("passphrase", reason))
-        return await show_error(ctx, reason, is_stuck=code not in _KEY_ERRORS)
+        return await _show_count_error(ctx, error)
+    if isinstance(act, Response):
+        return act
     page = redirect("/election", name=name)  # it says what the election waits for
     return (
         page if act.outcome == ActionOutcome.ELECTION_OPEN else ctx.after_action(act, lambda: page)
     )
+
+
+async def _show_count_error(ctx: DeskContext, error: LocalError) -> Response:
+    code, reason = getattr(message_of(error), "code", ""), describe_error(error)
+    if code == "passphrase-wrong":
+        return await show_error(ctx, FieldError("passphrase", reason))
+    return await show_error(ctx, reason, is_stuck=code not in _KEY_ERRORS)

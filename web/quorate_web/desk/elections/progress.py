@@ -1,17 +1,17 @@
-"""Announces an election as a job, because writing a large electorate takes a while.
+"""Announces or counts an election as a job, because a large one takes a while.
 
 A small election's request waits for the job. Otherwise the officer gets a page with its progress.
-The job goes on without that page. If the desk stops, the draft is still there to announce again.
+The job goes on without that page. If the desk stops, the officer presses the button again.
 """
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from threading import Event
 
 from starlette.responses import JSONResponse, RedirectResponse, Response
 
-from quorate_client import ActionOutcome, ActionResult, Client, NotDone, QuorateError
+from quorate_client import ActionOutcome, ActionResult, Client, LocalError, NotDone, QuorateError
 from quorate_office.roll.electorates.writing import Progress
 from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
@@ -34,6 +34,14 @@ class Announcing:
     done: int = 0
     total: int = 0
     outcome: ActionResult | Exception | None = None
+    voters: int = 0
+
+
+@dataclass(slots=True, kw_only=True)
+class Counting(Announcing):
+    """A job that counts, in steps. `show_error` responds with what the officer can do next."""
+
+    show_error: Callable[[DeskContext, LocalError], Awaitable[Response]]
 
 
 @dataclass(slots=True)
@@ -42,7 +50,7 @@ class _Jobs:
 
 
 def progress_page(ctx: DeskContext, title: str) -> Response | None:
-    """Return the way to the progress of an election that is being announced."""
+    """Return the way to the progress of an election that is being announced or counted."""
     job = ctx.desk.state.of(_Jobs).by_title.get(title)
     return redirect("/announcing", name=title) if job and job.outcome is None else None
 
@@ -59,7 +67,8 @@ async def run(
         ctx.desk.state.jobs.start(f"announce:{id(job)}", lambda stop: _work(ctx, job, work, stop))
     until = asyncio.get_running_loop().time() + AWAIT_S
     while job.outcome is None:
-        if job.total > MAX_AWAITED_VOTERS and asyncio.get_running_loop().time() > until:
+        is_large = (job.voters or job.total) > MAX_AWAITED_VOTERS
+        if is_large and asyncio.get_running_loop().time() > until:
             return redirect("/announcing", name=job.title)
         await asyncio.sleep(_POLL_S)
     if isinstance(job.outcome, Exception):
@@ -96,12 +105,20 @@ async def show(ctx: DeskContext) -> Response:
             return RedirectResponse(job.then, 303)
         case ActionResult() as act:
             problems = action_error(act)[1:]
+        case LocalError() as error if isinstance(job, Counting):
+            return await job.show_error(ctx, error)
         case QuorateError() as error:
             problems = (describe_error(error),)
         case error:
             raise error
     status = 409 if problems else 200
-    return ctx.render_desk("elections/announcing.html", status, job=job, problems=problems)
+    return ctx.render_desk(
+        "elections/announcing.html",
+        status,
+        job=job,
+        counts=isinstance(job, Counting),
+        problems=problems,
+    )
 
 
 @desk_page

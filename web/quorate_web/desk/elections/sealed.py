@@ -19,6 +19,7 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_file
 from quorate_common.messages import message_of
+from quorate_office.capacity import setup_warnings
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.roll.electorates.writing import Progress
@@ -151,6 +152,7 @@ async def show_setup(
     step, missing, definition, warnings, seen = await ctx.desk.run(
         lambda client: announcing.overview(client, setup)
     )
+    warnings = [*warnings, *await ctx.desk.run(lambda it: setup_warnings(it, setup, definition))]
     has_electorate = written.definition.has_electorate(sealed=True)
     needed, command = _COMMANDS.get(step, ("", ""))
     here, preflight = f"/sealed?{urlencode({'file': file})}", None

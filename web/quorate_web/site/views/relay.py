@@ -45,7 +45,7 @@ from quorate_proto.v1.relay_pb2 import GetRelayResponse
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import Draft, LossObjection
-from quorate_record.trustees.relay import MAX_FILE_BYTES, TOKEN_PATTERN, kind_of
+from quorate_record.trustees.relay import MAX_FILE_BYTES, MAX_OPENING_BYTES, TOKEN_PATTERN, kind_of
 from quorate_web.server.middleware.logs import ErrorMiddleware
 from quorate_web.server.middleware.security import BodyLimitMiddleware
 from quorate_web.server.request import RequestContext
@@ -53,7 +53,6 @@ from quorate_web.server.request import RequestContext
 log = logging.getLogger(__name__)
 
 PREFIX = "/trustee/relay/"
-MAX_OPENING_BYTES = 64 << 20
 BODY_TIMEOUT_S = 300.0
 MAX_TRANSFERS = 4
 """Records and openings that one process holds in memory at a time."""

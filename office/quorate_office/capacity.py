@@ -1,0 +1,105 @@
+"""Warnings about the limits that an election will hit, while it can still be changed."""
+
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+
+from quorate_client import Client, LocalError
+from quorate_common.messages import Message
+from quorate_common.sample_members import is_practice
+from quorate_counting.definition import Definition
+from quorate_office.organisation.mail_account import KEPT_HANDOVERS, MailAccount
+from quorate_office.organisation.settings import Organisation
+from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.directory import Directory
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.store.locks import is_shared
+from quorate_office.store.replication.connection import connection_of
+from quorate_proto.signing.electorate import MAX_ENTRIES
+from quorate_proto.store_limits import MAX_STORE_BYTES
+from quorate_record.formats import definition as sealed
+from quorate_record.trustees.relay import MAX_OPENING_BYTES
+
+MAIL_BYTES, HANDOVER_BYTES = 812, 556
+"""What their records take of the store's quota. They are padded to 512 and 256 bytes."""
+
+
+def capacity_warnings(
+    client: Client, folder: Path, definition: Definition, *, is_sealed: bool = False
+) -> list[Message]:
+    """Return the warnings for an election that is not announced yet."""
+    found = list[Message]()
+    with suppress(LocalError):  # a damaged folder is reported where it is needed
+        if is_practice(definition.groups) or not (codes := codes_in(folder)).exists:
+            return found
+        directory = Directory(client, codes)
+        counts = directory.counts(definition.groups)
+        with_email = counts.total - counts.without_email
+        if definition.has_electorate(sealed=is_sealed):
+            found += _entry_warnings(client, counts.total, directory.counts().total)
+        account = Organisation.load(folder).mail
+        found += _pace_warnings(account, definition, with_email)
+        if with_email and is_shared(folder):
+            reminds_all = is_sealed and not definition.officers_see_voters
+            mails = counts.total * 3 if reminds_all else counts.total * 5 // 2
+            found += _store_warnings(folder, account, mails)
+    return found
+
+
+def setup_warnings(
+    client: Client, setup: SetupFolder, preview: sealed.Definition | None = None
+) -> list[Message]:
+    """Likewise for a sealed election, until its voters are fixed. Raises LocalError."""
+    if setup.definition() is not None:
+        return []
+    folder, (written, _) = (setup.codes_file or setup.file).parent, setup.election()
+    found = capacity_warnings(client, folder, written.definition, is_sealed=True)
+    return [*found, *opening_warnings(preview)] if preview and not preview.key_holder else found
+
+
+def _entry_warnings(client: Client, voters: int, members: int) -> Iterator[Message]:
+    kept = (it for it in client.list_elections(page_size=1000) if not it.HasField("delete_time"))
+    names = {each.electorate: each.name for each in kept if each.electorate}.values()
+    if 2 * members * (len(names) + 1) < MAX_ENTRIES:  # far from it, so spare the calls
+        return
+    used = sum(client.get_election(each, as_officer=True).turnout.eligible for each in names)
+    if voters > (room := MAX_ENTRIES - used):
+        text = (
+            f"the servers have room for only {room} more voters; delete the ballots of a finished "
+            "election first"
+        )
+        yield Message(text, code="capacity-voters", room=room)
+
+
+def _pace_warnings(account: MailAccount, definition: Definition, mails: int) -> Iterator[Message]:
+    left_s = definition.ends_us / 1e6 - time.time()
+    if account.is_set_up and mails and account.span_s(mails - 1) > left_s > 0:
+        text = (
+            f"your mail account cannot send {mails} invitations before voting ends; choose a later "
+            "end, or an account with higher limits"
+        )
+        yield Message(text, code="capacity-mail", mails=mails)
+
+
+def _store_warnings(folder: Path, account: MailAccount, mails: int) -> Iterator[Message]:
+    handovers = min(mails, max(account.daily_limit, KEPT_HANDOVERS))
+    free = MAX_STORE_BYTES - connection_of(folder).read_head().used_bytes
+    if mails > (room := max(free - handovers * HANDOVER_BYTES, 0) // MAIL_BYTES):
+        text = (
+            f"the invitation, a reminder and the result are about {mails} e-mails, and the servers "
+            f"have room to record {room}; send fewer, or have your operator erase an earlier "
+            "election's with “quorate mail forget”"
+        )
+        yield Message(text, code="capacity-store", mails=mails, room=room)
+
+
+def opening_warnings(definition: sealed.Definition) -> Iterator[Message]:
+    """Yield a warning if the first trustee's opening may not pass the voting site."""
+    most = MAX_OPENING_BYTES // definition.entry_bytes(1)
+    if sum(each.holders for each in definition.classes) > most:
+        text = (
+            f"with more than {most} ballots, the trustees cannot count in their browsers; shorten "
+            "the ballot, or have them use the command line"
+        )
+        yield Message(text, code="capacity-opening", most=most)
