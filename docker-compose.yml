@@ -116,7 +116,7 @@ services:
     environment:
       <<: [*settings, *off-site]
     network_mode: none
-    mem_limit: 1g  # for restoring a large backup
+    mem_limit: 2g  # for restoring a large backup
     volumes: &all-volumes
       - vault:/vault
       - officers:/officers
@@ -163,7 +163,7 @@ services:
       <<: [*settings, *off-site]
     networks: [access]
     extra_hosts: ["host.docker.internal:host-gateway"]
-    mem_limit: 1g
+    mem_limit: 2g
     volumes: *all-volumes
 
   # The nodes use the image's health check: a healthy node votes and knows a leader.
@@ -272,7 +272,7 @@ services:
       interval: 30s  # each check reads the newest backup
     environment: *off-site
     working_dir: /home/quorate
-    mem_limit: 1g
+    mem_limit: 2g
     networks: [access, cluster]
     extra_hosts: ["host.docker.internal:host-gateway"]
     volumes:
