@@ -128,14 +128,21 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     attending = sum(map(SHARES.get, ("Ada", "Ben", *FORMS)))
     sees(desk, f"7 of 12. Their weight: {attending} of 1,000. Quorum: Reached", "accepted")
     eventually(lambda: "Tom Tenant holds your proxy" in mails("Kim"), "Kim is told")
+    desk.get_by_role("link", name=re.compile("Change or refuse.*Kim")).click()
+    sees(desk, "Refuse the request", "change")
     sees(officer.open("/meeting/instructions?name=agm"), "For Hal")
     desk.pdf(path=pictures / "instructions.pdf")
-    sees(officer.open("/meeting/proxy-form?name=agm"), "Date and signature")
+    sees(officer.open("/meeting/proxy-form?name=agm"), "Date and signature", "blank")
     house.run("letters letters.csv --election agm --only Lea --output post")
     desk.goto(next((house.folder / "desk1/post").glob("*.html")).as_uri())
     printed = desk.pdf(path=pictures / "proxy-letter.pdf", prefer_css_page_size=True)
     assert b"/Count 2" in printed
 
+    page = Window(chromium, house.portal, viewport=PHONE).open("/proxy?meeting=agm")
+    for code, text in (("typo", "a typo"), (re.search("Your code: (.*)", mails("Lea"))[1], "Ada")):
+        page.fill("#code", code)
+        press(page, "Continue")
+        sees(page, text, "code" * (code == "typo"))
     ida = phone(mails("Ida"), "Open the meeting:")
     expect(ida.locator("#meeting")).to_have_attribute("data-state", "waiting")
     ida.get_by_role("link", name="I cannot come").click()
