@@ -23,6 +23,7 @@ from quorate_web.server.middleware.rate_limit import Rate
 from quorate_web.site.views import login, sealed_api
 from support import fake_sealed, tampering, trust
 from support.booth import WITHOUT_CURVES
+from support.booth_server import Site, serving
 from support.booth_voter import Visitor
 from support.client_fakes import FakeCluster
 from support.pages.accessibility import barriers
@@ -537,6 +538,18 @@ def test_a_page_that_did_not_load_does_not_blame_the_browser(ada: Visitor, lost:
     ada.complaints.clear()
     ada.page.get_by_role("button", name="Load again").click()
     ada.sees("who are you?")
+
+
+def test_a_page_that_stops_arriving_loads_again(chromium: Browser, address: str) -> None:
+    with serving(Site()) as site, chromium.new_page() as page:
+        whole = page.request.get(f"{address}/booth/").body()
+        headers = {"Content-Length": str(len(whole)), "Content-Type": "text/html"}
+        site.answers["/booth/"] = 200, headers, whole[:-1000]
+        page.clock.install()
+        page.goto(f"{site.address}booth/", wait_until="commit")
+        page.wait_for_function("'showFailure' in window")
+        with page.expect_request("**/booth/"):
+            page.clock.fast_forward(20_000)
 
 
 def test_the_booth_loads_in_two_requests(ada: Visitor) -> None:
