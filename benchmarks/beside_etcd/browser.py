@@ -229,8 +229,10 @@ async def in_the_booth(browser: Browser, voter: Voter) -> None:
     token = {"authorization": f"Bearer {listed['read_token']}"} if listed.get("read_token") else {}
     if "signed" not in listed:
         await browser.request(f"/sealed/election?e={e}", extra=token)
-        await browser.request(f"/sealed/now?e={e}", extra=token)
+        listed["now"] = json.loads((await browser.request(f"/sealed/now?e={e}", extra=token)).text)
     fields = {name: to_base64(getattr(ballot, name)) for name in ("key", "ballot", "signature")}
+    now = listed["now"]
+    fields["seen"] = str(len(now["notices"]) + sum(map(len, now["withdrawn"].values())))
     cast = await browser.request(
         "/sealed/cast", {"election": e, "number": str(ballot.number), **fields}, token
     )

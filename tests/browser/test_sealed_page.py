@@ -540,7 +540,7 @@ def test_a_page_that_did_not_load_does_not_blame_the_browser(ada: Visitor, lost:
     ada.sees("who are you?")
 
 
-def test_a_page_that_stops_arriving_loads_again(chromium: Browser, address: str) -> None:
+def test_a_page_that_stops_arriving_says_so(chromium: Browser, address: str) -> None:
     with serving(Site()) as site, chromium.new_page() as page:
         whole = page.request.get(f"{address}/booth/").body()
         headers = {"Content-Length": str(len(whole)), "Content-Type": "text/html"}
@@ -548,8 +548,8 @@ def test_a_page_that_stops_arriving_loads_again(chromium: Browser, address: str)
         page.clock.install()
         page.goto(f"{site.address}booth/", wait_until="commit")
         page.wait_for_function("'showFailure' in window")
-        with page.expect_request("**/booth/"):
-            page.clock.fast_forward(20_000)
+        page.clock.fast_forward(20_000)
+        expect(page.get_by_role("button", name="Load again")).to_be_visible()
 
 
 def test_the_booth_loads_in_two_requests(ada: Visitor) -> None:
