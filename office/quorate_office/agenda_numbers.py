@@ -32,6 +32,19 @@ def vote_numbers(meeting: Meeting) -> dict[str, str]:
     return numbers
 
 
+def renumbering_warning(before: Meeting, after: Meeting) -> str:
+    """Return a warning if numbers have shifted, or "". A file shifts titles from name to name."""
+    old, new = ({it.name: it.draft.title for it in each.agenda} for each in (before, after))
+    was, now = vote_numbers(before), vote_numbers(after)
+    for name in old.keys() & new:
+        is_elsewhere = old[name] in new.values() or new[name] in old.values()
+        if was[name] != now[name] or (old[name] != new[name] and is_elsewhere):
+            invite = "; if the members are invited, tell them: see `quorate mail invite --again`"
+            warning = "other votes have new numbers now; rewording or skipping a vote keeps them"
+            return warning if after.began_us else warning + invite
+    return ""
+
+
 def new_vote_name(meeting: Meeting, act_id: bytes, position: int) -> str:
     """Return a name with which a vote at this place, from 1, leaves the others their numbers.
 

@@ -3,6 +3,7 @@
 import json
 import shlex
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -231,3 +232,24 @@ def test_a_refused_file_changes_nothing(chair):
     assert "NAME_TAKEN" in chair.save("taken", MOTION * 2, status=3).err
     assert "NAME_TAKEN" in chair.save("kept", BY_WEIGHT + MOTION * 3, "--replace", 3).err
     assert (client.list_meetings(), client.get_meeting("kept")) == before
+
+
+ITEM = '[[questions]]\ntext = "{}"\nvote = false\n'.format
+
+
+def test_numbers_that_shift_before_the_meeting_get_a_warning(chair):
+    chair.save("shift", ITEM("Welcom") + MOTION)
+    agenda = ITEM("Welcome") + MOTION + ITEM("Close")
+    assert "new numbers" not in chair.save("shift", agenda, "--replace").err
+    assert "new numbers" not in chair("meeting add shift 'Adjourn?'").err
+    assert "new numbers" not in chair("meeting remove shift 4").err
+    assert "new numbers" in chair.save("shift", ITEM("Report") + agenda, "--replace").err
+    for line in ("add shift 'Sell?' --position 1", "reword shift 2 --position 1", "remove shift 1"):
+        assert "mail invite --again" in chair(f"meeting {line}").err
+
+
+def test_a_file_with_an_item_changes_nothing_before_format_7(chair, monkeypatch):
+    monkeypatch.setattr(Client, "get_roll_head", lambda *_, **__: SimpleNamespace(data_format=6))
+    before = chair.client.list_meetings()
+    assert "format 7" in chair.save("early", MOTION + ITEM("Close"), status=4).err
+    assert chair.client.list_meetings() == before

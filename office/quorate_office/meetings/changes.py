@@ -20,7 +20,7 @@ from quorate_client import (
     NotFound,
 )
 from quorate_client.errors import local_error
-from quorate_common.data_format import NEEDS_FORMAT_6
+from quorate_common.data_format import NEEDS_FORMAT_6, NEEDS_FORMAT_7, DataFormat
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -155,6 +155,9 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
             )
     if any(each.needs_format_6 for each in changed.values()) and not can_store_rule(client):
         raise NotDone(NEEDS_FORMAT_6)
+    has_items = not all(each.questions for each in changed.values())
+    if has_items and client.get_roll_head().data_format < DataFormat.HANDS_AGAIN:
+        raise NotDone(NEEDS_FORMAT_7)
 
 
 def _refusal(outcome: ActionOutcome, reason: str) -> MeetingRefused:

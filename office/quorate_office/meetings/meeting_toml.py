@@ -14,6 +14,7 @@ from unicodedata import normalize
 
 from quorate_client import Client, LocalError, Meeting, MeetingState, NotFound
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, PUBLIC
+from quorate_office.agenda_numbers import renumbering_warning
 from quorate_office.election_toml import (
     ElectionFileError,
     Table,
@@ -269,6 +270,8 @@ def save_meeting(
     if known is not None and written.terms.weighted:
         weighting.keep_rule(client, known)
     saved = client.get_meeting(name)
+    if known is not None and (shifted := renumbering_warning(known, saved)):
+        warnings.append(f"{name}: {shifted}")
     if problem := follow_members(client, letters, saved):
         warnings.append(f"{name}: not all members are in it yet: {problem}")
     warnings += (

@@ -25,7 +25,7 @@ from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, VoteResult
 from quorate_counting import Question, QuestionError
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
-from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for
 from quorate_record.meetings import VoteDraft
@@ -222,9 +222,8 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
 
 
 def _warn_of_new_numbers(client: Client, before: Meeting) -> None:
-    old, new = vote_numbers(before), vote_numbers(client.get_meeting(before.name))
-    if before.began_us and any(old[name] != new[name] for name in old.keys() & new):
-        console.warn("other votes have new numbers now; rewording or skipping a vote keeps them")
+    if warning := renumbering_warning(before, client.get_meeting(before.name)):
+        console.warn(warning)
 
 
 def _numbers(
