@@ -90,6 +90,7 @@ class Election:
     rekeyed: int = 0
     disputed: set = field(default_factory=set)
     notices: list = field(default_factory=list)
+    withdrawn: list = field(default_factory=list, kw_only=True)
     paper_days: int = 0
     marks: dict = field(default_factory=dict)
     uncounted: dict = field(default_factory=dict)
@@ -178,7 +179,7 @@ class Election:
 
     @property
     def void(self):
-        """The votes on spoilt papers."""
+        """The votes on spoilt papers, and for withdrawn candidates."""
         return self._open()[0][None]
 
     def _open(self):
@@ -189,7 +190,8 @@ class Election:
         least = MIN_BALLOTS if self.is_sealed and not self.counts_every_ballot else 0
         votes = Counter()
         for choice, weight in cast:
-            votes[choice] += weight if sharing[weight] >= least else 0
+            counts_for = None if choice in self.withdrawn else choice
+            votes[counts_for] += weight if sharing[weight] >= least else 0
         return votes, sum(weight for _, weight in cast) - sum(votes.values())
 
     def outcomes(self):

@@ -125,11 +125,11 @@ class Scene:
             self.does(self.officer.mark, election, each)
             election.marks[each] = each.weight
 
-    def vote(self, election, people):
+    def vote(self, election, people, choice="Yes"):
         for each in people:
-            [cast] = self.world.post.voter_in(each, election).fill_in(election, "Yes")
+            [cast] = self.world.post.voter_in(each, election).fill_in(election, choice)
             assert cast()
-            election.ballots[each] = "Yes", each.weight
+            election.ballots[each] = choice, each.weight
 
 
 def _changed(person, **details):

@@ -91,6 +91,14 @@ class Voter:
             path = f"/sealed/now?e={to_base64(self._world.definition(election).e)}"
         return json.loads(self._request(path, **self._world.authorization(election))[1])["notices"]
 
+    def sees_withdrawal(self, election):
+        """Return whether a newly loaded ballot has one."""
+        if not election.is_sealed:
+            return "has withdrawn" in self._request(f"/ballot?name={election.name}")[1]
+        path = f"/sealed/now?e={to_base64(self._world.definition(election).e)}"
+        _, status = self._request(path, **self._world.authorization(election))
+        return bool(json.loads(status)["withdrawn"])
+
     def fill_in(self, election, choice):
         """Return a function for each ballot at hand, which casts it and says if it was counted."""
         self._log_in()
@@ -107,7 +115,8 @@ class Voter:
         if CHECK not in page:
             return []
         _, review = self._press(page, CHECK, {"q0": str(at)})
-        return [lambda: "Your ballot is counted" in self._press(review, CAST, {})[1]]
+        counted = re.compile("Your ballot is counted(?! without)")
+        return [lambda: bool(counted.search(self._press(review, CAST, {})[1]))]
 
     def _seal(self, election, choice, card=0):
         """Do what the booth's script does, but without asking whether one may vote."""
@@ -139,7 +148,7 @@ class Voter:
         signature = keys.ballot_key.sign(signed_messages.ballot(definition.e, key, ballot))
         fields = {"election": definition.e, "key": key, "ballot": ballot, "signature": signature}
         form = {name: to_base64(value) for name, value in fields.items()} | {"number": number}
-        form["seen"] = len(election.notices)
+        form["seen"] = len(election.notices) + len(election.withdrawn)
         headers = self._world.authorization(election)
 
         def cast():

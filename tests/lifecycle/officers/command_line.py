@@ -238,6 +238,9 @@ class CommandLine:
     def dispute(self, election, person):
         self._type("election", "dispute", election.name, self._login(person), "--yes")
 
+    def withdraw_candidate(self, election, name):
+        self._type("election", "withdraw-candidate", election.name, name, "--yes")
+
     def post_notice(self, election, text):
         self._type("election", "notice", election.name, text, "--yes")
 

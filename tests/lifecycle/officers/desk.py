@@ -296,6 +296,9 @@ class Desk(CommandLine):
     def dispute(self, election, person):
         self._correct(election, person, "dispute")
 
+    def withdraw_candidate(self, election, name):
+        self._manage(election, "withdraw", candidate=f"0.{election.choices.index(name)}")
+
     def post_notice(self, election, text):
         self._manage(election, "notice", notice=text)
 

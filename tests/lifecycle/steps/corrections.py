@@ -58,6 +58,21 @@ def post_notice(world, choose):
     if ballots:
         until(lambda: notice in voter.notices(election), "the voting site has the notice")
         assert not any(cast() for cast in ballots), "a ballot is cast without the notice"
+    _tell_voters(world, election, notice)
+
+
+def withdraw_candidate(world, election, name, member):
+    """The candidate withdraws while `member` is about to vote for them."""
+    voter = world.post.voter_in(member, election)
+    [cast] = voter.fill_in(election, name)
+    world.officer.withdraw_candidate(election, name)
+    election.withdrawn.append(name)
+    until(lambda: voter.sees_withdrawal(election), "the voting site has the withdrawal")
+    assert not cast(), "a ballot is cast without the withdrawal"
+    _tell_voters(world, election, f"{name} has withdrawn")
+
+
+def _tell_voters(world, election, notice):
     due = [*filter(world.post.reaches, filter(election.rights, world.club.people))]
     for readers in (due, []):
         world.officer.mail(election, "correction")
