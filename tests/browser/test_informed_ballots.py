@@ -168,3 +168,50 @@ def test_a_withdrawal_during_the_review_shows_before_the_cast(council, chromium,
     again = page.request.post(sent.value.url, form=stale, headers={"Origin": site})
     assert again.json()["answers"] if kind == "booth" else again.url.endswith("/receipt")
     page.context.close()
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("fault", ["dead", "stalls", "casts it"])
+def test_a_withdrawal_shows_although_the_first_server_fails(council, chromium, tmp_path, fault):
+    council.office(upload)
+    name, site, member = f"Server {fault}", council.site_urls[0], council.someone()
+    terms = {"questions": (QUESTIONS[0], QUESTIONS[2]), "seconds": 3600}
+    e = council.office(lambda client: hold(client, name, {}, {}, **terms).definition.e)
+    number = str(list(council.codes).index(member.name) + 1)
+    voter = booth_voter.Visitor(
+        chromium, site, number=number, name=member.name, code=member.code, e=format_fingerprint(e)
+    )
+    page, main = voter.page, voter.page.locator("main")
+    voter.press("Go to my ballot")
+    page.check("[name=q0][value='1']")
+    for each in ("Cyn", "Dan", "Ann", "Ben"):
+        page.get_by_role("button", name=f"Next rank: {each}").click()
+    voter.press("Check my ballot")
+
+    def status(server):
+        return page.request.get(f"{server}/sealed/now?e={to_base64(e)}").json()
+
+    def fail(route):
+        if fault == "stalls":
+            return route.fulfill(json={"answers": [], "now": unchanged})
+        if fault == "casts it":
+            route.fetch(post_data=route.request.post_data.replace("&seen=0", ""))
+        return route.abort()
+
+    unchanged = status(site)
+    withdraw_dan(council, name)
+    eventually(lambda: all(status(it)["withdrawn"] for it in council.site_urls), "the sites know")
+    page.route(f"{site}/sealed/cast", fail)
+    page.get_by_role("button", name="Cast my ballot").click()
+    expect(main).to_contain_text("The ballot has changed")
+    assert council.cast(name) == (is_kept := fault == "casts it")
+    page.get_by_role("button", name="Change").click()
+    page.check("[name=q0][value='0']")
+    voter.press("Check my ballot")
+    voter.press("Cast my ballot")
+    expect(page.locator("h1")).to_contain_text("Your ballot is c")
+    assert ("Your changes do not" in main.inner_text()) == is_kept
+    assert not is_kept or not barriers(page, "the first ballot counts")
+    saved = BallotFile.read(voter.save_ballot(tmp_path / "ballot").read_bytes())
+    assert (list(saved.answers[0]), council.cast(name)) == ([int(is_kept)], 1)
+    page.context.close()

@@ -211,6 +211,7 @@ def check_corrections(officer, client, server):
         assert newly_mailed(server, officer, "correction", "board") == []
     news = f"{gone} has withdrawn and cannot be chosen.\n\nNotice on the ballot: “Vote {{soon}}.”"
     assert news in last_text(server, "Ben")
+    assert "your ballot stands. You cannot vote again." in last_text(server, "Ben")
 
     post_notice(client, "board", "Second.")
     stop, request = Event(), Request("board", Kind.CORRECTION)

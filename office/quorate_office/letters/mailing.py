@@ -56,7 +56,7 @@ class LetterElection:
     has an electorate, and otherwise empty. `read_token` is for links, if it is for members only.
     `paper` says that it allows paper ballots. `agenda` has a meeting's votes. A restore at
     `restored_at_us` has lost the ballots that came after `restored_to_us`; 0 without one.
-    `notices` and `withdrawn`, the candidates' names, are set for the mail about them.
+    `notices`, the `withdrawn` candidates' names and `revote` are set for a correction's mail.
     """
 
     name: str
@@ -78,6 +78,7 @@ class LetterElection:
     restored_at_us: int = 0
     notices: tuple[str, ...] = ()
     withdrawn: tuple[str, ...] = ()
+    revote: bool = False
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":

@@ -168,6 +168,8 @@ TEXTS: Mapping[str, str] = {
     "mail.extension.text": "Voting in “{title}” now ends later than we first said.",
     "mail.correction.subject": "Change to the ballot: {title}",
     "mail.correction.text": "The ballot of “{title}” has changed.",
+    "mail.revote": "You may vote again until then; your last ballot counts.",
+    "mail.no_revote": "If you have already voted, your ballot stands. You cannot vote again.",
     "mail.restore.subject": "Please check your vote: {title}",
     "mail.restore.text": (
         "Our voting system failed during “{title}”, and we had to restore it from a backup. We "

@@ -117,7 +117,7 @@ def _with_corrections(election: LetterElection, now: ElectionDetails) -> LetterE
     if not (withdrawn or notices):
         problem = f"the ballot of {election.name} has no notice, and no candidate has withdrawn"
         raise local_error(problem, code="mail-not-corrected", name=election.name)
-    return replace(election, notices=notices, withdrawn=withdrawn)
+    return replace(election, notices=notices, withdrawn=withdrawn, revote=now.definition.revote)
 
 
 def _marked(client: Client, election: Election) -> frozenset[str]:

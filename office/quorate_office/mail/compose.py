@@ -165,7 +165,8 @@ class Composer:
         if loss := self._wording.loss(self._mailing):  # having voted may no longer be enough
             return [*loss, period]
         after = {Kind.NOTICE: "mail.notice.next", Kind.REMINDER: "mail.reminder.done"}
-        after[Kind.EXTENSION] = after[Kind.CORRECTION] = after[Kind.REMINDER]
+        after[Kind.EXTENSION] = after[Kind.REMINDER]
+        after[Kind.CORRECTION] = "mail.revote" if self._ballot.revote else "mail.no_revote"
         return [period, *([self._say(after[self._kind])] if self._kind in after else [])]
 
     def _button(self, letter: Letter) -> tuple[str, str]:

@@ -164,3 +164,9 @@ def test_our_words_for_a_repeat_are_in_the_readers_language_unless_changed(store
         assert shown.text in mail.text
         mailing = replace(MAILING, text=given_words.text)
         assert shown.text in "".join(write_pages(mailing, [ADA], language=stored, own={"ada": own}))
+
+
+@pytest.mark.parametrize(("revote", "advice"), [(True, "may vote again"), (False, "cannot vote")])
+def test_a_correction_says_whether_one_can_vote_again(revote, advice):
+    ballot = replace(MAILING.ballot, withdrawn=("Ben",), revote=revote)
+    assert advice in compose(replace(MAILING, ballot=ballot), kind=Kind.CORRECTION).text

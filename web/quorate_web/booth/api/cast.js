@@ -3,10 +3,11 @@
  * Sending a ballot until a majority of the nodes has signed for it.
  *
  * Every retry, through any web server, sends the same bytes, so the ballot counts once.
- * Only the first try can be held back for a correction: after it, the ballot may count already.
+ * It can be held back for a correction until a node has accepted it.
  */
 
 import { toBase64 } from "../formats/bytes.js";
+import { OUTCOMES } from "../voter/quorum.js";
 import { readTokenOf } from "../voter/read_token.js";
 import { backOff } from "./back_off.js";
 import { postForm, Unavailable, withFailover } from "./http.js";
@@ -14,6 +15,9 @@ import { postForm, Unavailable, withFailover } from "./http.js";
 /** @typedef {import("../voter/quorum.js").Quorum} Quorum */
 
 const ROUNDS = 3;
+
+/** Count the notices and withdrawals. @param {import("./election.js").Status} now */
+export const countChanges = (now) => (now.notices ?? []).length + Object.values(now.withdrawn ?? {}).flat().length;
 
 /** The web server has not relayed the ballot, because of a notice or a withdrawal in `now`. */
 export class Outdated {
@@ -32,19 +36,19 @@ export class Outdated {
 export async function sendBallot(quorum, seen) {
   /** @type {unknown} */
   let failure = null;
-  let tries = 0;
+  /** @type {Outdated | undefined} */
+  let outdated;
+  const isAccepted = () => quorum.result?.outcome === OUTCOMES.ACCEPTED;
   const send = async (/** @type {string} */ server) => {
-    if (failure instanceof Outdated) return;
-    const mark = tries++ ? undefined : seen;
-    const now = await relay(quorum, server, mark).catch((error) => void (failure = error));
-    if (now && mark !== undefined && tries === 1) return void (failure = new Outdated(now));
+    const now = await relay(quorum, server, isAccepted() ? undefined : seen).catch((error) => void (failure = error));
+    if (now && countChanges(now) > (seen ?? Infinity)) return void (outdated = new Outdated(now));
     // A web server may lie about all nodes, so after a refusal the next one is asked.
     if (!quorum.result?.isCast) throw new Unavailable(0);
   };
   for (let round = 0; round < ROUNDS && !quorum.isOver; round++) {
     if (round) await backOff(round);
     await withFailover(send).catch(() => {}); // the quorum has the outcome
-    if (failure instanceof Outdated) break;
+    if (outdated && !isAccepted()) return outdated;
   }
   return failure;
 }

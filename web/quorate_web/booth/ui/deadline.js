@@ -6,6 +6,7 @@
  * while it shows a deadline.
  */
 
+import { countChanges } from "../api/cast.js";
 import { fetchStatus } from "../api/election.js";
 import { make } from "./dom.js";
 import { _, keyForReason, live, localized } from "./i18n.js";
@@ -45,7 +46,7 @@ export class Deadline {
 
   /** How many notices and withdrawals there are. */
   get changes() {
-    return (this.#now.notices ?? []).length + Object.values(this.withdrawn ?? {}).flat().length;
+    return countChanges(this.#now);
   }
 
   /** Call `update` whenever the status may have changed. @param {HTMLElement} notice @param {() => void} update */

@@ -4,6 +4,7 @@
 import { SLOW_MS } from "../api/back_off.js";
 import { Outdated, sendBallot } from "../api/cast.js";
 import { Unavailable } from "../api/http.js";
+import { toBase64 } from "../formats/bytes.js";
 import { button, buttonRow, paragraph, title } from "../ui/components.js";
 import { make } from "../ui/dom.js";
 import { saveBallot } from "../ui/downloads.js";
@@ -27,14 +28,19 @@ const REFUSALS = {
   [OUTCOMES.NUMBER_UNKNOWN]: ["cast.replaced", "cast.replaced-do"],
 };
 
+/** By signature, the ballots that were held back. A silent or dishonest server may have cast one. */
+const heldBack = new Map();
+
 /**
  * Store a ballot, send it, and show the outcome. If it is held back, return the new status instead.
  *
  * @param {import("../voter/ballot_file.js").Ballot} ballot
  * @param {BallotStore} [wantedStore] none on a shared device
  * @param {number} [seen] as for `sendBallot`
+ * @param {HTMLElement} [notice] shown with the receipt
+ * @returns {Promise<import("../api/election.js").Status | undefined>}
  */
-export async function castBallot(ballot, wantedStore, seen) {
+export async function castBallot(ballot, wantedStore, seen, notice) {
   const store = (await wantedStore?.save(ballot)) ? wantedStore : undefined;
   warnOnLeave(!store);
   const quorum = new Quorum(ballot);
@@ -46,24 +52,31 @@ export async function castBallot(ballot, wantedStore, seen) {
   status.remove();
   if (failure instanceof Outdated) {
     store?.remove(); // else a reload would cast it
+    heldBack.set(toBase64(ballot.signature), ballot);
     warnOnLeave(true);
     return failure.now;
+  }
+  const first = heldBack.get(quorum.otherSignature);
+  if (heldBack.delete(quorum.otherSignature)) {
+    const text = live(() => _("Your first ballot had already arrived, and it counts. Your changes do not."));
+    return castBallot(first, wantedStore, undefined, make("p", { class: "flaw" }, text));
   }
   if (quorum.canNeverCount) store?.remove();
   else await store?.save(quorum.ballot);
   if (quorum.isOver) warnOnLeave(false);
-  showOutcome(quorum, failure, store);
+  showOutcome(quorum, failure, store, notice);
 }
 
 /**
  * @param {Quorum} quorum
  * @param {unknown} failure
  * @param {BallotStore} [store]
+ * @param {HTMLElement} [notice]
  */
-function showOutcome({ ballot, result, doubt }, failure, store) {
+function showOutcome({ ballot, result, doubt }, failure, store, notice) {
   const subject = { definition: ballot.definition, ballot, number: ballot.number, store };
   if (result?.isCast) {
-    showStatus(subject, { isFresh: true });
+    showStatus(subject, { isFresh: true, notice });
     return;
   }
   if (result?.outcome === OUTCOMES.ELECTION_DELETED) {
@@ -77,7 +90,7 @@ function showOutcome({ ballot, result, doubt }, failure, store) {
   const buttons = buttonRow(
     result?.outcome === OUTCOMES.ELECTION_CLOSED
       ? button("cast.look", () => showStatus(subject))
-      : button("cast.again", () => castBallot(ballot, store)),
+      : button("cast.again", () => castBallot(ballot, store, undefined, notice)),
     !store && button("done.save", () => saveBallot(ballot), "plain"),
   );
   const later = paragraph(store ? "cast.later" : "cast.later-file");

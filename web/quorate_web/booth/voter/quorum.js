@@ -89,6 +89,11 @@ export class Quorum {
     return outcome === OUTCOMES.ALREADY_CAST || outcome === OUTCOMES.ON_PAPER;
   }
 
+  /** The voter's signature under the other ballot that the nodes have, if any. */
+  get otherSignature() {
+    return this.result?.outcome === OUTCOMES.ALREADY_CAST ? this.#refusal()?.signature : undefined;
+  }
+
   /** Whether no further answer is needed. */
   get isOver() {
     const result = this.result;
