@@ -43,11 +43,11 @@ MAX_VALUES = 12
 """Of a column with more different values, only those of lapsed members are offered."""
 ENCODINGS = ("cp1252", "cp1250", "mac-roman", "cp1251", "cp1253", "cp1254")
 """What spreadsheets write instead of Unicode, the commonest first."""
-HOSTED_MAX_BYTES = 8 << 20
+HOSTED_MAX_BYTES = 16 << 20
 HOSTED_LIMITS = TableLimits(
-    lines=60_000, cells=600_000, unpacked_bytes=40 << 20, text_bytes=8 << 20
+    lines=120_000, cells=1_200_000, unpacked_bytes=80 << 20, text_bytes=16 << 20
 )
-"""A hosted desk's container has 512 MiB."""
+"""A hosted desk's container has 1 GiB."""
 _LANGUAGE = re.compile(r"langu|\blang\b|sprache|idioma|l[ií]ngua|\btaal|j[eę]zyk|locale")
 
 

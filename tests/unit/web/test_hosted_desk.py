@@ -334,6 +334,12 @@ def test_damaged_accounts_let_nobody_in(ada, stranger, tmp_path):
 
 
 def test_a_list_that_the_container_cannot_hold_is_refused(ada: DeskBrowser) -> None:
-    for content in (b"Name\n" * 60_001, b"," * 600_001):
+    for content in (b"Name\n" * 120_001, b"," * 1_200_001):
         page = ada.post("/roll/upload", files={"file": ("members.csv", content)})
         assert (page.status_code, "too large for a desk" in page.text) == (422, True)
+
+
+def test_a_list_of_100_000_members_is_taken(ada: DeskBrowser) -> None:
+    row = b"1234567,Maria Magdalena,Mustermann-Schmidt,maria.mustermann@example.org,North East,de\n"
+    files = {"file": ("members.csv", row * 100_001)}
+    assert ada.post("/roll/upload", files=files, follow_redirects=False).status_code == 303
