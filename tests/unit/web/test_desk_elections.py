@@ -5,6 +5,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from threading import Event
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from starlette.testclient import TestClient
@@ -345,20 +346,59 @@ def test_a_large_election_shows_its_progress_and_is_announced_once(desk, cluster
     assert len(calls) == 1
 
 
-def test_a_large_count_shows_its_progress_runs_once_and_reports_a_late_error(
-    desk, cluster, monkeypatch
-):
-    cluster.elections["lunch"], may_end, calls = LUNCH, Event(), []
-    large = SimpleNamespace(definition=SimpleNamespace(classes=[SimpleNamespace(holders=5000)]))
+@pytest.fixture
+def large(cluster, monkeypatch):
+    """A secret ballot of 5,000, whose key opens with any passphrase but "typo"."""
+
+    def unlock(words):
+        if words == "typo":
+            raise ValueError("wrong passphrase")
+        return Mock(public=lambda _: file.trustee)
+
+    cluster.elections["lunch"], file = LUNCH, Mock(unlock=unlock)
+    election = Mock(definition=SimpleNamespace(classes=[SimpleNamespace(holders=5000)]))
+    monkeypatch.setattr(key_holder, "find_held", lambda *_: (election, Mock(read=lambda: file)))
+    monkeypatch.setattr(progress, "AWAIT_S", 0)
+
+
+@pytest.mark.usefixtures("large")
+def test_a_wrong_passphrase_starts_no_count(desk, monkeypatch):
+    monkeypatch.setattr(key_holder, "open_and_publish", count := Mock())
+    page = desk.post("/secret/open", data={"name": "lunch", "passphrase": "typo"})
+    assert "not the passphrase" in page.text
+    assert not count.called
+
+
+@pytest.mark.usefixtures("large")
+@pytest.mark.parametrize(
+    ("outcome", "status"),
+    [
+        (local_error("they differ", code="count-differs"), 422),
+        (ActionResult(ActionOutcome.ELECTION_ANNULLED), 409),
+        (ActionResult(ActionOutcome.ELECTION_OPEN), 200),
+        (ActionResult(ActionOutcome.ANNULLED), 200),
+    ],
+)
+def test_an_officer_who_left_a_count_sees_its_outcome_once(desk, monkeypatch, outcome, status):
+    may_end, end = Event(), Mock(side_effect=[outcome])
+    monkeypatch.setattr(key_holder, "open_and_publish", lambda *_, **__: may_end.wait(60) and end())
+    page = desk.post("/secret/open", data={"name": "lunch"})
+    may_end.set()
+    eventually(lambda: desk.get("/announcing/now?name=lunch").json()["over"], "it has ended")
+    assert [desk.get("/election?name=lunch").status_code for _ in range(2)] == [status, 200]
+    assert desk.get(page.url).status_code == status
+
+
+@pytest.mark.usefixtures("large")
+def test_a_large_count_shows_its_progress_runs_once_and_reports_a_late_error(desk, monkeypatch):
+    may_end, calls = Event(), []
 
     def count(*_, progress, **__):
         calls.append(progress(1, 3))
         may_end.wait(60)
         raise local_error("wrong passphrase", code="passphrase-wrong")
 
-    monkeypatch.setattr(key_holder, "find_held", lambda *_: (large, None))
     monkeypatch.setattr(key_holder, "open_and_publish", count)
-    monkeypatch.setattr(progress, "AWAIT_S", 0)
     for _ in range(2):
         page = desk.post("/secret/open", data={"name": "lunch"})
         eventually(lambda: calls, "it has begun")

@@ -12,7 +12,7 @@ from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, LocalError, SealedElection
+from quorate_client import ActionOutcome, ActionResult, LocalError, SealedElection, SealedStage
 from quorate_common.messages import message_of
 from quorate_office.capacity import setup_warnings
 from quorate_office.sealed import announcing, key_holder, setups
@@ -227,25 +227,28 @@ async def open_ballots(ctx: DeskContext) -> Response:
     name, passphrase = form_value(ctx.filled, "name"), form_value(ctx.filled, "passphrase")
     here = f"/election?{urlencode({'name': name})}"
     work = partial(key_holder.open_and_publish, never_opened=confirmed(ctx))
+    respond = partial(_after_count, name)
     try:
-        voters = sum(each.holders for each in (await _held(ctx, name))[0].definition.classes)
+        election, key = await _held(ctx, name)
+        if election.response.waits_for or election.stage == SealedStage.CLOSED:
+            await asyncio.to_thread(unlock_file, key.read(), passphrase)  # a typo starts no job
+        voters = sum(each.holders for each in election.definition.classes)
         act = await progress.run(
             ctx,
-            progress.Counting(name, here, here, voters=voters, show_error=_show_count_error),
+            progress.Counting(name, here, here, voters=voters, respond=respond),
             lambda client, report: work(client, ctx.desk.folder, name, passphrase, progress=report),
         )
     except LocalError as error:
-        return await _show_count_error(ctx, error)
-    if isinstance(act, Response):
-        return act
-    page = redirect("/election", name=name)  # it says what the election waits for
-    return (
-        page if act.outcome == ActionOutcome.ELECTION_OPEN else ctx.after_action(act, lambda: page)
-    )
+        return await respond(ctx, error)
+    return act if isinstance(act, Response) else await respond(ctx, act)
 
 
-async def _show_count_error(ctx: DeskContext, error: LocalError) -> Response:
-    code, reason = getattr(message_of(error), "code", ""), describe_error(error)
+async def _after_count(name: str, ctx: DeskContext, result: ActionResult | LocalError) -> Response:
+    if isinstance(result, ActionResult):
+        page = redirect("/election", name=name)  # it says what the election waits for
+        is_open = result.outcome == ActionOutcome.ELECTION_OPEN
+        return page if is_open else ctx.after_action(result, lambda: page)
+    code, reason = getattr(message_of(result), "code", ""), describe_error(result)
     if code == "passphrase-wrong":
         return await show_error(ctx, FieldError("passphrase", reason))
     return await show_error(ctx, reason, is_stuck=code not in _KEY_ERRORS)

@@ -35,13 +35,14 @@ class Announcing:
     total: int = 0
     outcome: ActionResult | Exception | None = None
     voters: int = 0
+    is_reported: bool = False
 
 
 @dataclass(slots=True, kw_only=True)
 class Counting(Announcing):
-    """A job that counts, in steps. `show_error` responds with what the officer can do next."""
+    """A job that counts, in steps. `respond` shows its outcome, and what can be done next."""
 
-    show_error: Callable[[DeskContext, LocalError], Awaitable[Response]]
+    respond: Callable[[DeskContext, ActionResult | LocalError], Awaitable[Response]]
 
 
 @dataclass(slots=True)
@@ -50,9 +51,12 @@ class _Jobs:
 
 
 def progress_page(ctx: DeskContext, title: str) -> Response | None:
-    """Return the way to the progress of an election that is being announced or counted."""
+    """Return the way to an election's job while it runs, or until somebody has seen it fail."""
     job = ctx.desk.state.of(_Jobs).by_title.get(title)
-    return redirect("/announcing", name=title) if job and job.outcome is None else None
+    if job is None or job.is_reported:
+        return None
+    is_done = isinstance(job.outcome, ActionResult) and job.outcome.outcome == ActionOutcome.DONE
+    return None if is_done else redirect("/announcing", name=title)
 
 
 async def run(
@@ -71,6 +75,7 @@ async def run(
         if is_large and asyncio.get_running_loop().time() > until:
             return redirect("/announcing", name=job.title)
         await asyncio.sleep(_POLL_S)
+    job.is_reported = True
     if isinstance(job.outcome, Exception):
         raise job.outcome
     return job.outcome
@@ -98,15 +103,17 @@ async def show(ctx: DeskContext) -> Response:
     if job is None:  # the desk has restarted; its first page has the draft or the election
         return redirect("/")
     problems: tuple[Text, ...]
-    match job.outcome:
+    outcome = job.outcome
+    job.is_reported = outcome is not None
+    match outcome:
         case None:
             problems = ()
+        case ActionResult() | LocalError() if isinstance(job, Counting):
+            return await job.respond(ctx, outcome)
         case ActionResult(outcome=ActionOutcome.DONE):
             return RedirectResponse(job.then, 303)
         case ActionResult() as act:
             problems = action_error(act)[1:]
-        case LocalError() as error if isinstance(job, Counting):
-            return await job.show_error(ctx, error)
         case QuorateError() as error:
             problems = (describe_error(error),)
         case error:
