@@ -9,20 +9,17 @@ from quorate_client import Client, LocalError
 from quorate_common.messages import Message
 from quorate_common.sample_members import is_practice
 from quorate_counting.definition import Definition
-from quorate_office.organisation.mail_account import KEPT_HANDOVERS, MailAccount
+from quorate_office.letters.mailing import under_way
+from quorate_office.mail.queue import MailQueue
+from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.locks import is_shared
-from quorate_office.store.replication.connection import connection_of
 from quorate_proto.signing.electorate import MAX_ENTRIES
-from quorate_proto.store_limits import MAX_STORE_BYTES
 from quorate_record.formats import definition as sealed
 from quorate_record.trustees.relay import MAX_OPENING_BYTES
-
-MAIL_BYTES, HANDOVER_BYTES = 812, 556
-"""What their records take of the store's quota. They are padded to 512 and 256 bytes."""
 
 
 def capacity_warnings(
@@ -41,9 +38,11 @@ def capacity_warnings(
         account = Organisation.load(folder).mail
         found += _pace_warnings(account, definition, with_email)
         if with_email and is_shared(folder):
-            reminds_all = is_sealed and not definition.officers_see_voters
-            mails = counts.total * 3 if reminds_all else counts.total * 5 // 2
-            found += _store_warnings(folder, account, mails)
+            mails = _expected_mails(directory, definition, is_sealed=is_sealed)
+            with MailQueue.open(folder) as queue:
+                due = sum(_outstanding_mails(client, directory, queue))
+                room = queue.room(mails + due, account.daily_limit) - due
+            found += _store_warnings(mails, max(room, 0))
     return found
 
 
@@ -82,14 +81,27 @@ def _pace_warnings(account: MailAccount, definition: Definition, mails: int) -> 
         yield Message(text, code="capacity-mail", mails=mails)
 
 
-def _store_warnings(folder: Path, account: MailAccount, mails: int) -> Iterator[Message]:
-    handovers = min(mails, max(account.daily_limit, KEPT_HANDOVERS))
-    free = MAX_STORE_BYTES - connection_of(folder).read_head().used_bytes
-    if mails > (room := max(free - handovers * HANDOVER_BYTES, 0) // MAIL_BYTES):
+def _expected_mails(directory: Directory, definition: Definition, *, is_sealed: bool) -> int:
+    voters = directory.counts(definition.groups).total
+    reminds_all = is_sealed and not definition.officers_see_voters
+    return voters * 3 if reminds_all else voters * 5 // 2
+
+
+def _outstanding_mails(client: Client, directory: Directory, queue: MailQueue) -> Iterator[int]:
+    """Yield how many deliveries each election under way has still to store."""
+    for each in under_way(client):
+        if not (each.meeting or each.creator or is_practice(each.groups)):
+            definition = client.get_election_details(each.name, as_officer=True).definition
+            mails = _expected_mails(directory, definition, is_sealed=bool(each.sealed))
+            yield max(mails - sum(it.counts.total() for it in queue.batches(each.name)), 0)
+
+
+def _store_warnings(mails: int, room: int) -> Iterator[Message]:
+    if mails > room:
         text = (
             f"the invitation, a reminder and the result are about {mails} e-mails, and the servers "
-            f"have room to record {room}; send fewer, or have your operator erase an earlier "
-            "election's with “quorate mail forget”"
+            f"have room to record {room}; send fewer, or delete a finished election's e-mail "
+            "records on its page at the desk"
         )
         yield Message(text, code="capacity-store", mails=mails, room=room)
 

@@ -3,15 +3,18 @@
 from contextlib import chdir
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from quorate_cli.main import main
-from quorate_client import Client
+from quorate_client import Client, LocalError
 from quorate_office import capacity, sharing
+from quorate_office.mail import Delivery, Kind, Mailer, Request, State, queue
+from quorate_office.mail.runs import Runs
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from support.cluster import LocalCluster
+from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer
 from support.pages.scriptless_officer import officer_at_desk
 
@@ -50,7 +53,9 @@ def write(name, kind):
 def set_daily_limit(folder):
     with MailServer() as server:
         yield lambda limit: Organisation(
-            "Club", mail=MailAccount(server.url, sender="vote@example.org", daily_limit=limit)
+            "Club",
+            site="https://vote.example.org",
+            mail=MailAccount(server.url, sender="vote@example.org", daily_limit=limit),
         ).save(folder)
 
 
@@ -64,9 +69,9 @@ def test_a_draft_warns_of_each_limit_that_is_too_low(
     capsys.readouterr()
     with Client("cluster") as client:
         used = client.read_records().used_bytes
-    needed = 25 * (capacity.MAIL_BYTES + capacity.HANDOVER_BYTES)
-    assert used > 10 * capacity.HANDOVER_BYTES
-    monkeypatch.setattr(capacity, "MAX_STORE_BYTES", used + needed - short)
+    needed = 2 * 25 * (queue.MAIL_BYTES + queue.HANDOVER_BYTES)  # with the earlier election
+    assert used > 10 * queue.HANDOVER_BYTES
+    monkeypatch.setattr(queue, "MAX_STORE_BYTES", used + needed - short)
     monkeypatch.setattr(capacity, "MAX_ENTRIES", 20 - short)
     quorate("election", "draft", file)
     said = " ".join(capsys.readouterr().err.split())
@@ -81,3 +86,73 @@ def test_the_desk_shows_the_warnings(folder, set_daily_limit):
     with officer_at_desk(folder) as officer:
         for page in ("/draft?name=plain", f"/secret?file={write('secret', 'secret')}"):
             assert "cannot send 10 invitations before voting ends" in officer.open(page)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_file_in_a_subfolder_is_checked_too(kind, set_daily_limit, capsys):
+    set_daily_limit(4)
+    Path("elections").mkdir(exist_ok=True)
+    file = Path(write(f"{kind}-below", kind))
+    quorate("election", "draft", str(file.rename("elections" / file)))
+    assert "cannot send 10 invitations" in " ".join(capsys.readouterr().err.split())
+
+
+def leave_room(monkeypatch, free):
+    with Client("cluster") as client:
+        monkeypatch.setattr(queue, "MAX_STORE_BYTES", client.read_records().used_bytes + free)
+
+
+def save(mail, election, count):
+    rows = [Delivery(f"m{n}", "M", "", "", queue.new_token(), State.WAITING) for n in range(count)]
+    mail.save(None, rows, election=election, kind=Kind.NOTICE, identity="", now=1)
+
+
+def test_a_batch_that_does_not_fit_stores_nothing(folder, monkeypatch):
+    monkeypatch.setattr(queue, "SAVED_AT_ONCE", 2)
+    monkeypatch.setattr(queue, "KEPT_HANDOVERS", 3)
+    with queue.MailQueue.open(folder) as mail:
+        mail.claim([], [1, 2, 3])  # these are reused, and need no more room
+        save(mail, "large", 3)  # the next batch takes their place
+        leave_room(monkeypatch, 2 * queue.MAIL_BYTES)
+        before = mail.batches()
+        with pytest.raises(LocalError, match="only 5 of these 6 e-mails; delete"):
+            save(mail, "large", 6)
+        assert mail.batches() == before
+        save(mail, "large", 5)
+
+
+@pytest.mark.extended
+def test_the_desk_completes_a_batch_that_was_cut_short(folder, set_daily_limit, monkeypatch):
+    set_daily_limit(0)
+    monkeypatch.setattr(queue, "SAVED_AT_ONCE", 2)
+    mailer = Mailer(folder)
+    with queue.MailQueue.open(folder) as mail:
+        run = Runs(mail.store).add("earlier", Kind.INVITATION)
+    with monkeypatch.context() as patch, Client("cluster") as client:
+        two_rows = [queue.listing("M", "", State.WAITING)] * 2
+        patch.setattr(queue, "listing", Mock(side_effect=[*two_rows, KeyboardInterrupt]))
+        with pytest.raises(KeyboardInterrupt):
+            mailer.send(client, Request("earlier"), run=run)
+    assert mailer.batches("earlier")[0].pending == 2
+    with officer_at_desk(folder) as officer:
+        eventually(lambda: mailer.batches("earlier")[0].counts[State.SENT] == 10, "all are sent")
+        page = officer.open("/election?name=earlier")
+    assert "10 of 10 sent" in page
+    assert "Delete the e-mail records" not in page
+    mailer.forget("earlier")
+
+
+@pytest.mark.extended
+def test_the_desk_deletes_mail_records_also_after_the_ballots(folder):
+    file = Path(write("old", "plain"))
+    file.write_text(f"close_by_hand = true\n{file.read_text()}")
+    quorate("election", "draft", str(file))
+    for step in ("announce", "close"):
+        quorate("election", step, "old", "--yes")
+    with queue.MailQueue.open(folder) as mail, officer_at_desk(folder) as officer:
+        save(mail, "old", 3)
+        button = "Delete the e-mail records"
+        eventually(lambda: button in officer.open("/election?name=old"), "it is finished")
+        officer.press("Delete the ballots", {"sure": "yes"})
+        assert button not in officer.press(button, {"sure": "yes"})
+        assert not mail.batches("old")

@@ -24,9 +24,11 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple, Self
 
+from quorate_client.errors import local_error
 from quorate_client.files.io import writing
 from quorate_office.organisation.mail_account import KEPT_HANDOVERS
 from quorate_office.store.database import BUSY_TIMEOUT_S, Store
+from quorate_office.store.replication.connection import connection_of
 from quorate_office.store.schema.mail import (
     CATEGORIES,
     CATEGORY_OF,
@@ -37,11 +39,14 @@ from quorate_office.store.schema.mail import (
 )
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.folding import fold
+from quorate_proto.store_limits import MAX_STORE_BYTES
 
 # ruff: noqa: S608 - only constants are put into statements
 
 DAY_S = 86_400
 SAVED_AT_ONCE = 2000
+MAIL_BYTES, HANDOVER_BYTES = 812, 556
+"""What their records take of the store's quota. They are padded to 512 and 256 bytes."""
 QUEUE_FILE = Path(RELEASED_QUEUE).name
 _LOCK_TIMEOUT_S = 0.5  # outlasts a reader's look at the lock
 _SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"
@@ -284,6 +289,16 @@ class MailQueue:
             rows = {each.voter: each for each in (*self.deliveries(batch, voters), *added)}
         return Listing([rows[voter] for voter in voters], total)
 
+    def room(self, mails: int, daily_limit: int = 0) -> int:
+        """Return how many more deliveries a shared store takes, beside the handovers of `mails`."""
+        [(stored,)] = self.store.query("SELECT count(*) FROM mail_handovers")
+        handovers = min(mails, max(daily_limit, KEPT_HANDOVERS, stored) - stored)
+        free = MAX_STORE_BYTES - connection_of(self.store.folder).read_head().used_bytes
+        return max(free - handovers * HANDOVER_BYTES, 0) // MAIL_BYTES
+
+    def _total(self) -> int:
+        return sum(mails for (mails,) in self.store.query("SELECT mails FROM mail_counts"))
+
     def save(  # noqa: PLR0913 - a batch has that many parts
         self,
         batch: int | None,
@@ -302,13 +317,18 @@ class MailQueue:
         election of the same name, and a new reminder takes those that are due off the schedule.
         `also` is called in the same transaction.
 
-        A large new batch is stored in parts, so that it holds up neither the desk nor the nodes.
-        After an interruption, the next plan adds the rest.
+        New deliveries are stored in parts, so that they hold up neither the desk nor the nodes.
+        After an interruption, the next plan adds the rest. None is stored unless all will fit.
         """
         former = {each.voter: each for each in self.deliveries(batch or 0, only)}
-        changed = [each for each in deliveries if former.pop(each.voter, None) != each]
-        rows = ((*each, *listing(each.name, each.address, each.state)) for each in changed)
-        first = [*islice(rows, SAVED_AT_ONCE if batch is None else None)]
+        changed, new = list[Delivery](), list[Delivery]()
+        for each in deliveries:
+            if (old := former.pop(each.voter, None)) != each:
+                (changed if old else new).append(each)
+        rows = ((*each, *listing(each.name, each.address, each.state)) for each in changed + new)
+        first = [*islice(rows, len(changed) + SAVED_AT_ONCE)]
+        is_checked = self.store.is_shared and len(new) > SAVED_AT_ONCE  # one part fails as a whole
+        most = self._total() + self.room(len(new)) if is_checked else 0
         with self.store.transaction() as database:
             execute = database.execute
             if batch is None:
@@ -331,6 +351,12 @@ class MailQueue:
                 "DELETE FROM mail_deliveries WHERE batch = ? AND voter = ?",
                 ((batch, voter) for voter in former),
             )
+            if is_checked and (mails := len(new)) > (room := most - self._total()):
+                problem = (
+                    f"the servers have room to record only {room} of these {mails} e-mails; delete "
+                    "a finished election's e-mail records on its page at the desk, and send again"
+                )
+                raise local_error(problem, code="mail-no-room", mails=mails, room=room)
             database.executemany(_UPSERT, ((batch, *row) for row in first))
             also()
         while part := [*islice(rows, SAVED_AT_ONCE)]:

@@ -113,7 +113,8 @@ def draft(
         with interrupt_hint(["election", "drafts", *settings.flags()]):
             act, put, is_new = drafting.save_draft(client, file.parent, wanted)
         require_done(act)
-        warnings = [*put.warnings, *capacity_warnings(client, file.parent, wanted.definition)]
+        folder = (setup_of(file, None).codes_file or file).parent
+        warnings = [*put.warnings, *capacity_warnings(client, folder, wanted.definition)]
     document = {
         "election": wanted.name,
         "outcome": "DONE" if is_new else "UNCHANGED",

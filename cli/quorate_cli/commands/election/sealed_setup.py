@@ -81,7 +81,7 @@ def relay_files(settings: Settings, file: Path, *, mail: bool = False) -> bool:
 
 def draft_sealed(settings: Settings, client: Client, file: Path, written: WrittenElection) -> None:
     """Write the draft that trustees need to make their keys. Nothing is sent."""
-    setup = SetupFolder(file)
+    setup = setup_of(file, None)
     act, is_new, missing = setups.draft(client, setup)
     require_done(act)
     warnings, (_, terms) = (*act.warnings, *setup_warnings(client, setup)), setup.election()

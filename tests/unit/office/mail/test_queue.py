@@ -97,3 +97,13 @@ def test_a_large_batch_is_saved_in_parts(tmp_path, monkeypatch):
     with MailQueue.open(tmp_path) as queue:
         batch = queue.save(None, rows, **mail, also=lambda: first.extend(queue.deliveries(1)))
         assert (first, queue.deliveries(batch)) == (rows[:2], rows)
+
+
+def test_the_rest_of_a_batch_is_saved_in_parts_and_its_changes_at_once(tmp_path, monkeypatch):
+    monkeypatch.setattr("quorate_office.mail.queue.SAVED_AT_ONCE", 2)
+    rows, first = [Delivery(it, it, "", "", it, State.WAITING) for it in "abcdefgh"], []
+    mail = {"election": "board", "kind": Kind.INVITATION, "identity": "", "now": 1}
+    with MailQueue.open(tmp_path) as queue:
+        batch = queue.save(None, [it._replace(state=State.SENT) for it in rows[5:]], **mail)
+        queue.save(batch, rows, **mail, also=lambda: first.extend(queue.deliveries(batch)))
+        assert (first, sorted(queue.deliveries(batch))) == (rows[5:] + rows[:2], rows)

@@ -1,5 +1,6 @@
-"""Desk views that delete ballots: those of one election, or all after a retention period."""
+"""Desk views that delete an election's ballots or mail records, or set a retention period."""
 
+import asyncio
 import re
 from collections.abc import Sequence
 from datetime import timedelta
@@ -11,7 +12,9 @@ from quorate_client.api.deletion import SECOND
 from quorate_office.elections import deleting
 from quorate_record.action_types import MAX_RETENTION_S
 from quorate_web.desk.elections.elections import ask_to_confirm, submit
+from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError
+from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
@@ -29,6 +32,17 @@ async def delete(ctx: DeskContext) -> Response:
         return await ask_to_confirm(ctx)
     work = partial(deleting.delete, folder=ctx.desk.folder, act_id=ctx.action_id)
     return await submit(ctx, lambda client, name: work(client, name=name)[0])
+
+
+@desk_page
+async def forget_mail(ctx: DeskContext) -> Response:
+    """Delete a finished election's mail records."""
+    if not confirmed(ctx):
+        return await ask_to_confirm(ctx)
+    name = form_value(ctx.filled, "name")
+    if (await read_status(ctx, name)).may_forget_mail:
+        await asyncio.to_thread(mailer_for(ctx.desk).forget, name)
+    return redirect("/election", name=name)
 
 
 @desk_page

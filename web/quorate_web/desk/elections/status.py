@@ -90,6 +90,12 @@ class ElectionStatus(AnnouncedElection):
         return self.mail.results_sent or bool(self.details.election.meeting)
 
     @property
+    def may_forget_mail(self) -> bool:
+        """Whether it is finished, and has mail records that no sender is using."""
+        is_finished = self.is_deleted or "delete" in self.allowed
+        return is_finished and bool(self.mail.batches) and not self.mail.running
+
+    @property
     def is_disputed(self) -> bool:
         """Whether disputed ballots may have changed an outcome."""
         return self.publication is not None and bool(swayed_by_disputes(self.publication))
