@@ -146,3 +146,19 @@ def test_orders_and_withdrawals_agree(booth: Booth) -> None:
         shown, order = offered(question, gone), display_order(question, "seedab")
         expected = [order, shown.min, shown.max, shown.blank, complete(question, answer, gone)]
         assert each == json.loads(json.dumps(expected))
+
+
+@pytest.mark.parametrize(("age_ms", "requests"), [(1000, 0), (6000, 1)])
+def test_a_ballot_opens_only_on_a_status_of_the_last_seconds(
+    booth: Booth, age_ms: int, requests: int
+) -> None:
+    script = """const { keepStatus, recentStatus } = await import("/api/election.js");
+        const [e, now, usual] = [new Uint8Array(32), Date.now, fetch];
+        let requests = 0;
+        Date.now = () => 0;
+        keepStatus(t.toBase64(e), { stage: "OPEN", time: 1 });
+        Date.now = () => given.age_ms;
+        globalThis.fetch = async () => Response.json({ requests: ++requests });
+        await recentStatus({ e }).finally(() => ([Date.now, globalThis.fetch] = [now, usual]));
+        return requests;"""
+    assert booth.run(script, age_ms=age_ms) == requests

@@ -93,6 +93,11 @@ def test_the_booths_policy_allows_its_own_scripts_by_hash_also_when_it_is_revali
     assert (again.status_code, again.headers["Content-Security-Policy"]) == (304, policy)
 
 
+def test_no_link_pins_a_copy_of_the_booth(browser):
+    version = browser.get("/booth/").headers["ETag"].split('"')[1]
+    assert browser.get(f"/booth/?v={version}").headers["Cache-Control"] == "no-cache"
+
+
 def test_the_settings_bring_the_readers_texts_and_are_not_cached(browser):
     answer = browser.get("/sealed/site?texts=1", headers={"Accept-Language": "pl"})
     assert answer.json()["texts"] == browser.get("/booth/locales/pl.json").text

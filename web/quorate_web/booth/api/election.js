@@ -25,7 +25,7 @@ import { getJson } from "./http.js";
 const names = new Map();
 /** The latest of each election, by its hash. @type {Map<string, {status: Status, at: number}>} */
 const statuses = new Map();
-const RECENT_MS = 35_000; // an open ballot asks more often
+const RECENT_MS = 5000;
 
 /**
  * Return the voter's elections, or the one on their letter. Throws VoterError if there is none.
@@ -96,10 +96,10 @@ export function keepStatus(e, status) {
 }
 
 /** Return an election's status, without a request if it was open a moment ago. @param {Definition} definition */
-export async function recentStatus(definition) {
+export async function recentStatus(definition, maxAgeMs = RECENT_MS) {
   const { status, at = 0 } = statuses.get(toBase64(definition.e)) ?? {};
   const age = Date.now() - at;
-  return status?.stage === "OPEN" && status.time && age >= 0 && age < RECENT_MS ? { ...status, time: status.time + age } : fetchStatus(definition);
+  return status?.stage === "OPEN" && status.time && age >= 0 && age < maxAgeMs ? { ...status, time: status.time + age } : fetchStatus(definition);
 }
 
 /**

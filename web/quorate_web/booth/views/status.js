@@ -23,6 +23,7 @@ import { nextLinks } from "./next.js";
 import { isInCount, renderVerdict } from "./verdict.js";
 
 const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
+const JUST_CAST_MS = 35_000; // an open ballot asks more often, and the nodes have just accepted it
 const HAS_RECORD = new Set(["OPENING", "COUNTED", "PROVISIONAL", "FINAL", "ANNULLED"]);
 const HAS_RESULT = new Set(["PROVISIONAL", "FINAL"]);
 
@@ -71,7 +72,7 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
     ...(isFresh ? [fold("done.receipt", ...details)] : details),
     ...extras,
   );
-  monitor.run(isFresh ? recentStatus : fetchStatus);
+  monitor.run(isFresh ? () => recentStatus(definition, JUST_CAST_MS) : fetchStatus);
 }
 
 /** @param {Ballot} ballot @param {BallotStore} store */

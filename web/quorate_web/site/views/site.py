@@ -36,6 +36,7 @@ async def booth(request: Request) -> Response:
     urls = tuple(request.app.state.site.settings.urls)
     response.headers["Content-Security-Policy"] = _booth_policy(urls)
     response.headers["No-Vary-Search"] = "params"  # one cached copy serves every link
+    response.headers["Cache-Control"] = REVALIDATE  # so no link may pin it with `?v=`
     return response
 
 
