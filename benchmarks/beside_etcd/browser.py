@@ -31,6 +31,7 @@ _HEADERS = {
     "accept-language": "en-US,en;q=0.9",
     "sec-fetch-site": "same-origin",
 }
+_WITH_PAGE = {"prefer": "return=representation"}
 _HIDDEN = re.compile(r'<input type="hidden" name="([^"]+)" value="([^"]*)"')
 _NAMED_FILE = re.compile(
     r'<(?:link [^>]*href|script [^>]*src)="([^"]+)"|^import(?: [^;]* from |\()"([^"]+)"',
@@ -208,10 +209,10 @@ async def with_scripts(browser: Browser, voter: Voter) -> None:
     visit = partial(browser.open, skip=_OUR_ICON)
     await visit(f"/?{urlencode({'link': 1, 'next': voter.election})}")
     login = await _signed_login(browser, "/challenge", voter)
-    page = await visit("/login", login | {"next": voter.election, "ballots": "1"})
+    page = (await browser.request("/login", login | {"next": voter.election}, _WITH_PAGE)).text
     await browser.request("/ready")
     page = await visit("/review", _form(page, q0="0"))
-    receipt = await browser.request("/cast", _form(page), {"prefer": "return=representation"})
+    receipt = await browser.request("/cast", _form(page), _WITH_PAGE)
     _expect_counted(receipt.text)
 
 

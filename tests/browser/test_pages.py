@@ -11,6 +11,7 @@ from quorate_office.roll.links import personal_link
 from quorate_proto.signing.codes import make_code
 from support.cluster import eventually
 from support.pages import Council
+from support.pages.accessibility import barriers
 from support.pages.chromium import FULL_BROWSER
 from support.pages.faults import DEATHS
 from support.pages.window import Window, next_page
@@ -216,6 +217,41 @@ def test_a_first_time_voter_makes_seven_requests_from_the_link_to_the_receipt(
     assert page.title().startswith("You have voted")
     window.context.close()
     assert not window.complaints
+
+
+@pytest.mark.parametrize("status", [429, 503, None])
+def test_one_click_repeats_a_links_failed_login_and_the_history_holds_none(
+    council: Council, window: Window, status: int | None
+) -> None:
+    election, voter, page = council.announce(), council.someone(), window.page
+    page.route("**/login", lambda it: it.fulfill(status=status) if status else it.abort(), times=1)
+    window.open(f"/?link=1&next={election}#code={voter.code}")
+    problem = page.locator(".problem:focus")
+    expect(problem).to_contain_text("Too many" if status == 429 else "does not answer")
+    window.complaints.clear()
+    page.click("text=Go to my ballot")
+    page.locator("main:has(#ballot) h1:focus").wait_for()
+    assert not barriers(page, "ballot-by-link", "phone")
+    shown = page.title(), page.inner_text("main"), page.evaluate("history.state")
+    page.reload()
+    assert (page.title(), page.inner_text("main"), page.evaluate("history.state")) == shown
+    assert {each.method for each in window.sent if each.is_navigation_request()} == {"GET"}
+
+
+def test_a_ballot_that_came_with_the_login_follows_the_end_and_a_log_out(
+    council: Council, window: Window
+) -> None:
+    election = council.announce(close_by_hand=True)
+    window.page.clock.install()
+    page = window.open(f"/?link=1&next={election}#code={council.someone().code}")
+    page.check("[name=q0][value='1']")
+    with page.expect_response("**/time-left?*"):
+        page.clock.fast_forward(31_000)
+    page.evaluate("dispatchEvent(new Event('focus'))")
+    assert page.is_checked("[name=q0][value='1']")
+    page.evaluate("fetch('/logout', {method: 'POST'}).then(() => {})")
+    page.evaluate("dispatchEvent(new Event('focus'))")
+    page.locator("#entrance").wait_for()
 
 
 @pytest.mark.parametrize("by_link", [False, True])

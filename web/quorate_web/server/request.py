@@ -145,6 +145,8 @@ class RequestContext:
             headers.get(b"authorization", b"").decode("latin-1"),
             self.session.token if self.session else b"",
         )
+        self.prefers_page = headers.get(b"prefer") == b"return=representation"
+        """Whether page.js asks for a page to show in the place of its own."""
         self._query = dict(_parse_fields(request.scope["query_string"]))
         self.chosen = self.query("language")[:5]
         chosen = self.chosen or sent.get("language", "")[:5]
@@ -229,6 +231,7 @@ class RequestContext:
         if voter and template in _PAGES_WITH_LOGIN and self.site.settings.moves_logins:
             common["movable_login"] = encode_value(written(voter))
         renderer, has_styles = self.site.renderer, template in _PAGES_WITH_STYLES
+        has_styles &= not (self.prefers_page and template == "ballot.html")  # the login page's stay
         if has_styles:
             common["inline_styles"] = renderer.inline_styles
         page = renderer.render(template, self.language, common | variables)

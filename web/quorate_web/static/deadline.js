@@ -1,18 +1,15 @@
 // Keeps the time left and the officers' notices on a ballot true, and withdraws "Cast my ballot" at
 // the end. The cluster's clock counts, and officers can move the end, so the server is asked now and then.
 import { showLocalTimes } from "/booth/times.js";
+import { onEachPage } from "/looks/page.js";
 import { canFetch, request, servers } from "/looks/servers.js";
 
 const [TICK_MS, ASK_MS, SOON_MS] = [1000, 30000, 3600000];
-const notice = document.getElementById("deadline");
-const texts = notice?.dataset ?? {};
-let endsAt = Date.now() + Number(texts.leftMs);
-let askedAt = Date.now();
-let said = null;
-const headers = texts.readToken ? { Authorization: `Bearer ${texts.readToken}` } : {};
+let notice, texts, endsAt, askedAt, said;
 
 async function ask() {
   askedAt = Date.now();
+  const headers = texts.readToken ? { Authorization: `Bearer ${texts.readToken}` } : {};
   for (const server of canFetch ? servers : []) {
     const answer = await request(server, `/time-left?${new URLSearchParams({ name: texts.election })}`, { headers });
     const given = answer?.ok && (await answer.json().catch(() => null));
@@ -64,7 +61,11 @@ function tick() {
   if (!document.hidden && (hasJustEnded || Date.now() - askedAt > ASK_MS)) ask();
 }
 
-if (notice) {
+onEachPage(() => {
+  const found = document.getElementById("deadline");
+  if (!found) return;
+  [notice, texts, askedAt] = [found, found.dataset, Date.now()];
+  endsAt = askedAt + Number(texts.leftMs);
   setInterval(tick, TICK_MS);
   document.addEventListener("visibilitychange", tick);
-}
+});

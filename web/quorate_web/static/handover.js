@@ -1,21 +1,24 @@
 // Shared browsers: a voter's page that comes back into view after a log-out or another voter's login
 // is emptied at once. The server refuses its forms in any case: see session.py.
+import { onEachPage } from "/looks/page.js";
 import { hasChangedHands } from "/looks/servers.js";
 
-const { owner, shown } = document.body.dataset;
-const ballot = document.querySelector("form#ballot");
+const ballot = () => document.querySelector("form#ballot");
 
 function check() {
-  if (shown === undefined || !hasChangedHands()) return; // only a voter's page has it
+  if (document.body.dataset.shown === undefined || !hasChangedHands()) return; // only a voter's page has it
   document.body.textContent = document.title = "";
   location.replace("/");
 }
+
+const markOwner = () => ballot() && history.replaceState({ owner: document.body.dataset.owner }, "");
 
 addEventListener("focus", check);
 document.addEventListener("visibilitychange", () => document.hidden || check());
 addEventListener("pageshow", (event) => {
   if (event.persisted) return check();
   // Back reloads this address for the voter who is logged in now, and may restore another voter's choices.
-  if (history.state?.owner && history.state.owner !== owner) ballot?.reset();
-  if (ballot) history.replaceState({ owner }, "");
+  if (history.state?.owner && history.state.owner !== document.body.dataset.owner) ballot()?.reset();
+  markOwner();
 });
+onEachPage(() => history.state || markOwner());

@@ -9,6 +9,7 @@ const query = new URLSearchParams(location.search);
 const isLink = query.has("link");
 
 async function fillIn() {
+  if (!form.isConnected) return location.pathname === "/" && location.reload(); // Back from the ballot in its place
   const given = new URLSearchParams(location.hash.slice(1));
   if (given.get("e")) {
     location.replace(`/booth/${isLink ? "?link=1" : ""}${location.hash}`); // a sealed election has its own page

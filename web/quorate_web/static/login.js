@@ -8,6 +8,7 @@ import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "/booth/v
 import { loginMessage } from "/booth/voter/login_message.js";
 import { boothLogins, forgetBoothLogins, forgetLogins, isAdding, newStorageKey, otherTabs, rememberCode } from "/booth/voter/remembered_code.js";
 import { invitationsOf, signForAll } from "/booth/voter/sign_in.js";
+import { pageIn, showPage, WITH_PAGE } from "/looks/page.js";
 import { canFetch, findServer, moveTo, post, request, servers } from "/looks/servers.js";
 
 const ERROR_KINDS = { 403: "refused", 429: "often" }; // by the answer's status
@@ -24,10 +25,6 @@ class Failure extends Error {
     this.flaw = kind;
   }
 }
-
-// A ballot that came with the login takes its own address, so that no reload repeats the login.
-const brought = location.pathname === "/login" && document.querySelector("#ballot [name=election]");
-if (brought) history.replaceState(null, "", `/ballot?${new URLSearchParams({ name: brought.value })}`);
 
 form?.addEventListener("submit", async (event) => {
   if (!canFetch) return;
@@ -81,19 +78,18 @@ async function logIn(server, names, code, challenge) {
     // The server decides about the plain pages' logins, and cannot see the booth's: see session.py.
     const hasJoined = (await boothLogins()).some(({ letter }) => letter.name === signed.name);
     const keepsBooth = hasJoined || isAdding();
-    if (server === location.origin && !keepsBooth && canBringBallot(signed)) {
-      await rememberCode(storageKey, signed.name, code);
-      forgetBoothLogins();
-      otherTabs?.postMessage({ arrived: signed.name });
-      return submit(server, "/login", { ...signed, storage_key: storageKey, ballots: "1" });
-    }
-    answer = await post(server, "/login", { ...signed, storage_key: storageKey, ...(hasJoined && { joined: "1" }) });
-    if (answer?.type === "opaqueredirect") {
+    // A link's login asks for its ballot too, unless another login is in the way.
+    const next = server === location.origin && form.hasAttribute("data-link") && !signed.also && !hasCookies() && field("next")?.value;
+    const fields = { ...signed, storage_key: storageKey, ...(hasJoined && { joined: "1" }), ...(next && { next }) };
+    answer = await post(server, "/login", fields, next ? WITH_PAGE : {});
+    if (answer?.type === "opaqueredirect" || pageIn(answer)) {
       if (!keepsBooth) forgetBoothLogins();
       if (server === location.origin) {
         await rememberCode(storageKey, signed.name, code, invitationsOf(signed.name)); // the booth does not ask for it again
         otherTabs?.postMessage({ arrived: signed.name });
-        return goOn();
+        if (!pageIn(answer) || !hasCookies()) return goOn();
+        form.reset();
+        return showPage(answer);
       }
       // Only a navigation is sure to store another host's cookie.
       return submit(server, "/login", await sign(server, name, code));
@@ -101,13 +97,6 @@ async function logIn(server, names, code, challenge) {
     if (answer?.status !== 403 || signed.display_name) break;
   }
   throw new Failure(answer);
-}
-
-/** Return whether a link's login can be the request for its ballot: the code was found, and no login is in its way. */
-function canBringBallot({ also, display_name, ready }) {
-  if (!form.hasAttribute("data-link") || !field("next") || !display_name || also || ready === false || hasCookies()) return false;
-  document.cookie = "probe=1; max-age=5; samesite=strict";
-  return /(?:^|; )probe=1/.test(document.cookie);
 }
 
 /** Return the fields of a login: the login id, which the code may find, and a signed challenge. */

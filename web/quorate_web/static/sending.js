@@ -4,14 +4,14 @@
 import { SLOW_MS } from "/booth/api/back_off.js";
 import { inTurn } from "/booth/api/server_order.js";
 import { forgetLogins, otherTabs } from "/booth/voter/remembered_code.js";
-import { isReceipt, showReceipt, WITH_RECEIPT } from "/looks/receipt.js";
+import { onEachPage, pageIn, showPage, WITH_PAGE } from "/looks/page.js";
 import { canFetch, findServer, moveLoginTo, moveTo, servers, timeoutFor, Tries, voidLogin } from "/looks/servers.js";
 
 // Without `submitter` (Safari before 15.4) "Change it" could not be told from "Cast my ballot".
 const knowsButton = typeof SubmitEvent === "function" && "submitter" in SubmitEvent.prototype;
 const texts = document.body.dataset;
 
-prepare();
+onEachPage(prepare);
 if (canFetch && knowsButton && servers.length > 1) document.addEventListener("click", follow);
 
 function prepare() {
@@ -55,7 +55,7 @@ async function cast(form) {
   clearTimeout(slow);
   if (found) {
     const { server, answer } = found;
-    if (isReceipt(answer)) return showReceipt(answer).then(prepare);
+    if (pageIn(answer)) return showPage(answer);
     if (answer.type !== "opaqueredirect") return submit(form, server, "/cast"); // its answer is a page
     moveTo(server);
     return location.replace(`${server}/receipt`); // Back leads to the ballot, not to this form
@@ -69,7 +69,7 @@ async function cast(form) {
 async function firstAnswer(body) {
   const tries = new Tries();
   for await (const { server, isLast } of inTurn(servers)) {
-    const headers = server === location.origin ? WITH_RECEIPT : {};
+    const headers = server === location.origin ? WITH_PAGE : {};
     const found = await tries.send(server, "/cast", { method: "POST", body, headers, credentials: "include" }, timeoutFor(isLast));
     if (found) return found;
   }

@@ -1,10 +1,12 @@
 // The web servers of this site: finding one that answers, and leaving this one.
 import { pause } from "/booth/api/back_off.js";
 import { inTurn } from "/booth/api/server_order.js";
+import { onEachPage } from "/looks/page.js";
 
 const [SHORT_MS, LONG_MS] = [4000, 25000]; // while there are others to try; for the last one
 const LEFT_S = 7 * 86400; // longer than any login
-const site = document.body.dataset;
+const site = {};
+onEachPage(() => Object.assign(site, document.body.dataset)); // a receipt keeps the login to hand over
 
 /** All web servers, this one first. */
 export const servers = [...new Set([location.origin, ...site.entrances.split(" ").filter(Boolean)])];
@@ -51,8 +53,8 @@ export class Tries {
 }
 
 /** Send a form's fields, and wait for as long as the cluster may need. */
-export function post(server, path, fields) {
-  return request(server, path, { method: "POST", body: new URLSearchParams(fields) }, LONG_MS);
+export function post(server, path, fields, headers = {}) {
+  return request(server, path, { method: "POST", body: new URLSearchParams(fields), headers }, LONG_MS);
 }
 
 /** Return the first server that reaches the cluster, or else the first that answers, or null. */

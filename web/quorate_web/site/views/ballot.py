@@ -100,7 +100,7 @@ def _last_ballot_view(
 
     @page
     async def asked(ctx: RequestContext) -> Response:
-        if ctx.request.method == "POST":  # a reload of the review page that receipt.js has replaced
+        if ctx.request.method == "POST":  # a reload of the review page that page.js has replaced
             return redirect("/receipt")
         saved = _last_ballot(ctx)
         if saved is None:
@@ -455,7 +455,7 @@ async def cast(ctx: RequestContext) -> Response:
 
 async def _inline_receipt(ctx: RequestContext, saved: SavedBallot) -> Response | None:
     """Return the page at /receipt, if a script prefers it to a redirect and it can be shown now."""
-    if ctx.request.headers.get("prefer") != "return=representation":
+    if not ctx.prefers_page:
         return None
     with suppress(QuorateError):
         checked = await _check_last_ballot(ctx, saved)

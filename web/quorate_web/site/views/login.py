@@ -131,12 +131,13 @@ async def log_in(ctx: RequestContext) -> Response:
 
 async def _ballot_with_login(ctx: RequestContext, session: Session) -> Response | None:
     """Return the ballot in place of a redirect, if login.js asks for it and it can be shown now."""
-    if "ballots" not in ctx.filled or ctx.logins:
+    if not ctx.prefers_page or ctx.logins:
         return None
     name, ctx.filled, ctx.session = form_value(ctx.filled, "next"), {}, session
     ctx.read_as(session)
     with suppress(QuorateError):
         if (response := await open_ballot(ctx, name)).status_code == HTTPStatus.OK:
+            response.headers["Content-Location"] = f"/ballot?{urlencode({'name': name})}"
             return response
     return None
 

@@ -1,0 +1,45 @@
+// A page that comes with the answer to a script: the ballot with a login, the receipt with a ballot.
+// That spares a round trip, and a server that dies next cannot withhold it.
+import { showLocalTimes } from "/booth/times.js";
+
+/** @type {(() => void)[]} */
+const preparations = [];
+
+/** The headers that ask for it (RFC 7240). A server of an earlier release redirects all the same. */
+export const WITH_PAGE = { Prefer: "return=representation" };
+
+/** Return the address of the page in an answer, or "". @param {Response | null} answer */
+export const pageIn = (answer) => answer?.headers.get("Content-Location") ?? "";
+
+/** Call a function for this page, and for one that takes its place. @param {() => void} prepare */
+export function onEachPage(prepare) {
+  preparations.push(prepare);
+  prepare();
+}
+
+/**
+ * Put an answer's page in the place of this one, also in the history. If that fails, load it.
+ *
+ * @param {Response} answer
+ */
+export async function showPage(answer) {
+  try {
+    const page = parse(await answer.text());
+    history.replaceState(null, "", pageIn(answer));
+    document.title = page.title;
+    document.body.replaceWith(page.body);
+    showLocalTimes();
+    for (const prepare of preparations) prepare();
+    scrollTo(0, 0);
+    document.querySelector("h1")?.focus({ preventScroll: true });
+  } catch {
+    location.replace(pageIn(answer));
+  }
+}
+
+/** @param {string} html */
+function parse(html) {
+  const types = /** @type {any} */ (globalThis).trustedTypes;
+  const trusted = types?.createPolicy("quorate", { createHTML: () => html }).createHTML("");
+  return new DOMParser().parseFromString(trusted ?? html, "text/html");
+}
