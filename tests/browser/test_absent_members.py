@@ -40,6 +40,11 @@ FORMS = {
     "Kim": ("Tom Tenant", "Abstain", "No instruction", "No"),
     "Lea": ("Ada", "No instruction", "No instruction", "No"),
 }
+HOLD_INSTRUCTIONS = """() => {
+  const [real, held] = [fetch, new Promise((resolve) => (window.release = resolve))];
+  window.fetch = (url, options) => String(url).includes("/proxy/")
+    ? held.then(() => real(url, { ...options, signal: null })) : real(url, options);
+}"""
 PHONE = {"width": 375, "height": 667}
 
 
@@ -152,7 +157,12 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     house.run("meeting check-in agm Ada Ben Cyd Dan Eve Fay Gus 'Tom Tenant'")
     ada, ben = (phone(mails(name), "Open the meeting:") for name in ("Ada", "Ben"))
     tom = phone(house.run("meeting link agm 'Tom Tenant'"), "")
+    sees(ada, "You hold proxies")
+    ada.evaluate(HOLD_INSTRUCTIONS)
     house.run("meeting open agm")
+    sees(ada, "Looking for instructions")
+    expect(ada.locator(".all-ballots")).to_be_hidden()
+    ada.evaluate("release()")
     sees(ada, "Ida: No", "holder")
     cast(ada, "Yes", ".all-ballots")  # her own and Lea's
     for holder, ballots in ((ada, 2), (ben, 1), (tom, 1)):
@@ -170,6 +180,8 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     expect(ben.locator("#meeting :checked, .instructed:visible")).to_have_count(0)
     cast(ben, "No", ".proxy")
     expect(ada.locator(".to-decide")).to_contain_text(re.compile("Hal.*was: Yes\nIda.*was: No"))
+    expect(ada.locator(".all-ballots .amended")).to_contain_text(re.compile("Hal.*Yes.*Ida.*No"))
+    sees(ada, "Cast for all", "amended-all")
     cast(ada, "Yes", ".all-ballots")
     close(yes="Ada Hal Ida Lea", no="Jon")
 
@@ -178,6 +190,7 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     house.run("meeting open agm")
     sees(ben, "You are excluded")
     ada.reload()
+    sees(ada, "may be out of date. Ask", "stale")
     follow(ada, 2)
     tom = phone(house.run("meeting link agm 'Tom Tenant'"), "")  # another phone
     sees(tom, "Instructions could not be loaded", "no-portal")
@@ -189,6 +202,13 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     house.run("meeting open agm")
     follow(tom, 1)
     assert "Blue" in house.run("meeting close agm --yes")
+    house.run("meeting repeat agm agm-4")
+    sees(ada, "Instructions for the earlier vote", "repeat")
+    stored = "sessionStorage.getItem('quorate-instructions')"
+    assert ada.evaluate(stored)
+    press(ada, "Log out")
+    assert not ada.evaluate(stored)
+    house.run("meeting close agm --yes")
     house.run("meeting end agm --yes")
     minutes = officer.open("/meeting/minutes?name=agm").inner_text("body")
     assert re.findall(r"Proxy ballots with instructions: (\d+)", minutes) == ["4", "0", "3", "1"]

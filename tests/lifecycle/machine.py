@@ -28,6 +28,8 @@ NAMES = st.sampled_from(
 NUMBERS = st.integers(0, 99_999)
 """0 is no step, so that the simplest example is the empty story."""
 WIND_UP = Step("wind_up", 0)
+ABSENCE = "call_for_proxies", "send_apologies", "follow_instructions", "end_meeting"
+"""Every eighth seed from 1000 begins with these. Tests pin the stories of lower seeds."""
 
 
 class ViolationError(AssertionError):
@@ -77,6 +79,11 @@ class Lifecycle(RuleBasedStateMachine):
         kind = kind_of_story(SeededProvider.seed) + THREE_NODES * (self._search.nodes == 3)
         self.step("found", number and number + kind)
         self._goes_on = self._goes_on and bool(self._steps)
+        if SeededProvider.seed >= 1000 and SeededProvider.seed % 8 == 0:
+            for place, name in enumerate(ABSENCE, 1):
+                self._take(
+                    Step(name, number + place, "none" if place == 1 else self._search.mishap)
+                )
 
     @rule(name=NAMES, number=NUMBERS)
     def step(self, name, number):

@@ -1,7 +1,9 @@
 """Requests for a proxy and their instructions: under mishaps, and in the corners."""
 
 import re
+import subprocess
 from contextlib import closing
+from copy import copy
 
 import pytest
 
@@ -10,8 +12,10 @@ from lifecycle.officers.desk import Desk
 from lifecycle.steps.absence import Absentee
 from lifecycle.steps.sign_in import portal_of
 from lifecycle.story import Story, parse_steps, play
+from quorate_office.mail import Mailer
 from quorate_office.meetings.proxy_requests import read_requests
 from support.mail_server import text_of
+from support.pages.parsing import Reader
 from support.pages.scriptless_officer import Officer
 
 pytestmark = pytest.mark.long
@@ -37,7 +41,7 @@ class Planned:
     def __init__(self, world, portal):
         self.world, self.here, self.name = world, world.installation, world.club.meeting.name
         people = [each for each in world.club.members if each.email and not each.language]
-        self.person, self.holder, self.other, *_ = people
+        self.person, self.holder, self.other, *self.rest = people
         self.member, self.desk = Absentee(world, portal, self.person), Officer(self.here.browser)
         self.portal = portal
 
@@ -49,6 +53,18 @@ class Planned:
 
     def accept(self):
         Desk(self.world).accept_request(self.world.club.meeting, self.person, self.holder)
+
+    def give(self, member, holder):
+        self.run("proxy", member.number, f"--to={holder.number}")
+
+    def instructions(self, holder):
+        meeting = self.world.club.meeting
+        found = self.world.post.voter(holder, meeting).instructions(self.portal, meeting)
+        return sum(map(len, found.values()))
+
+    def await_mail(self, text):
+        server, address = self.world.post.server, self.person.email
+        until(lambda: any(text in text_of(it) for it in server.to(address)), "it is mailed")
 
     @property
     def meeting(self):
@@ -94,9 +110,9 @@ def test_nobody_decides_on_what_they_have_not_seen(planned):
     assert "<b>Tom</b>" in desk.press("Save the form")
     desk.follow(f"Change or refuse: {planned.person.name}")
     desk.press("Refuse the request", {"reason": "Not signed."}, times=2)
+    assert re.search("Nothing was saved.*was refused", member.post(**member.sent))
     assert "refused. Not signed. Nobody holds" in member.post()
-    server, address = planned.world.post.server, planned.person.email
-    until(lambda: any("Not signed." in text_of(it) for it in server.to(address)), "it is mailed")
+    planned.await_mail("Not signed.")
 
     planned.run("begin")
     assert "This form is closed" in member.send(holder)
@@ -107,10 +123,14 @@ def test_nobody_decides_on_what_they_have_not_seen(planned):
 def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
     planned.member.send(planned.holder.name, 0, 1, 2)
     planned.accept()
+    *_, last = planned.stored[0].instructions.values()
     planned.run("reword", 3, "--secret", "--one-vote-each")
+    grep = ["grep", "-l", last.wording, *planned.here.folder.glob("office.sqlite*")]
+    assert not subprocess.run(grep, capture_output=True, check=False).stdout  # keeps our file locks
     assert len(planned.stored[0].instructions) == 2
     planned.run("revoke-proxy", planned.person.number)
     assert "Proxy has ended" in planned.requests()
+    planned.await_mail("Nobody holds your proxy")
     planned.run("proxy", planned.person.number, f"--to={planned.other.number}")
     meeting = planned.world.club.meeting
     former, new = (planned.world.post.voter(it, meeting) for it in (planned.holder, planned.other))
@@ -158,3 +178,60 @@ def test_a_request_goes_with_its_code_its_member_and_its_meeting(planned):
     meeting = planned.meeting
     planned.run("delete", "--yes")
     assert not read_requests(planned.here.folder, meeting)
+
+
+@pytest.mark.extended
+def test_a_proxy_from_before_a_request_stays_until_that_is_accepted(planned):
+    member, holder, other = planned.member, planned.holder, planned.other
+    planned.give(planned.person, other)
+    before = planned.meeting.proxies
+    member.send("", 0)
+    assert "Nothing was saved" not in member.post(**member.sent)
+    assert not planned.instructions(other)
+    assert "only once you accept" in planned.requests()
+    member.post(withdraw="yes")
+    assert "Nothing was saved" in member.post(**member.sent)
+    assert planned.meeting.proxies == before
+
+    member.send(holder.name, 0)
+    planned.give(holder, other)
+    with pytest.raises(RefusedError):
+        planned.accept()
+    assert before[0] in planned.meeting.proxies
+    planned.run("revoke-proxy", holder.number)
+    planned.accept()
+    assert (planned.instructions(other), planned.instructions(holder)) == (0, 1)
+
+    planned.run("revoke-proxy", planned.person.number)
+    planned.give(planned.person, other)
+    assert "is accepted" in member.post()
+    edited = copy(planned.person)
+    edited.email = "corrected@club.example"
+    Desk(planned.world).edit(planned.person, edited, replace_code=False)
+    assert "Lapsed" in planned.requests()
+    assert not planned.meeting.proxies
+
+
+@pytest.mark.extended
+def test_the_list_promises_no_more_than_holds(planned, monkeypatch):
+    monkeypatch.setattr(Mailer, "has_account", lambda *_: False)
+    people = [it for it in planned.world.club.members if it not in {planned.holder, planned.other}]
+    second, third, *_ = (it for it in people if it is not planned.person)
+    for each in (planned.person, second, third):
+        Absentee(planned.world, planned.portal, each).send("", 0)
+    assert re.search(r"With all waiting requests ?: 2 of", planned.requests())
+    for member, holder, chair in (
+        (planned.person, planned.holder, planned.holder.name),
+        (second, planned.other, ""),
+    ):
+        planned.give(member, holder)
+        page = Reader(planned.here.browser.get(f"/meeting/requests?name={planned.name}").text)
+        assert [it.fields["chair"] for it in page.forms if "chair" in it.fields] == [[chair]]
+        assert planned.instructions(holder) == 1
+    planned.requests()
+    planned.desk.follow(f"Change or refuse: {planned.person.name}")
+    planned.desk.press("Refuse the request", {"reason": "Not signed."})
+    assert len(planned.meeting.proxies) == 1
+    until(lambda: "Tell them yourself" in planned.requests(), "the mail is given up")
+    planned.here.run("meeting", "begin", planned.name, shown=(shown := []))
+    assert "requests for a proxy that wait: 1" in shown[0]

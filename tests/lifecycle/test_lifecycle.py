@@ -92,7 +92,7 @@ FOUND = {
 @pytest.mark.parametrize(
     "mutation",
     [
-        pytest.param(it, marks=[pytest.mark.extended] * (it == "request-outlives-code"))
+        pytest.param(it, marks=[pytest.mark.extended] * FOUND[it][0].startswith(APOLOGIES))
         for it in MUTATIONS
     ],
 )

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from lifecycle import test_restores, test_sign_in
-from lifecycle.machine import explore, kind_of_story
+from lifecycle.machine import ABSENCE, explore, kind_of_story
 from lifecycle.steps import SCRIPTED
 from lifecycle.story import ELECTORATES, KINDS, OFFLINE_VOTES, OLD_ROLL, OUTAGES, parse_steps
 
@@ -50,6 +50,14 @@ def test_a_majority_of_three_nodes_keeps_every_promise(seed):
     _play(seed, 3, GATE_ON_THREE_NODES)
 
 
+@pytest.mark.long
+@pytest.mark.extended
+@pytest.mark.timeout(900)
+def test_a_high_seed_begins_with_absent_members(monkeypatch):
+    monkeypatch.setattr("lifecycle.machine.DRAWS", 2)
+    _play(1000, 1, {1000: " ".join(ABSENCE)})
+
+
 def _play(seed, nodes, kinds):
     story = explore(seed, shrink=False, nodes=nodes).story
     replay = f"to replay and shrink: make lifecycle SEED={seed}" + " NODES=3" * (nodes == 3)
@@ -63,7 +71,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     scripted = {each.__name__ for each in SCRIPTED}
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     stories = [test_sign_in.STEPS, *(steps for steps, _ in test_restores.STORIES.values())]
-    assert scripted <= {step.name for each in stories for step in parse_steps(each)}
+    assert scripted <= {*ABSENCE} | {step.name for each in stories for step in parse_steps(each)}
 
 
 @pytest.mark.parametrize(

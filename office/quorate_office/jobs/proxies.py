@@ -19,7 +19,7 @@ from quorate_office.mail.queue import MailQueue
 from quorate_office.meetings import proxy_requests
 from quorate_office.meetings.absence import describe_request
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.meetings.proxy_requests import Request
+from quorate_office.meetings.proxy_requests import NOT_SENT, Request
 from quorate_office.relay.turn_mail import compose_note
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.directory import Directory
@@ -52,7 +52,7 @@ def _has_room(folder: Path, mailer: Mailer) -> bool:
 
 
 def _tell(directory: Directory, mailer: Mailer, meeting: Meeting, request: Request) -> None:
-    members, due = MeetingMembers(directory, meeting.terms, guests=True), 0.0
+    members, due = MeetingMembers(directory, meeting.terms, guests=True), float(NOT_SENT)
     member = members.get(request.member)
     if member and member.email and mailer.has_account(meeting.terms.groups):
         language = language_of(directory.letters, request.login) or mailer.organisation.language
@@ -63,8 +63,6 @@ def _tell(directory: Directory, mailer: Mailer, meeting: Meeting, request: Reque
         texts = [
             Wording(language).plain("mail.greeting", name=member.display_name),
             *describe_request(request, holder, gettext),
-        ]
-        texts += [
             gettext("If that is wrong, tell the election officers."),
             contact and gettext("Contact: %(contact)s") % {"contact": contact},
         ]
@@ -74,11 +72,13 @@ def _tell(directory: Directory, mailer: Mailer, meeting: Meeting, request: Reque
         try:
             about = LetterElection.of_meeting(meeting.name, meeting.terms)
             mailer.send_one(mail._replace(to=member.email), about)
+            due = 0
         except LocalError:  # the reply may quote the address, so it is not logged
-            due = time.time() + RETRY_S * (request.mails + 1) if request.mails < MAX_ATTEMPTS else 0
+            if request.mails < MAX_ATTEMPTS:
+                due = time.time() + RETRY_S * (request.mails + 1)
 
     def note(now: Request) -> Request:
-        is_told = (now.state, now.at_us) == (request.state, request.at_us)
+        is_told = (now.state, now.at_us, now.card) == (request.state, request.at_us, request.card)
         return now._replace(mails=now.mails + 1, mail_due=due if is_told else now.mail_due)
 
     folder = directory.store.folder

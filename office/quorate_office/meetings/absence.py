@@ -5,6 +5,7 @@ Each step is safe to repeat, and raises LocalError or MeetingRefused.
 
 import json
 import time
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -29,6 +30,7 @@ from quorate_office.meetings.proxy_requests import (
     change_requests,
     follow_meeting,
     read_requests,
+    settle,
 )
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import is_unopened
@@ -39,6 +41,10 @@ MAX_TEXT_CHARS = 200
 """Of a holder's name, and of the reason for a refusal."""
 PROMPT_MAILS, MAIL_GAP_S = 6, 3600
 """After that many mails to a member, the confirmation of a change waits this long."""
+
+
+class StaleFormError(Exception):
+    """The request has changed since its form was shown. Nothing was saved."""
 
 
 class Sender(NamedTuple):
@@ -83,26 +89,27 @@ def _line(text: str) -> str:
     return visible(text)
 
 
-def submit(  # noqa: PLR0913, PLR0917 - a whole form
+def submit(  # noqa: C901, PLR0913, PLR0917 - a whole form
     client: Client,
     folder: Path,
     name: str,
     sender: Sender,
+    seen: str,
     holder: str | None,
     instructions: Mapping[str, Instruction],
 ) -> None:
     """Make or change a request. `holder` is empty for the chair, and None to withdraw it.
 
     An accepted request stays so if it names the same holder. Otherwise its proxy ends.
+    A change raises StaleFormError unless `seen` is the request's `at_us`.
     """
-    meeting, holder = client.get_meeting(name, numbers=True), holder and _line(holder)
+    meeting, holder = settle(client, folder, name)[0], holder and _line(holder)
     if meeting.state == MeetingState.ENDED:
         raise MeetingRefused(ActionOutcome.MEETING_ENDED)
     if not meeting.terms.max_proxies:
         raise MeetingRefused(ActionOutcome.PROXY_LIMIT)
     if sender.login_key and meeting.state != MeetingState.PLANNED:
         raise MeetingRefused(ActionOutcome.MEETING_IN_USE)
-    follow_meeting(client, folder, name)  # or a new code would revive a lapsed request
     card = next((each.card for each in meeting.proxies if each.member == sender.number), 0)
     offered = {each.name: each for each in instructable(meeting)}
 
@@ -113,15 +120,19 @@ def submit(  # noqa: PLR0913, PLR0917 - a whole form
                 v: it for v, it in old.instructions.items() if not it.fits(offered.get(v))
             } | given
         new = old._replace(instructions=given, login_key=sender.login_key, reason="")
-        if holder is None:
-            new = old.ended("withdrawn")._replace(card=card or old.card, mail_due=old.mail_due)
-        elif old.stands and holder.casefold() != old.holder.casefold():
-            new = new._replace(state="waiting", holder=holder, card=card or old.card)
-        elif not (old.stands and card):
+        if holder is None and old.stands:
+            new = old.ended("withdrawn")
+        elif holder is None:  # a member can also end a proxy that came from no request
+            new = old.ended("withdrawn")._replace(card=card) if card and sender.login_key else old
+        elif not old.stands:
+            new = new._replace(state="waiting", holder=holder, card=-card)
+        elif not card or holder.casefold() != old.holder.casefold():
             new = new._replace(state="waiting", holder=holder)
         if json.dumps(new, default=repr) == json.dumps(old, default=repr):  # as stored
             return old
-        due = old.mail_due or time.time() + MAIL_GAP_S * (old.mails >= PROMPT_MAILS)
+        if old.at_us and seen != str(old.at_us):
+            raise StaleFormError
+        due = max(old.mail_due, 0) or time.time() + MAIL_GAP_S * (old.mails >= PROMPT_MAILS)
         return new._replace(at_us=max(old.at_us + 1, int(time.time() * 1e6)), mail_due=due)
 
     change_requests(client, folder, meeting, {sender.number: change}, login=sender.login)
@@ -144,32 +155,34 @@ def accept(  # noqa: PLR0913 - a request, and the decision
     client, folder, name = directory.client, directory.store.folder, meeting.name
     members = MeetingMembers(directory, meeting.terms, guests=True)
 
-    def is_as_seen() -> bool:
-        return _is_as_seen(read_requests(folder, meeting, [number]).get(number), seen)
+    def as_seen() -> Request | None:
+        found = read_requests(folder, meeting, [number]).get(number)
+        return found if _is_as_seen(found, seen) else None
 
     def change(now: Request) -> Request:
-        if now.state == "waiting" and _is_as_seen(now, seen):
-            now = now._replace(state="accepted", mail_due=time.time())
-        return now._replace(card=given.card)
+        if _is_as_seen(now, seen):
+            return now.accepted(given.card)
+        return now._replace(state="waiting" if now.stands else now.state, card=given.card)
 
     with directory.letters.locked():
-        if (member := members.get(number)) is None or not is_as_seen():
+        if (member := members.get(number)) is None or (request := as_seen()) is None:
             raise _changed()
+        replace = request.state == "waiting"
         if not holder.strip():
             raise local_error("the name is missing", code="name-missing")
         if is_guest:
-            _, given = door.give_proxy_to_guest(directory, name, member, holder)
+            _, given = door.give_proxy_to_guest(directory, name, member, holder, replace=replace)
         else:
-            given = door.give_proxy(directory, name, member, members.find(holder))
+            given = door.give_proxy(directory, name, member, members.find(holder), replace=replace)
         change_requests(client, folder, meeting, {number: change})
-    if not is_as_seen():
+    if not as_seen():
         follow_meeting(client, folder, name)
         raise _changed()
     return given
 
 
 def refuse(directory: Directory, meeting: Meeting, number: int, seen: str, reason: str) -> None:
-    """Refuse a request. A proxy that came from it ends."""
+    """Refuse a settled request. A proxy that came from it ends."""
 
     def change(now: Request) -> Request:
         if now.stands and not _is_as_seen(now, seen):
@@ -193,11 +206,18 @@ def suggest_holder(directory: Directory, members: MeetingMembers, request: Reque
 
 
 def expected(
-    directory: Directory, meeting: Meeting, holders: Mapping[int, int]
+    directory: Directory, meeting: Meeting, wanted: Mapping[int, int | str]
 ) -> tuple[Headcount, QuorumCheck | None]:
-    """Return who attends if the holders of these members' proxies come, and nobody else."""
+    """Return who attends if only the holders come. `wanted` adds holders, by number or name."""
+    holders: dict[int, int | str] = {each.member: each.holder for each in meeting.proxies}
+    held = Counter(holders.values())
+    for member, holder in wanted.items():
+        if held[holder] < meeting.terms.max_proxies:
+            held[holders.get(member, "")] -= 1
+            held[holder] += 1
+            holders[member] = holder
     coming = {*holders.values()} - holders.keys()
-    people = directory.by_numbers({*holders, *coming})
+    people = directory.by_numbers({n for n in (*holders, *coming) if isinstance(n, int)})
 
     def total(is_counted: Callable[[int], bool]) -> Headcount:
         weights = [each.weight for number, each in people.items() if is_counted(number)]

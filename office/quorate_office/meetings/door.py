@@ -124,11 +124,13 @@ def show_code(directory: Directory, meeting: Meeting, member: Member) -> Letter:
     return letter
 
 
-def give_proxy(directory: Directory, meeting: str, member: Member, holder: Member) -> GivenProxy:
+def give_proxy(
+    directory: Directory, meeting: str, member: Member, holder: Member, *, replace: bool = False
+) -> GivenProxy:
     """Record that `holder` represents `member`, and make the voting card.
 
     The card's code derives from the holder's. If the code list lacks that, the holder's phone can
-    use the card only in votes that are not secret.
+    use the card only in votes that are not secret. With `replace`, another holder's proxy ends.
     """
     if member.number == holder.number:
         because = Message("choose two different members", code="proxy-to-self")
@@ -136,11 +138,14 @@ def give_proxy(directory: Directory, meeting: str, member: Member, holder: Membe
     _require_member(member)
     client = directory.client
     end_stale_proxies(client, meeting)
-    found, code = client.get_meeting(meeting), ""
+    found, code = client.get_meeting(meeting, numbers=replace), ""
     for each in (member, holder):
         require_entry(directory, found, each)
     with suppress(LocalError):
         code = valid_letter(directory, found, holder).code
+    if replace and _holder(found, member.number) not in {0, holder.number}:
+        _require_free_holder(found, holder.number)
+        revoke_proxy(client, meeting, member.number)
     require(given := client.give_proxy(meeting, member.number, holder.number, holder_code=code))
     warning = Message(
         f"the code of {holder.display_name} is not here, so their phone cannot use this proxy in a "
@@ -150,8 +155,18 @@ def give_proxy(directory: Directory, meeting: str, member: Member, holder: Membe
     return GivenProxy(given.card, None if given.derived else warning)
 
 
+def _require_free_holder(meeting: Meeting, holder: int) -> None:
+    """Refuse what the nodes would refuse only after the former proxy has ended."""
+    if _holder(meeting, holder):
+        raise MeetingRefused(ActionOutcome.PROXY_CHAIN)
+    if sum(each.holder == holder for each in meeting.proxies) >= meeting.terms.max_proxies:
+        raise MeetingRefused(ActionOutcome.PROXY_LIMIT)
+    if any(it.sealed and it.state in {VoteState.OPEN, VoteState.CLOSED} for it in meeting.votes):
+        raise MeetingRefused(ActionOutcome.ANOTHER_VOTE_OPEN)  # no card can be added
+
+
 def give_proxy_to_guest(
-    directory: Directory, meeting: str, member: Member, name: str
+    directory: Directory, meeting: str, member: Member, name: str, *, replace: bool = False
 ) -> tuple[Member, GivenProxy]:
     """Like `give_proxy`, for the guest of this name. A new one stays only if the proxy is given."""
     _require_member(member)
@@ -161,7 +176,7 @@ def give_proxy_to_guest(
         is_new = find_guest(directory, found, name) is None
         guest = add_guest(directory, found, name)
         try:
-            return guest, give_proxy(directory, meeting, member, guest)
+            return guest, give_proxy(directory, meeting, member, guest, replace=replace)
         except MeetingRefused:
             if is_new:
                 remove_guest(directory.client, found, guest)

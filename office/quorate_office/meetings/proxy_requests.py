@@ -3,7 +3,8 @@
 Rule 1. A member has one request for a meeting. One that was made with a code lapses with it.
 Rule 2. A request's card stands only while the request is accepted. The store changes first, and
         `settle` revokes the card. So it does after a kill or a restore too.
-Rule 3. Instructions go with the member's proxy, whoever holds it. They are only in the store.
+Rule 3. A proxy that is given while a request stands accepts it, whoever holds it. Only an accepted
+        request's instructions count. They are only in the store.
 Rule 4. A vote's instructions are counted and deleted in one transaction, once it takes no more
         ballots. Those of a secret or deleted vote are only deleted. Requests end with the meeting.
 """
@@ -20,6 +21,7 @@ from typing import Literal, NamedTuple
 
 from quorate_client import (
     Client,
+    LocalError,
     Meeting,
     MeetingState,
     MeetingVote,
@@ -38,6 +40,7 @@ from quorate_proto.signing.folding import fold
 State = Literal["waiting", "accepted", "refused", "withdrawn", "lapsed"]
 _REQUESTS = """SELECT proxy_requests.* FROM meetings JOIN proxy_requests ON meeting = id
     WHERE meeting_id = ?1 AND (?2 IS NULL OR member IN (SELECT value FROM json_each(?2)))"""
+NOT_SENT = -1
 log = logging.getLogger(__name__)
 
 
@@ -62,9 +65,10 @@ class Request(NamedTuple):
     Attributes:
         holder: as the member wrote it. Empty for the chair.
         login_key: the public key of the code that made it. Empty for a paper form.
-        at_us: when its content last changed. A decision names this, and so what the officer saw.
+        at_us: when its content last changed. A form or a decision names the one that it saw.
+        card: of its proxy. Negated for a proxy from before the request, which rule 2 spares.
         reason: of a refusal.
-        mail_due: when to tell the member its state; 0 once that is done. `mails` counts attempts.
+        mail_due: when to tell the member its state; then 0 or NOT_SENT. `mails` counts attempts.
         instructions: by the vote's name.
     """
 
@@ -87,9 +91,13 @@ class Request(NamedTuple):
 
     def ended(self, state: State, reason: str = "") -> "Request":
         """Return it without its content, and with a mail due."""
-        return self._replace(
-            state=state, holder="", instructions={}, reason=reason, mail_due=time.time()
-        )
+        empty = self._replace(holder="", instructions={}, at_us=self.at_us + 1)
+        return empty._replace(state=state, reason=reason, mail_due=time.time())
+
+    def accepted(self, card: int) -> "Request":
+        """Return it with this proxy, or with 0 once that has ended. A change makes a mail due."""
+        new = self._replace(state="accepted", card=card, at_us=self.at_us + (not card))
+        return self if new == self else new._replace(mail_due=time.time())
 
 
 def read_requests(
@@ -98,6 +106,14 @@ def read_requests(
     """Return a meeting's requests by member, oldest first. Raises LocalError."""
     with Store(folder, create=False) as store:
         return _read(store, meeting, members)
+
+
+def count_waiting(folder: Path, meeting: Meeting) -> int:
+    """Return how many requests wait. The chair must be able to work without the store."""
+    with suppress(LocalError):
+        if meeting.terms.max_proxies:
+            return sum(each.state == "waiting" for each in read_requests(folder, meeting).values())
+    return 0
 
 
 def _read(store: Store, meeting: Meeting, members: Collection[int] | None) -> dict[int, Request]:
@@ -162,21 +178,25 @@ def settle(client: Client, folder: Path, name: str) -> tuple[Meeting, dict[int, 
             _forget(folder, meeting)
         return meeting, {}
     keys = _login_keys(client, meeting, requests)
-    lapsed = {
-        number: partial(_lapse, each)
-        for number, each in requests.items()
-        if each.stands and (number not in keys or each.login_key not in {b"", keys[number]})
-    }
-    if lapsed:
-        change_requests(client, folder, meeting, lapsed)
+    cards = {each.member: each.card for each in meeting.proxies}
+    seen = {n: (each.at_us, each.card) for n, each in requests.items()}
+
+    def follow(each: Request) -> Request:
+        number, card = each.member, cards.get(each.member, 0)
+        if not each.stands or (each.at_us, each.card) != seen[number]:
+            return each
+        needs_proxy = each.state == "accepted" and number not in meeting.present
+        if card != abs(each.card) and (card or needs_proxy):
+            each = each.accepted(card)
+        has_lapsed = number not in keys or each.login_key not in {b"", keys[number]}
+        return each.ended("lapsed") if has_lapsed else each
+
+    if changes := {n: follow for n, each in requests.items() if follow(each) != each}:
+        change_requests(client, folder, meeting, changes)
     requests = read_requests(folder, meeting)
     void = {each.card for each in requests.values() if each.state != "accepted"}
     revoked = [client.revoke_proxy(name, it.member) for it in meeting.proxies if it.card in void]
     return client.get_meeting(name, numbers=True) if revoked else meeting, requests
-
-
-def _lapse(seen: Request, now: Request) -> Request:
-    return now.ended("lapsed") if now.stands and now.login_key == seen.login_key else now
 
 
 def _login_keys(
@@ -200,17 +220,11 @@ def forget_holder(client: Client, folder: Path, number: int, names: Collection[s
     for name in meetings_with_requests(folder):
         with suppress(NotFound):
             meeting, requests = settle(client, folder, name)
-            cards = {each.card for each in client.list_attendance(name) if each.holder == number}
-            naming = {
-                n for n, it in requests.items() if it.state == "accepted" and it.card in cards
-            }
+            held = {each.member for each in client.list_attendance(name) if each.holder == number}
+            naming = {n for n, it in requests.items() if it.state == "accepted" and n in held}
             naming |= {n for n, it in requests.items() if fold(it.holder) in map(fold, names)}
-            changes = dict.fromkeys(naming, _without_holder)
+            changes = dict.fromkeys(naming, lambda now: now._replace(holder=now.holder and "?"))
             change_requests(client, folder, meeting, changes)
-
-
-def _without_holder(now: Request) -> Request:
-    return now._replace(holder=now.holder and "?")
 
 
 def keeps_instructions(vote: MeetingVote | None) -> bool:
@@ -225,12 +239,12 @@ def _drop_instructions(
 ) -> None:
     names = {name for each in requests.values() for name in each.instructions}
     over = {name for name in names if not keeps_instructions(meeting.vote(name))}
+    accepted = {n: it.instructions for n, it in requests.items() if it.state == "accepted"}
     counts = list[tuple[str, int]]()
     for name in over:
         held = (it for it in map(meeting.vote, (f"{name}-hands", name)) if it and it.presence)
         if (vote := next(held, None)) and not (vote.draft.secret or vote.deleted):
-            given = {n: it.instructions.get(name) for n, it in requests.items()}
-            members = {n for n, each in given.items() if each and each.fits(vote)}
+            members = {n for n, it in accepted.items() if name in it and it[name].fits(vote)}
             voters = client.get_entitled(meeting.name, vote.name).voters
             cards = [card for card, of in voters.items() if card != of and of in members]
             by_hands = vote.hands_us or vote.state == VoteState.ANNULLED  # which hands may replace
@@ -243,6 +257,12 @@ def _drop_instructions(
 
     if changes := {n: drop for n, each in requests.items() if over & each.instructions.keys()}:
         change_requests(client, folder, meeting, changes, notes=counts)
+        with Store(folder) as store:
+            if meeting.state == MeetingState.PLANNED:
+                store.scrub()
+            else:  # a scrub would hold up the meeting
+                store.query("PRAGMA busy_timeout = 200")
+                store.query("PRAGMA wal_checkpoint(TRUNCATE)")
 
 
 def _count_field(vote: MeetingVote) -> str:

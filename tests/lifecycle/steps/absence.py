@@ -37,14 +37,16 @@ class Absentee:
         meeting, self._portal = world.club.meeting, portal
         self._path = f"/proxy?meeting={meeting.name}"
         self._code = world.post.voter(person, meeting).links[meeting.name]["code"]
+        self._seen = []
         self.post()
 
     def post(self, **fields):
         """Return the words of the answer."""
-        form = {"code": self._code, **fields}
+        self.sent = form = {"code": self._code, "seen": self._seen, **fields}
         self.page = Reader(
             self._portal.post(self._path, data=form, headers={"Origin": PORTAL}).text
         )
+        self._seen = [it for each in self.page.forms[:1] for it in each.fields.get("seen", ())]
         return " ".join(self.page.text.split())
 
     def send(self, holder, *choices):

@@ -1,5 +1,5 @@
-// Fills in a holder's ballots with the members' instructions, which the portal has. No ballot waits
-// for them. The tab keeps them until their vote is over, in case the portal fails.
+// Fills in a holder's ballots with the members' instructions, which the portal has. Only the form for
+// all waits for them. The tab keeps them until their vote is over, in case the portal fails.
 
 /** @typedef {{wording: string, text: string, fields: Record<string, string[]>, whole: boolean}} Instruction */
 
@@ -9,12 +9,14 @@ const root = /** @type {HTMLElement} */ (document.getElementById("meeting"));
 const texts = /** @type {Record<string, string>} */ (root.dataset);
 /** @type {Record<string, Record<string, Instruction>>} by card and vote */
 let known = {};
-let [askedFor, hasFailed] = ["", false];
+let [askedFor, fetchState] = ["", "pending"];
 try {
   known = JSON.parse(sessionStorage.getItem(KEY) ?? "{}");
 } catch {
   // storage is blocked
 }
+
+export const awaitsInstructions = () => fetchState === "pending" && root.querySelector(".instructed") !== null;
 
 /** @param {typeof known} instructions */
 export function keepInstructions(instructions) {
@@ -36,7 +38,7 @@ export function keepInstructions(instructions) {
  */
 export function followInstructions(now, session, onChange) {
   const isHolder = now.state !== "ended" && (now.holds || now.ballots.some((each) => each.card));
-  const step = texts.portal && isHolder ? JSON.stringify(now) : "";
+  const step = texts.portal && isHolder ? `${now.vote} ${now.state} ${now.holds}` : "";
   if (["counting", "result"].includes(now.state)) for (const each of Object.values(known)) delete each[now.vote];
   keepInstructions(step ? known : {});
   const load = async () => {
@@ -44,15 +46,16 @@ export function followInstructions(now, session, onChange) {
     const asked = { method: "POST", body: new URLSearchParams({ meeting: texts.name, session }), signal: AbortSignal.timeout?.(TIMEOUT_MS) };
     const found = await fetch(texts.portal, asked).then((answer) => (answer.ok ? answer.json() : null)).catch(() => null);
     if (askedFor !== step) return;
-    hasFailed = !found;
+    fetchState = found ? "done" : "failed";
     if (found) keepInstructions(found);
     else setTimeout(load, RETRY_MS);
     show();
     onChange();
   };
-  const isNew = askedFor !== step;
-  askedFor = step;
-  if (step && isNew) load();
+  if (askedFor !== step) {
+    [askedFor, fetchState] = [step, "pending"];
+    if (step) load();
+  }
   show();
 }
 
@@ -85,7 +88,8 @@ function show() {
   }
   panel.querySelector("ul")?.replaceChildren(...lines);
   const status = /** @type {HTMLElement} */ (root.querySelector(".to-decide"));
-  if (isUnknown) warnings.push(hasFailed ? texts.notLoaded : texts.loading);
+  if (fetchState === "pending") warnings.push(texts.loading);
+  else if (isUnknown || fetchState === "failed") warnings.push(isUnknown ? texts.notLoaded : texts.stale);
   Object.assign(status, { textContent: warnings.join("\n"), hidden: !warnings.length });
 }
 

@@ -5,7 +5,7 @@ import { quickest } from "/booth/api/server_order.js";
 import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
 import { recallLetter } from "/booth/voter/remembered_code.js";
-import { answersOf, followInstructions, keepInstructions } from "/looks/meeting-instructions.js";
+import { answersOf, awaitsInstructions, followInstructions, keepInstructions } from "/looks/meeting-instructions.js";
 import { follow } from "/looks/meeting-stream.js";
 import { canFetch, hasChangedHands, request, servers, Tries } from "/looks/servers.js";
 
@@ -28,6 +28,7 @@ const greeted = new Promise((resolve) => (greet = resolve));
 
 if (canFetch) {
   for (const child of root.children) prepare(child);
+  if (awaitsInstructions()) queueMicrotask(updateAll); // once this module's constants are set
   if ("hasSecrets" in texts) loadSecrets().catch(() => {}); // while this server is alive
   root.addEventListener("submit", submit);
   root.addEventListener("click", ({ target }) => {
@@ -238,7 +239,7 @@ const pendingForms = (all) =>
   [...root.querySelectorAll(".ballot form:not([data-sending])")].filter((each) => each.elements.vote.value === all.elements.vote.value);
 
 /** Return those that the form for all may cast: it never overrules an instruction. */
-const freeForms = (all) => pendingForms(all).filter((each) => !each.dataset.instructed);
+const freeForms = (all) => pendingForms(all).filter((each) => !each.dataset.instructed && !awaitsInstructions());
 
 const instructedForms = (all) => pendingForms(all).filter((each) => each.dataset.instructed === answersOf(each));
 
@@ -250,6 +251,9 @@ function updateAll() {
     const cards = forms.map((each) => each.elements.card.value);
     const isAlone = isSame && forms.length === 1 && root.querySelector(".instruction:not([hidden])") !== null;
     for (const name of all.querySelectorAll("[data-card]")) name.hidden = !cards.includes(name.dataset.card);
+    const notes = forms.flatMap((each) => each.closest(".ballot").querySelector(".instruction:not([hidden])") ?? []);
+    const innerText = notes.map((each) => `${each.parentElement.dataset.name} – ${each.textContent}`).join("\n");
+    if (isSame) Object.assign(all.querySelector(".amended") ?? {}, { innerText, hidden: !innerText });
     all.parentElement.hidden = !cards.length || isAlone;
     if (isAlone) forms[0].closest("details")?.setAttribute("open", "");
   }

@@ -39,7 +39,7 @@ from quorate_counting.publishing.export import write_json
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.elections.closing import Doubt
 from quorate_office.i18n import translations
-from quorate_office.meetings import chairing, guards, secret, votes
+from quorate_office.meetings import chairing, guards, proxy_requests, secret, votes
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList, open_codes
 
@@ -64,6 +64,8 @@ def begin(settings: Settings, name: MeetingArgument, *, codes: CodesOption = Non
     """
     with settings.client() as client:
         is_new = chairing.begin_meeting(client, name, readable_codes(codes))
+        if waiting := proxy_requests.count_waiting(officer_folder(codes), client.get_meeting(name)):
+            console.warn(f"requests for a proxy that wait: {waiting}; decide on them at the desk")
     document = {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"}
     console.print_result(document, f"begun: {name}; members can check in", as_json=settings.json)
 

@@ -144,6 +144,7 @@ export function hasSeveralVoters(areNow) {
 export function forgetLogins() {
   forgetCode();
   removeEntry(SEVERAL);
+  removeEntry("quorate-instructions", "sessionStorage"); // of meeting-instructions.js
   setAdding(false);
 }
 

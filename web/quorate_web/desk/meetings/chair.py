@@ -4,6 +4,7 @@ Both pages are made from the cluster's state, so any officer's desk can take ove
 has a figure of an open vote but the number of ballots: the nodes give out no other.
 """
 
+import asyncio
 from collections.abc import Callable
 from functools import partial
 from urllib.parse import urlencode
@@ -27,6 +28,7 @@ from quorate_office.meetings import agenda, chairing, changes, exclusions, secre
 from quorate_office.meetings.hands import hands_name, objection_to_hands
 from quorate_office.meetings.meeting_key import lacks_backup
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
+from quorate_office.meetings.proxy_requests import count_waiting
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
 from quorate_office.qr_code import qr_svg
@@ -46,7 +48,6 @@ from quorate_web.desk.meetings.meeting_request import (
     show,
     with_members,
 )
-from quorate_web.desk.meetings.proxy_requests import count_waiting
 from quorate_web.desk.meetings.secret_count import counts_of
 from quorate_web.desk.meetings.voters import read_missing, read_paper_takers, read_roll_call
 from quorate_web.desk.refusals import DeskError, describe_error
@@ -169,7 +170,7 @@ async def chair(ctx: DeskContext) -> Response:
         suits_hands=lambda vote: not objection_to_hands(meeting, vote),
         totals_warnings=await _totals_warnings(ctx, meeting),
         upcoming=upcoming and items[upcoming.name],
-        waiting_requests=await count_waiting(ctx, meeting),
+        waiting_requests=await asyncio.to_thread(count_waiting, ctx.desk.folder, meeting),
     )
 
 

@@ -4,6 +4,7 @@ A scanned link holds a member's code. So the door's search is posted, and never 
 The door role reaches these views, so they read members through `DeskContext.members`.
 """
 
+import asyncio
 import re
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -18,6 +19,7 @@ from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import door as steps
 from quorate_office.meetings.codes import who_has_voted
 from quorate_office.meetings.members import MeetingMembers, is_guest, is_scanned
+from quorate_office.meetings.proxy_requests import count_waiting
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.qr_code import qr_svg
@@ -37,7 +39,6 @@ from quorate_web.desk.meetings.meeting_request import (
     refusal_text,
     show,
 )
-from quorate_web.desk.meetings.proxy_requests import count_waiting
 from quorate_web.desk.paging import fetch_page
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
@@ -90,7 +91,9 @@ async def door(ctx: DeskContext) -> Response:
             "voted": who_has_voted(directory.client, meeting, page.rows),
         }
 
-    found = await ctx.members(read) | {"waiting_requests": await count_waiting(ctx, meeting)}
+    found = await ctx.members(read) | {
+        "waiting_requests": await asyncio.to_thread(count_waiting, ctx.desk.folder, meeting)
+    }
     return scanner.allow_camera(show(ctx, "door.html", meeting, 200, added=bool(added), **found))
 
 
@@ -185,7 +188,7 @@ async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> 
         filled=ctx.filled,
         guests=guests,
         names=names,
-        waiting_requests=await count_waiting(ctx, meeting),
+        waiting_requests=await asyncio.to_thread(count_waiting, ctx.desk.folder, meeting),
         proxies=sorted(meeting.proxies, key=lambda each: names.get(each.member, "").casefold()),
     )
 

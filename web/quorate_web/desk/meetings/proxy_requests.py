@@ -1,8 +1,6 @@
 """Desk views of absent members' requests: their list, a paper form, and the pages to print."""
 
-import asyncio
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 
 from starlette.responses import Response
@@ -14,7 +12,7 @@ from quorate_office.letters.render import blank_proxy_form
 from quorate_office.meetings import absence
 from quorate_office.meetings.codes import require_entry
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.meetings.proxy_requests import Request, read_requests, settle
+from quorate_office.meetings.proxy_requests import Request, settle
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.directory import Directory
 from quorate_web.desk.documents import document_response
@@ -35,16 +33,9 @@ from quorate_web.server.i18n.errors import error_text
 
 LIST, FORM = "/meeting/requests", "/meeting/request"
 MAX_DECIDED_AT_ONCE = 200
-_EXISTS = lazy("This member has a request already, shown here. Save again to replace it.")
-
-
-async def count_waiting(ctx: DeskContext, meeting: Meeting) -> int:
-    """Return how many requests wait. The chair's pages must work without the store."""
-    with suppress(LocalError):
-        if meeting.terms.max_proxies:
-            found = await asyncio.to_thread(read_requests, ctx.desk.folder, meeting)
-            return sum(each.state == "waiting" for each in found.values())
-    return 0
+_EXISTS = lazy(
+    "Not saved: this member has a request already, shown here. Save again to replace it."
+)
 
 
 async def _settled(ctx: DeskContext) -> tuple[Meeting, dict[int, Request]]:
@@ -60,15 +51,18 @@ async def _show_list(
     waiting = [n for n, it in standing.items() if it.state == "waiting"]
     revoked = [n for n, it in standing.items() if it.state == "accepted" and n not in holders]
     undecided = [*waiting, *(n for n in revoked if n not in meeting.present)][:MAX_DECIDED_AT_ONCE]
-    chair = next((holders[n] for n, it in standing.items() if n in holders and not it.holder), 0)
+    chairs = {
+        holders[n] for n in holders.keys() & standing.keys() - {*waiting} if not standing[n].holder
+    }
+    chair = chairs.pop() if len(chairs) == 1 else 0
 
     def read(directory: Directory) -> dict[str, object]:
         members = MeetingMembers(directory, meeting.terms, guests=True)
         suggest = partial(absence.suggest_holder, directory, members)
         suggested = {n: suggest(requests[n]) for n in undecided if requests[n].holder}
-        wanted = holders | {n: suggested.get(n, chair) for n in waiting}
+        wanted = {n: suggested.get(n) or requests[n].holder.casefold() or chair for n in waiting}
         return {
-            "expected": [absence.expected(directory, meeting, it) for it in (holders, wanted)],
+            "expected": [absence.expected(directory, meeting, it) for it in ({}, wanted)],
             "names": members.names({*requests, *holders, *holders.values(), *suggested.values()}),
             "people": directory.by_numbers(requests),
             "suggested": suggested,
@@ -144,11 +138,8 @@ async def accept(ctx: DeskContext) -> Response:
 async def refuse(ctx: DeskContext) -> Response:
     """Refuse a request, with the reason that the member reads."""
     (meeting, requests), value = await _settled(ctx), partial(form_value, ctx.filled)
-    number, decision = (
-        _request_of(requests, value("number")).member,
-        (value("seen"), value("reason")),
-    )
-    await ctx.members(lambda it: absence.refuse(it, meeting, number, *decision))
+    number, seen = _request_of(requests, value("number")).member, value("seen")
+    await ctx.members(lambda it: absence.refuse(it, meeting, number, seen, value("reason")))
     return back_to(ctx, LIST, "info", [lazy("The request is refused")])
 
 
@@ -167,16 +158,16 @@ async def paper_form(ctx: DeskContext) -> Response:
         member = MeetingMembers(directory, meeting.terms).find(form_value(ctx.filled, "member"))
         require_entry(directory, meeting, member)
         request = requests.get(member.number, request)
-        wanted = read_request(meeting, ctx.filled)
-        if request.at_us and form_value(ctx.filled, "seen") != str(request.at_us):
-            raise FormError(FieldError("member", _EXISTS))
+        wanted, seen = read_request(meeting, ctx.filled), form_value(ctx.filled, "seen")
         sender = absence.Sender(member.number, member.login_id)
-        absence.submit(directory.client, ctx.desk.folder, meeting.name, sender, *wanted)
+        absence.submit(directory.client, ctx.desk.folder, meeting.name, sender, seen, *wanted)
 
     try:
         if ctx.filled:
             await ctx.members(save)
             return back_to(ctx, LIST, "good", [lazy("The form is saved")])
+    except absence.StaleFormError:
+        errors.append(FieldError("member", _EXISTS))
     except FormError as invalid:
         errors += invalid.errors
     except LocalError as error:

@@ -32,6 +32,7 @@ FORMS = Rate(30, 6, "the limit on one member's proxy forms")
 HALL = Rate(3000, 3000, "the portal's limit on requests for instructions")
 HOLDER = Rate(60, 60, "the limit on one holder's requests for instructions")
 _OTHER_CODE = lazy("This code does not work here. Use your newest invitation to this meeting.")
+_STALE = lazy("This page was out of date. Check where your request stands now.")
 _NO_MEMBER = InvalidRequest, NotFound, Unauthenticated
 _log = once_a_minute(__name__)
 
@@ -89,7 +90,7 @@ async def form(visit: Visit) -> Response:
         again="",
         code=code,
         errors=errors,
-        filled=filled if errors else filled_from(meeting, request),
+        filled=filled if errors and "holder" in filled else filled_from(meeting, request),
         holder=holder,
         items=[*form_items(meeting, request, gettext)],
         lines=absence.describe_request(request, holder, gettext),
@@ -105,7 +106,10 @@ def _save(
     try:
         if filled.keys() & {"holder", "withdraw"}:
             wanted = read_request(client.get_meeting(name), filled)
-            absence.submit(client, visit.desk.folder, name, sender, *wanted)
+            seen = form_value(filled, "seen")
+            absence.submit(client, visit.desk.folder, name, sender, seen, *wanted)
+    except absence.StaleFormError:
+        return [FieldError("state", _STALE)]
     except FormError as invalid:
         return invalid.errors
     except MeetingRefused:
@@ -139,7 +143,7 @@ async def instructions(visit: Visit) -> Response:
     found = {card: dict[str, object]() for card, _, _ in held}
     for card, member, vote in held:
         given = requests[member].instructions.get(vote.name) if member in requests else None
-        if given and keeps_instructions(vote):
+        if given and requests[member].state == "accepted" and keeps_instructions(vote):
             found[card][vote.name] = {
                 "wording": given.wording if given.fits(vote) else "",
                 "text": absence.describe(given, vote, translations(visit.language).gettext),
