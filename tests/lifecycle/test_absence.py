@@ -20,6 +20,12 @@ from support.pages.scriptless_officer import Officer
 
 pytestmark = pytest.mark.long
 ACCEPT = "Accept the ticked"
+STEPS = "found:100001:none call_for_proxies:1:none send_apologies:1:none follow_instructions:1:none"
+
+
+def test_instructions_are_given_and_followed():
+    failure = play(parse_steps(STEPS)).failure
+    assert not failure, failure.report()
 
 
 @pytest.mark.extended
