@@ -9,6 +9,7 @@ Rule 3. Write the ballot file before sending anything. A retry needs only that f
 
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 import typer
@@ -134,9 +135,10 @@ class Booth:
             if not self.election.is_identified:
                 _confirm_fingerprint()
             console.print_note(*introduction(definition, weight, path))
-            notices = 0
+            notices, look = 0, None
             if definition.codes:
-                details = client.get_election_details(definition.title)
+                look = partial(client.get_election_details, definition.title)
+                details = look()
                 console.print_note(*notice_lines(details))
                 notices = len(details.election.corrections.notices)
             seed, withdrawn = f"{definition.title}\0{by.name}", self.election.withdrawn
@@ -147,7 +149,7 @@ class Booth:
                 client.get_attachment,
                 definition.weight_unit,
                 notices,
-                lambda: client.get_election_details(definition.title),
+                look,
             )
             vote = source.vote(definition.questions, title=definition.title, paper=paper)
             client.seal_vote(self.election, vote, path, by=by)
