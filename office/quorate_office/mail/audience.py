@@ -1,5 +1,6 @@
 """Who gets an election's mail, by the cluster's present state and the code list."""
 
+import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
@@ -47,6 +48,7 @@ class Audience:
         only: the login ids that were looked at. None is everybody.
         on_paper: the login ids that are no longer asked to vote, because they are marked for paper.
         sealed: the secret ballot that `publication` is about.
+        changes: what a correction reports, as `digest_ballot_changes` names it.
     """
 
     election: LetterElection
@@ -59,12 +61,23 @@ class Audience:
     only: Collection[str] | None = None
     on_paper: frozenset[str] = frozenset()
     sealed: SealedElection | None = None
+    changes: str = ""
 
     def occasion(self, kind: Kind) -> str:
         """Return the `identity` of a new batch. Each end, restore or correction has its own."""
-        times = {Kind.EXTENSION: self.election.ends_us, Kind.RESTORE: self.election.restored_at_us}
-        times[Kind.CORRECTION] = len(self.election.notices) + len(self.election.withdrawn)
-        return f"{self.identity} {times[kind]}" if kind in times else self.identity
+        events = {
+            Kind.EXTENSION: self.election.ends_us,
+            Kind.RESTORE: self.election.restored_at_us,
+            Kind.CORRECTION: self.changes,
+        }
+        return f"{self.identity} {events[kind]}" if kind in events else self.identity
+
+
+def digest_ballot_changes(election: Election) -> str:
+    """Return a digest of the notices and withdrawals. Their number can recur after a restore."""
+    withdrawn = sorted((key, at) for key, each in election.withdrawn.items() for at in each.choices)
+    notices = [each.text for each in election.corrections.notices]
+    return sha256(json.dumps([notices, withdrawn]).encode()).hexdigest()
 
 
 def identity_of(election: Election) -> str:
@@ -79,7 +92,7 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
     For a notice, `name` may also be a draft's, or the path of an election file.
     """
     identity, publication, is_verified = "", None, True
-    on_paper, sealed = frozenset[str](), None
+    on_paper, sealed, changes = frozenset[str](), None, ""
     if kind == Kind.NOTICE:
         election = _planned_election(client, name)
     else:
@@ -98,11 +111,12 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
                 require_restored(subject)
             election, is_verified = election_from_cluster(client, name)
             if kind == Kind.CORRECTION:
-                election = _with_corrections(election, client.get_election_details(name))
+                election = _with_corrections(election, now := client.get_election_details(name))
+                changes = digest_ballot_changes(now.election)
             elif kind != Kind.INVITATION and subject.HasField("paper"):
                 on_paper = _marked(client, subject)
     return Audience(
-        election, identity, (), {}, None, publication, is_verified, (), on_paper, sealed
+        election, identity, (), {}, None, publication, is_verified, (), on_paper, sealed, changes
     )
 
 

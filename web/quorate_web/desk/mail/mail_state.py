@@ -15,6 +15,7 @@ from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.lan import lan_url
 from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Batch, Kind, Mailer, State
+from quorate_office.mail.audience import digest_ballot_changes
 from quorate_office.mail.health import MailHealth
 from quorate_office.mail.printed import count_letters
 from quorate_office.organisation.settings import Organisation
@@ -101,10 +102,10 @@ class MailState(NamedTuple):
 
     def lacks_correction(self, election: Election) -> bool:
         """Return whether the latest withdrawal or notice is still to be mailed."""
-        changes, batch = count_ballot_changes(election), self.latest(Kind.CORRECTION)
-        if batch and batch.identity.endswith(f" {changes}"):
+        batch = self.latest(Kind.CORRECTION)
+        if batch and batch.identity.endswith(digest_ballot_changes(election)):
             return bool(batch.pending) and not self.running
-        return changes > 0 and not election.meeting
+        return count_ballot_changes(election) > 0 and not election.meeting
 
     @property
     def invited(self) -> bool:

@@ -1,0 +1,23 @@
+"""A correction's mail is due by what it says, also after a restore has lost a notice."""
+
+from unittest.mock import Mock
+
+import pytest
+
+from quorate_office.mail import Kind
+from quorate_office.mail.audience import Audience, digest_ballot_changes
+from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.mail.mail_state import MailState
+
+ONE_CHANGE = [
+    *(Election(corrections={"notices": [{"text": each}]}) for each in ("Monday", "Tuesday")),
+    *(Election(withdrawn={"q1": {"choices": [each]}}) for each in (0, 1)),
+]
+
+
+@pytest.mark.parametrize("mailed", ONE_CHANGE)
+def test_only_the_mailed_change_counts_as_sent(mailed):
+    audience = Audience(Mock(), "board", (), {}, changes=digest_ballot_changes(mailed))
+    batch = Mock(kind=Kind.CORRECTION, identity=audience.occasion(Kind.CORRECTION), pending=0)
+    state = MailState("board", [batch])
+    assert [each for each in ONE_CHANGE if not state.lacks_correction(each)] == [mailed]
