@@ -107,6 +107,21 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
 
 
 @pytest.mark.extended
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "found:135944 call_meeting:83277 remove_member:22140",
+        "found:134621 import_list:18123 edit_member:72117 add_member:8085",
+    ],
+    ids=["a-repeated-removal-finishes-a-killed-one", "a-returning-member-keeps-their-language"],
+)
+def test_a_kept_story_passes(steps):
+    story = play(parse_steps(steps))
+    assert not story.failure, story.failure.report()
+    assert story.taken == parse_steps(steps)
+
+
+@pytest.mark.extended
 @pytest.mark.mutation
 def test_a_failing_seed_shrinks_to_the_steps_that_matter():
     seed, steps = 574, "found:9603 announce:56518 new_code:65345"

@@ -3,8 +3,8 @@
 Rule 1. A member has one request for a meeting. One that was made with a code lapses with it.
 Rule 2. A request's card stands only while the request is accepted. The store changes first, and
         `settle` revokes the card. So it does after a kill or a restore too.
-Rule 3. A proxy that is given while a request stands accepts it, whoever holds it. Only an accepted
-        request's instructions count. They are only in the store.
+Rule 3. A proxy that is given while a request stands accepts it, even with another holder. Only an
+        accepted request's instructions count. They are only in the store.
 Rule 4. A vote's instructions are counted and deleted in one transaction, once it takes no more
         ballots. Those of a secret or deleted vote are only deleted. Requests end with the meeting.
 """

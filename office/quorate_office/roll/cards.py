@@ -62,6 +62,7 @@ def leave_meetings(client: Client, logins: Collection[str]) -> None:
                 entries = sorted(
                     (it.number, it.name) for it in client.list_entries(each.id, names=names)
                 )
+                end_proxies(client, (number for number, _ in entries))
                 removals = [(RollChange(Remove(number), name), None) for number, name in entries]
                 client.change_electorate(each.id, removals)
     except QuorateError as error:

@@ -34,6 +34,7 @@ from quorate_office.roll.accounts import (
     logins_with,
 )
 from quorate_office.roll.apply import RollUpdater, open_elections, voting_groups
+from quorate_office.roll.cards import leave_meetings
 from quorate_office.roll.corrections import record_corrections
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import (
@@ -357,12 +358,21 @@ def remove_member(client: Client, login: str) -> None:
     _require_done(remove_members(client, [login])[1])
 
 
+def find_for_removal(client: Client, login: str) -> Voter:
+    """Return a voter. If they are gone, finish what a killed removal left, and raise NotFound."""
+    try:
+        return client.get_voter(login)
+    except NotFound:
+        leave_meetings(client, [login])
+        raise
+
+
 def remove_members(client: Client, names: Iterable[str]) -> tuple[list[str], RollChanged]:
     """Like `remove_member`, for nobody unless all are found. Returns login ids and the outcome."""
     voters = dict[str, Voter]()
     for name in names:
         try:
-            voter = client.get_voter(name)
+            voter = find_for_removal(client, name)
         except NotFound as error:
             raise NotFound(f"the roll has no voter {quoted(name)}; nobody was removed") from error
         if not voter.number:

@@ -137,12 +137,10 @@ async def save(ctx: DeskContext) -> Response:
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
         login, affected = edited.member.login_id, "\n".join(edited.elections)
-        spoken = form_value(ctx.filled, "spoken") if "spoken" in ctx.filled else None
-        await _with_codes(ctx, lambda _, codes: set_language(codes, login, spoken))
-        is_new, unlinked = (
-            not form_value(ctx.filled, "name"),
-            await _save_account(ctx, edited.member),
-        )
+        is_new, spoken = not form_value(ctx.filled, "name"), form_value(ctx.filled, "spoken")
+        if spoken or ("spoken" in ctx.filled and not is_new):  # a returning member keeps theirs
+            await _with_codes(ctx, lambda _, codes: set_language(codes, login, spoken))
+        unlinked = await _save_account(ctx, edited.member)
         if is_new and (attempt := form_value(ctx.filled, "attempt")):
             return await link_to(ctx, attempt, edited.member)
         if edited.renewed:
@@ -218,7 +216,9 @@ async def reissue(ctx: DeskContext) -> Response:
 @desk_page
 async def remove(ctx: DeskContext) -> Response:
     """Remove a member from the signed roll."""
-    member = await _get(ctx, form_value(ctx.filled, "name"))
+    login = form_value(ctx.filled, "name")
+    await ctx.desk.run(lambda client: members.find_for_removal(client, login))
+    member = await _get(ctx, login)
     if not confirmed(ctx):
         return await _form(ctx, member)
     kept = await _kept_votes(ctx, member.login_id)
