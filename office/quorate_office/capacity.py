@@ -15,10 +15,12 @@ from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.unfinished_import import import_warnings
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.locks import is_shared
 from quorate_proto.signing.electorate import MAX_ENTRIES
 from quorate_record.formats import definition as sealed
+from quorate_record.offline_votes import MAX_MARKS
 from quorate_record.trustees.relay import MAX_OPENING_BYTES
 
 
@@ -30,11 +32,14 @@ def capacity_warnings(
     with suppress(LocalError):  # a damaged folder is reported where it is needed
         if is_practice(definition.groups) or not (codes := codes_in(folder)).exists:
             return found
+        found += import_warnings(codes)
         directory = Directory(client, codes)
         counts = directory.counts(definition.groups)
         with_email = counts.total - counts.without_email
         if definition.has_electorate(sealed=is_sealed):
             found += _entry_warnings(client, counts.total, directory.counts().total)
+        if definition.paper_s:
+            found += _paper_warnings(counts.without_email)
         account = Organisation.load(folder).mail
         found += _pace_warnings(account, definition, with_email)
         if with_email and is_shared(folder):
@@ -69,6 +74,15 @@ def _entry_warnings(client: Client, voters: int, members: int) -> Iterator[Messa
             "election first"
         )
         yield Message(text, code="capacity-voters", room=room)
+
+
+def _paper_warnings(members: int) -> Iterator[Message]:
+    if members > (most := MAX_MARKS):
+        text = (
+            f"only {most} members can vote on paper, and {members} have no e-mail address; ask "
+            "them to vote online with the code in their letter"
+        )
+        yield Message(text, code="capacity-paper", members=members, most=most)
 
 
 def _pace_warnings(account: MailAccount, definition: Definition, mails: int) -> Iterator[Message]:

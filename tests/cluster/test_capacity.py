@@ -14,6 +14,8 @@ from quorate_office.mail import Delivery, Kind, Mailer, Request, State, queue
 from quorate_office.mail.runs import Runs
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
+from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.electorates.announced import Electorate
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer
 from support.pages.scriptless_officer import officer_at_desk
@@ -156,3 +158,37 @@ def test_the_desk_deletes_mail_records_also_after_the_ballots(folder):
         officer.press("Delete the ballots", {"sure": "yes"})
         assert button not in officer.press(button, {"sure": "yes"})
         assert not mail.batches("old")
+
+
+@pytest.mark.extended
+def test_a_run_off_warns_before_it_opens(folder, set_daily_limit, capsys):
+    file = Path(write("first", "plain"))
+    question = file.read_text().replace('"Ben"]', '"Ben", "Cyn"]\nmajority = { more_than = "1/2" }')
+    file.write_text(f"close_by_hand = true\n{question}")
+    quorate("election", "draft", str(file))
+    quorate("election", "announce", "first", "--yes")
+    with Client("cluster") as client:
+        letters = Electorate.of(client, codes_in(folder), "first").letters(["Member 0", "Member 1"])
+        for choice, each in enumerate(letters):
+            client.cast_vote("first", [[choice]], by=client.voter_by_code(each.name, each.code))
+        quorate("election", "close", "first", "--yes")
+        client.wait_results("first")
+    set_daily_limit(1)
+    with officer_at_desk(folder) as officer:
+        officer.open("/election?name=first")
+        assert "cannot send 10 invitations" in officer.press("Open the run-off", {"sure": "yes"})
+        assert "/draft?" in officer.url
+    capsys.readouterr()
+    quorate("election", "runoff", "first", "--name=second", "--for=1d", "--yes")
+    assert "cannot send 10 invitations" in " ".join(capsys.readouterr().err.split())
+
+
+@pytest.mark.parametrize("most", [0, 1])
+def test_a_draft_warns_of_too_many_papers(most, monkeypatch, capsys):
+    monkeypatch.setattr(capacity, "MAX_MARKS", most)
+    group = f"by-post-{most}"
+    quorate("roll", "add", f"Postal {most}", f"--group={group}", "--codes=letters.csv")
+    file = Path(write(group, "plain"))
+    file.write_text("paper = true\n" + file.read_text().replace("members", group))
+    quorate("election", "draft", str(file))
+    assert ("can vote on paper" in " ".join(capsys.readouterr().err.split())) == (not most)

@@ -20,12 +20,24 @@ from quorate_client import (
 )
 from quorate_client.keys import write_key_files
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.unfinished_import import import_warnings
 from quorate_proto.signing import merkle
-from support.cluster import LocalCluster, eventually
+from support.cluster import LocalCluster
 
 pytestmark = pytest.mark.cluster
 
 MAIN = "import sys; from quorate_cli.main import main; sys.exit(main())"
+# A kill from outside could leave a batch on its way, which the nodes would apply at any time.
+KILL_AFTER_A_BATCH = """
+import os, signal
+from quorate_client import AsyncClient
+
+async def put_and_die(*arguments, put=AsyncClient._put_batch):
+    await put(*arguments)
+    os.kill(os.getpid(), signal.SIGKILL)
+
+AsyncClient._put_batch = put_and_die
+"""
 
 
 @pytest.fixture(scope="module")
@@ -34,10 +46,10 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalCluster]:
         yield running
 
 
-def importing(cluster: LocalCluster, folder: Path) -> "subprocess.Popen[bytes]":
+def importing(cluster: LocalCluster, folder: Path, prelude: str = "") -> "subprocess.Popen[bytes]":
     """Start `quorate roll import` for the members in a folder."""
     words = ["roll", "import", "members.csv", "--codes", "letters.csv", "--json"]
-    command = [sys.executable, "-c", MAIN, *words, "--cluster", str(cluster.folder)]
+    command = [sys.executable, "-c", prelude + MAIN, *words, "--cluster", str(cluster.folder)]
     return subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE)
 
 
@@ -52,14 +64,15 @@ def test_a_killed_import_goes_on_and_its_codes_vote(cluster: LocalCluster, tmp_p
     names = [f"voter {number}" for number in range(1200)]
     (tmp_path / "members.csv").write_text("name,group\n" + "".join(f"{n},staff\n" for n in names))
     with Client(cluster.folder) as client:
-        killed = importing(cluster, tmp_path)
-        eventually(lambda: client.get_roll_head().seq, "the first batch is done")
-        killed.send_signal(signal.SIGKILL)
-        killed.wait()
+        killed = importing(cluster, tmp_path, KILL_AFTER_A_BATCH)
+        assert killed.wait() == -signal.SIGKILL
         numbers = {voter.name: voter.number for voter in client.list_voters(page_size=1000)}
+        assert 0 < len(numbers) < len(names)
+        assert import_warnings(CodeList(tmp_path / "letters.csv"))
         again = importing(cluster, tmp_path)
         out, _ = again.communicate()
         assert again.returncode == 0
+        assert not import_warnings(CodeList(tmp_path / "letters.csv"))
         assert len(json.loads(out)["new"]) == len(names) - len(numbers)
         roll = {voter.name: voter.number for voter in client.list_voters(page_size=1000)}
         assert roll.keys() == set(names)

@@ -236,7 +236,11 @@ def progress(client: Client, written: WrittenElection) -> Progress:
 
 
 def create(
-    client: Client, written: WrittenElection, *, codes: CodeList | None = None
+    client: Client,
+    written: WrittenElection,
+    *,
+    codes: CodeList | None = None,
+    report: writing.Progress | None = None,
 ) -> ActionResult:
     """Draft and announce a plain election without attachments, or finish doing so.
 
@@ -253,5 +257,5 @@ def create(
     raced = {ActionOutcome.DRAFT_CHANGED, ActionOutcome.NAME_TAKEN}  # it may be the same one
     if put.outcome not in {ActionOutcome.DONE, *raced}:
         return put
-    act = announce(client, written.name, hash_of(written.definition), codes=codes)
+    act = announce(client, written.name, hash_of(written.definition), codes=codes, progress=report)
     return ActionResult(act.outcome, warnings=put.warnings)

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import Client, LocalError, PutRollBatchOutcome, RollChanged
+from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_client.errors import local_error
 from quorate_common import sample_members
 from quorate_common.messages import Message
@@ -56,6 +57,7 @@ from quorate_office.roll.shares import units
 from quorate_office.roll.shares.column import ColumnScale
 from quorate_office.roll.shares.reading import Scale, as_message
 from quorate_office.roll.shares.units import ShareSettings, share_settings
+from quorate_office.roll.unfinished_import import import_warnings, mark_import
 from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000
@@ -127,6 +129,7 @@ class Preview:
     total_weight: int = 0
     roll_weight: int = 0
     filtered: Sequence[tuple[str, str, str]] = ()
+    is_resumed: bool = False
 
     @property
     def changes_unit(self) -> bool:
@@ -155,7 +158,7 @@ class Preview:
     @property
     def has_work(self) -> bool:
         """Whether it can be applied, and has changes or new codes to offer."""
-        has_changes = self.count or self.changes_unit
+        has_changes = self.count or self.changes_unit or self.is_resumed
         return not self.refusal and bool(has_changes or self.without_code or self.plan.exposed)
 
     @property
@@ -277,6 +280,7 @@ def preview_import(
         total_weight=sum(entry.weight for entry in entries.voters),
         roll_weight=scale.total,
         filtered=[(each.name, *entries.reasons[each.line]) for each in entries.left_out],
+        is_resumed=bool(import_warnings(letters)),
     )
     return replace(preview, refusal=preview.refusal or _unit_refusal(client, letters, preview))
 
@@ -367,6 +371,8 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
     with updater.locked():
         _check(client, letters, preview, new_people=new_people)
         if letters is not None:
+            if preview.count > MAX_BATCH_CHANGES:
+                mark_import(letters, is_unfinished=True)
             preview.settings.save(letters)
             _note_exposed(letters, plan, recoded)
             preview.shares._replace(is_changing=preview.changes_unit).save(letters)
@@ -385,6 +391,8 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
             renewed += unlinked
             follow_roll(client, letters)  # everybody: an earlier attempt may have been killed
             _settle_unit(client, letters, preview, changes)
+            if changes.outcome == PutRollBatchOutcome.DONE:
+                mark_import(letters, is_unfinished=False)
     return Imported(
         changes,
         new_codes,

@@ -346,6 +346,10 @@ def test_a_large_election_shows_its_progress_and_is_announced_once(desk, cluster
     assert len(calls) == 1
 
 
+def test_a_restarted_desk_says_how_to_go_on_with_a_job(desk):
+    assert "press the button again" in desk.get("/announcing?name=lunch").text
+
+
 @pytest.fixture
 def large(cluster, monkeypatch):
     """A secret ballot of 5,000, whose key opens with any passphrase but "typo"."""

@@ -3,7 +3,9 @@
 const EVERY_MS = 5000;
 const FASTER_MS = 1000;
 const TIMEOUT_MS = 5000; // a connection to a machine that has died just goes quiet
+const WARN_AFTER_FAILURES = 3;
 const live = document.querySelector("[data-live]");
+let failures = 0;
 
 if (live) setTimeout(look, pause());
 
@@ -15,11 +17,13 @@ async function look() {
   try {
     const answer = await fetch(live.dataset.live, { cache: "no-store", signal: AbortSignal.timeout?.(TIMEOUT_MS) });
     const now = await answer.json();
+    failures = 0;
     if (now.over) return location.reload();
     for (const [id, text] of Object.entries(now.texts)) document.getElementById(id).textContent = text;
     for (const [id, value] of Object.entries(now.values)) document.getElementById(id).value = value;
   } catch {
-    // no answer; the next one may come
+    failures += 1; // the next answer may come
   }
+  document.getElementById("no-answer")?.toggleAttribute("hidden", failures < WARN_AFTER_FAILURES);
   setTimeout(look, pause());
 }

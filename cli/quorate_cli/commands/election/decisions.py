@@ -36,11 +36,13 @@ from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import with_names
 from quorate_cli.output.elections import voting_period
+from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.results import require_available
 from quorate_cli.output.times import format_iso
 from quorate_client import Client, WrittenElection
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.rules import describe_withdrawal
+from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import decisions, drafting
 from quorate_office.roll.credentials import CodeList
@@ -215,13 +217,17 @@ def _announce(  # noqa: PLR0913 - a run-off, and where its codes go
     name, definition = planned.name, planned.definition
     ends = format_iso(from_microseconds(definition.ends_us))
     if not (was_done := progress_of(settings, client, planned).is_announced):
-        show_preview(settings, definition)
+        folder = Path() if codes is None else codes.path.parent
+        show_preview(settings, definition, capacity_warnings(client, folder, definition))
         confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
         options = ["--end", ends, f"--name={name}", f"--title={definition.title}", "--yes"]
         options += ["--codes", str(codes.path)] if codes is not None else []
         again = with_names(options, first)
-        with retry_hint(settings, ["election", "list"], "election", "runoff", *again):
-            act = drafting.create(client, planned, codes=codes)
+        with (
+            retry_hint(settings, ["election", "list"], "election", "runoff", *again),
+            electorate_progress(shown=not settings.json) as step,
+        ):
+            act = drafting.create(client, planned, codes=codes, report=step)
         require_done(act)
         print_warnings(act.warnings)
     document = {

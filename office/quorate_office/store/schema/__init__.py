@@ -72,5 +72,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # the scale of shares
     _add_missing_tables,  # members' languages
     _add_missing_tables,  # requests for proxies
+    _add_missing_tables,  # unfinished imports
 )
 """The one at index N leads from version N to N + 1. It gets the officer's folder."""

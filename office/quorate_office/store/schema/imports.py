@@ -57,5 +57,11 @@ EXPOSED_CODES = Table(
     person="login",
     key=("login", "list"),
 )
+UNFINISHED = Table(
+    "unfinished_imports",
+    Holds.PLAIN,
+    "CREATE TABLE unfinished_imports (list TEXT NOT NULL, UNIQUE (list));",
+    key=("list",),
+)
 
-TABLES = (SETTINGS, SHARES, SCALES, CORRECTIONS, EXPOSED_CODES)
+TABLES = (SETTINGS, SHARES, SCALES, CORRECTIONS, EXPOSED_CODES, UNFINISHED)

@@ -1,13 +1,16 @@
 """Desk views for what decision rules ask of officers: withdrawal, casting vote and run-off."""
 
 from functools import partial
+from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, LocalError
+from quorate_client import ActionOutcome, ActionResult, LocalError, WrittenElection
 from quorate_client.validation import parse_time
+from quorate_office.capacity import capacity_warnings
 from quorate_office.elections import decisions, drafting
 from quorate_office.sealed.election_files import file_for
+from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.elections import ask_to_confirm, show_error, submit
 from quorate_web.desk.fields import FormError, moment_of
 from quorate_web.desk.refusals import describe_error
@@ -64,14 +67,29 @@ async def runoff(ctx: DeskContext) -> Response:
             return redirect("/sealed", file=path.name)
         if not confirmed(ctx):
             return await ask_to_confirm(ctx)
-        act = await ctx.desk.run(
-            lambda client: drafting.create(client, planned, codes=ctx.desk.codes())
-        )
+        return await _announce(ctx, planned)
     except FormError as invalid:
         return await show_error(ctx, invalid.errors[0].message)
     except LocalError as error:
         return await show_error(ctx, describe_error(error))
+
+
+async def _announce(ctx: DeskContext, planned: WrittenElection) -> Response:
+    """Announce a plain run-off. If it will hit a limit, stop at its draft, which says so."""
+    name, desk, query = planned.name, ctx.desk, urlencode({"name": planned.name})
+    act: ActionResult | Response
+    is_new = not (await desk.run(lambda it: drafting.progress(it, planned))).is_announced
+    if is_new and await desk.run(lambda it: capacity_warnings(it, desk.folder, planned.definition)):
+        save = partial(drafting.save_draft, folder=desk.folder, written=planned, replaces=b"")
+        act, page = (await desk.run(save)).act, "/draft"
+    else:
+        job, page = progress.Announcing(name, f"/draft?{query}", f"/election?{query}"), "/election"
+        act = await progress.run(
+            ctx, job, lambda it, step: drafting.create(it, planned, codes=desk.codes(), report=step)
+        )
+    if isinstance(act, Response):
+        return act
     if act.outcome == ActionOutcome.DRAFT_CHANGED:
         taken = lazy("A draft has that name already. Choose another name, or discard the draft.")
         return await show_error(ctx, taken)
-    return ctx.after_action(act, lambda: redirect("/election", name=name))
+    return ctx.after_action(act, lambda: redirect(page, name=name))

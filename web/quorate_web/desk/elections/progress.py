@@ -16,7 +16,7 @@ from quorate_office.roll.electorates.writing import Progress
 from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent
-from quorate_web.server.i18n import Text
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
 
 MAX_AWAITED_VOTERS = 1000
@@ -100,8 +100,11 @@ def _work(
 async def show(ctx: DeskContext) -> Response:
     """Show the progress, or what has come of it."""
     job = ctx.desk.state.of(_Jobs).by_title.get(ctx.query("name"))
-    if job is None:  # the desk has restarted; its first page has the draft or the election
-        return redirect("/")
+    if job is None:  # the desk has restarted, or another one has the job
+        return ctx.show_message(
+            lazy("The work may have been interrupted"),
+            lazy("Go to the election. If it still offers this step, press the button again."),
+        )
     problems: tuple[Text, ...]
     outcome = job.outcome
     job.is_reported = outcome is not None

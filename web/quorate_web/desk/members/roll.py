@@ -15,6 +15,7 @@ from quorate_office.roll.directory import Counts, Directory
 from quorate_office.roll.languages import language_of, own_languages
 from quorate_office.roll.members import Member
 from quorate_office.roll.shares.units import settled_unit, weight_unit
+from quorate_office.roll.unfinished_import import import_warnings
 from quorate_office.sealed.freezes import planned_ends
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.paging import (
@@ -25,6 +26,7 @@ from quorate_web.desk.paging import (
 )
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.sign_in.offer import count_attempts
+from quorate_web.server.i18n.errors import error_text
 
 
 class _Listing(NamedTuple):
@@ -83,11 +85,13 @@ async def roll(ctx: DeskContext) -> Response:
     found = await ctx.desk.members(read)
     if not (wanted or group) and found.counts.by_group.keys() <= {practice.GROUP}:
         return ctx.render_desk("members/upload.html", samples=found.page.rows)
+    warnings = await asyncio.to_thread(lambda: import_warnings(ctx.desk.codes()))
     return ctx.render_desk(
         "members/list.html",
         attempts=await count_attempts(ctx),
         freezes=await orphaned_freezes(ctx),
         frozen_until=await frozen_until(ctx),
+        warnings=list(map(error_text, warnings)),
         **found._asdict(),
     )
 
