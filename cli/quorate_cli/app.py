@@ -221,6 +221,7 @@ class _Root(TyperGroup):
         width = max(map(len, FIRST_COMMANDS))
         first = "\n".join(f"  {line:{width}}  {what}" for line, what in FIRST_COMMANDS.items())
         listing.help = f"{self.help} Begin with these:\n\n{first}"
+        listing.help += "\n\n  To read a page of the manual: quorate help docs/index.md"
         TyperGroup.format_help(listing, ctx, formatter)
 
     def shell_complete(self, ctx: Any, incomplete: str) -> list[Any]:  # noqa: ANN401 - as above

@@ -50,6 +50,12 @@ def test_the_image_is_made_of_every_room() -> None:
     assert {f"!{room.partition('/')[0]}" for room in rooms} <= set(kept)
 
 
+def test_the_wheel_has_the_manual_wherever_it_is_built() -> None:
+    included = PROJECT["tool"]["hatch"]["build"]["targets"]["wheel"]["force-include"]
+    assert included["docs"] == "quorate_operations/shipped/docs"
+    assert "!docs" in (ROOT / ".dockerignore").read_text().splitlines()
+
+
 @pytest.mark.parametrize("name", ["typer", "uvicorn"])
 def test_a_library_whose_internals_are_used_is_held_to_one_minor_version(name):
     [wanted] = (r for r in map(Requirement, PROJECT["project"]["dependencies"]) if r.name == name)

@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from quorate_cli.app import COMMANDS, build, run_completion
+from quorate_operations.deploy.bootstrap import shipped
 
 
 def _command_names(incomplete: str) -> list[str]:
@@ -28,6 +29,12 @@ def show_help(
 
     Example: quorate help election result
     """
+    if command and command[0].endswith(".md"):
+        for page in (root := shipped() / "docs").rglob("*.md"):
+            if page == root / command[0].removeprefix("docs/"):
+                typer.echo(page.read_text("utf-8"), nl=False)
+                return
+        raise typer.BadParameter("the manual has no such page; see `quorate help docs/index.md`")
     build().main([*(command or ()), "--help"], prog_name="quorate", standalone_mode=False)
 
 

@@ -39,7 +39,7 @@ def is_checkout() -> bool:
 
 
 def shipped() -> Path:
-    """Return the folder with this version's playbooks, locks and `scripts/make-deb`."""
+    """Return the folder with this version's manual, playbooks, locks and `scripts/make-deb`."""
     return _CHECKOUT if is_checkout() else _LIBRARIES / _IN_WHEEL
 
 

@@ -191,3 +191,8 @@ def test_completing_a_command_imports_none(monkeypatch):
     program = "import sys; from quorate_cli.main import main; main(); print('grpc' in sys.modules)"
     ran = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
     assert ran.stdout.split() == [b"vote", b"verify", b"voter", b"False"]
+
+
+def test_help_prints_a_page_of_the_manual(terminal):
+    assert "quorate help docs/index.md" in terminal.run("--help")[0]
+    assert terminal.run("help", "docs/index.md")[0].startswith("# Quorate manual")

@@ -98,7 +98,8 @@ def load_officer_profile(folder: Path) -> Profile:
     profile = Profile.load(folder)
     if not profile.lab and "registrar" not in profile.officers:
         raise LocalError(
-            f"{folder}: has no registrar's certificate; see docs/guides/first-election.md"
+            f"{folder}: has no registrar's certificate; "
+            "see `quorate help docs/guides/first-election.md`"
         )
     return profile
 

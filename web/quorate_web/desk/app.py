@@ -9,6 +9,7 @@ from starlette.types import Lifespan
 from quorate_web.desk import auth
 from quorate_web.desk.auth import AuthMiddleware, DeskSecret
 from quorate_web.desk.elections import routes as elections
+from quorate_web.desk.help import help_page
 from quorate_web.desk.hosting import routes as hosting
 from quorate_web.desk.mail import routes as mail
 from quorate_web.desk.meetings import routes as meetings
@@ -44,6 +45,7 @@ ROUTES = [
     *settings.ROUTES,
     *sharing.ROUTES,
     *sign_in.ROUTES,
+    Route("/help/{file:path}", help_page),
     Route(RESPONSE_PATH, answer),
     Route("/result.{form:str}", result_file),
     Route("/about", site.about_page),  # where a preview's links lead

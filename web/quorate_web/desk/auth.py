@@ -20,6 +20,7 @@ from starlette.responses import Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from quorate_common.system import LINUX
+from quorate_web.desk.manual import manual_files
 from quorate_web.desk.request import LOGIN_PATH, DeskContext, offline_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
@@ -99,7 +100,8 @@ class AuthMiddleware:
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass the request on, or replace it by one for the login form."""
-        if scope["type"] == "http" and not scope["path"].startswith(_PUBLIC_PATHS):
+        is_help = scope.get("method") == "GET" and scope["path"] in manual_files()
+        if scope["type"] == "http" and not (is_help or scope["path"].startswith(_PUBLIC_PATHS)):
             cookies = cookie_parser(Headers(scope=scope).get("cookie", ""))
             is_known = self._key.matches_cookie(cookies.get(self._key.cookie, ""))
             if not is_known or self._is_from_other_user(scope):

@@ -10,6 +10,7 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from quorate_client import LocalError
 from quorate_office import sharing
+from quorate_web.desk.manual import manual_files
 
 _STATIC = ("/booth/", "/looks/")
 
@@ -26,7 +27,7 @@ class RefreshMiddleware:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass the request on, after a read that began later than it arrived."""
         is_page = scope["type"] == "http" and not scope["path"].startswith(_STATIC)
-        if is_page and sharing.is_shared(self._folder):
+        if is_page and scope["path"] not in manual_files() and sharing.is_shared(self._folder):
             await run_in_threadpool(self._refresh, time.monotonic_ns())
         await self._app(scope, receive, send)
 

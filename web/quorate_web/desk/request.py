@@ -33,6 +33,7 @@ from quorate_office.i18n import DESK_LANGUAGES, SOURCE_LANGUAGE, translations
 from quorate_office.lan import lan_url
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
+from quorate_web.desk.manual import guide_for
 from quorate_web.desk.refusals import NO_MAJORITY, RETRYABLE, UNKNOWN, action_error, describe_error
 from quorate_web.desk.state import DeskSite, OfficerState, StoredResponse, keep_recent
 from quorate_web.server.forms import FormFields, form_value
@@ -193,7 +194,7 @@ class DeskContext(RequestContext):
             "invited_site": lan or self.desk.organisation.site,
         }
         section = _SECTIONS.get(self.request.url.path.split("/")[1], "elections")
-        variables = {"section": section} | variables
+        variables = {"section": section, "guide": guide_for(self.request.url.path)} | variables
         is_stranger = self.request.url.path == LOGIN_PATH or not self.may(RESPONSE_PATH)
         if self.request.method != "POST" or is_stranger or variables.get("is_secret"):
             return self.render(template, status, session=None, id=form, **variables)

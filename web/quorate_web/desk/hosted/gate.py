@@ -18,6 +18,7 @@ from quorate_common.logs import once_a_minute
 from quorate_web.desk.app import MAX_BODY_BYTES
 from quorate_web.desk.hosted import projector, roles, sign_in
 from quorate_web.desk.hosted.access import Access
+from quorate_web.desk.manual import manual_files
 from quorate_web.desk.request import DeskContext
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.security import BodyLimitMiddleware
@@ -36,7 +37,7 @@ _BRANDING = {"/looks/colours.css", "/looks/logo", "/looks/organisation.toml"}
 def is_public(method: str, path: str) -> bool:
     """Return whether a request needs no session. Only whole paths match, never prefixes."""
     is_file = path in _BRANDING or (path.startswith("/looks/") and path in static_files())
-    return (method, path) in _PUBLIC or (is_file and method != "POST")
+    return (method, path) in _PUBLIC or ((is_file or path in manual_files()) and method != "POST")
 
 
 class SessionMiddleware:

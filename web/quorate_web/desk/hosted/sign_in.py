@@ -23,6 +23,7 @@ from quorate_office.accounts.names import MAX_NAME_CHARS
 from quorate_office.accounts.store import AccountsUnavailableError
 from quorate_web.desk.hosted.access import access_of
 from quorate_web.desk.hosted.passkeys import UNKNOWN, passkey_id
+from quorate_web.desk.manual import GUIDES
 from quorate_web.desk.refusals import NO_MAJORITY, DeskError, describe_error
 from quorate_web.desk.request import DeskContext
 from quorate_web.server.forms import form_value
@@ -105,7 +106,9 @@ async def _start_session(ctx: DeskContext, passkey_id: str, *, is_sign_in: bool)
 async def sign_in_page(ctx: DeskContext) -> Response:
     """Offer to sign in. The gate shows this in place of any page that needs a session."""
     is_unsent = getattr(ctx.request.state, "is_unsent", False)
-    return ctx.render_desk("hosted/sign_in.html", 403, is_unsent=is_unsent)
+    return ctx.render_desk(
+        "hosted/sign_in.html", 403, is_unsent=is_unsent, guide=GUIDES["/sign-in"]
+    )
 
 
 @_public
