@@ -241,3 +241,44 @@ def test_the_list_promises_no_more_than_holds(planned, monkeypatch):
     until(lambda: "Tell them yourself" in planned.requests(), "the mail is given up")
     planned.here.run("meeting", "begin", planned.name, shown=(shown := []))
     assert "requests for a proxy that wait: 1" in shown[0]
+
+
+@pytest.mark.extended
+def test_an_absent_members_request_waits_again_once_its_proxy_has_ended(planned):
+    def warned():
+        pages = (f"/meeting{it}?name={planned.name}" for it in ("", "/door", "/proxies"))
+        planned.here.run("meeting", "begin", planned.name, shown=(shown := []))
+        return {"for a proxy that wait: 1" in it for it in (*shown, *map(planned.desk.open, pages))}
+
+    planned.member.send(planned.holder.name, 0)
+    planned.accept()
+    for _ in range(2):
+        assert warned() == {False}
+        planned.run("check-in", planned.person.number)
+        assert warned() == {False}
+        planned.run("check-out", planned.person.number)
+        assert warned() == {True}
+        planned.accept()
+    planned.run("revoke-proxy", planned.person.number)
+    assert warned() == {True}
+    planned.requests()
+    planned.desk.follow(f"Change or refuse: {planned.person.name}")
+    planned.desk.press("Withdraw the request")
+    assert warned() == {False}
+
+
+@pytest.mark.extended
+def test_the_chair_and_the_sheet_report_instructions_for_an_earlier_wording(planned):
+    desk, chair = planned.desk, f"/meeting?name={planned.name}"
+    planned.member.send(planned.holder.name, 0, 1)
+    planned.accept()
+    Absentee(planned.world, planned.portal, planned.other).send("", 0)
+    planned.run("begin")
+    planned.run("check-in", planned.holder.number)
+    assert "earlier wording" not in desk.open(chair)
+    planned.run("reword", 1, "Sell the boat?")
+    assert desk.open(f"/meeting/instructions?name={planned.name}").count("wording has changed") == 1
+    assert "earlier wording: 1." in desk.open(chair)
+    planned.run("open")
+    planned.run("check-in", planned.person.number)  # the holder keeps this ballot
+    assert "earlier wording: 1." in desk.open(chair)

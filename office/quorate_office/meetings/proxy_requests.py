@@ -108,12 +108,27 @@ def read_requests(
         return _read(store, meeting, members)
 
 
-def count_waiting(folder: Path, meeting: Meeting) -> int:
-    """Return how many requests wait. The chair must be able to work without the store."""
+def standing_requests(folder: Path, meeting: Meeting) -> list[Request]:
+    """Return those that stand, or none if the store fails: the chair must be able to go on."""
     with suppress(LocalError):
         if meeting.terms.max_proxies:
-            return sum(each.state == "waiting" for each in read_requests(folder, meeting).values())
-    return 0
+            return [each for each in read_requests(folder, meeting).values() if each.stands]
+    return []
+
+
+def count_waiting(meeting: Meeting, standing: Sequence[Request]) -> int:
+    """Return how many wait, or have lost an absent member's proxy. It needs `numbers`."""
+    covered = meeting.present | {each.member for each in meeting.proxies}
+    return sum(each.state == "waiting" or each.member not in covered for each in standing)
+
+
+def count_outdated(meeting: Meeting, standing: Sequence[Request], vote: MeetingVote) -> int:
+    """Return how many instructions that holders have are for a vote's earlier wording."""
+    fixed = meeting.entitled if vote.state == VoteState.OPEN else None
+    members = {each.member for each in (fixed or meeting).proxies}
+    given = (it.instructions for it in standing if it.state == "accepted" and it.member in members)
+    wordings = [each[vote.name].wording for each in given if vote.name in each]
+    return len(wordings) - wordings.count(wording_digest(vote.draft))
 
 
 def _read(store: Store, meeting: Meeting, members: Collection[int] | None) -> dict[int, Request]:

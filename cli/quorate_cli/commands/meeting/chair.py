@@ -64,7 +64,9 @@ def begin(settings: Settings, name: MeetingArgument, *, codes: CodesOption = Non
     """
     with settings.client() as client:
         is_new = chairing.begin_meeting(client, name, readable_codes(codes))
-        if waiting := proxy_requests.count_waiting(officer_folder(codes), client.get_meeting(name)):
+        meeting = client.get_meeting(name, numbers=True)
+        standing = proxy_requests.standing_requests(officer_folder(codes), meeting)
+        if waiting := proxy_requests.count_waiting(meeting, standing):
             console.warn(f"requests for a proxy that wait: {waiting}; decide on them at the desk")
     document = {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"}
     console.print_result(document, f"begun: {name}; members can check in", as_json=settings.json)

@@ -28,7 +28,7 @@ from quorate_office.meetings import agenda, chairing, changes, exclusions, secre
 from quorate_office.meetings.hands import hands_name, objection_to_hands
 from quorate_office.meetings.meeting_key import lacks_backup
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
-from quorate_office.meetings.proxy_requests import count_waiting
+from quorate_office.meetings.proxy_requests import count_outdated, count_waiting, standing_requests
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
 from quorate_office.qr_code import qr_svg
@@ -143,6 +143,8 @@ async def chair(ctx: DeskContext) -> Response:
     preflight = None
     if is_planned:
         preflight = await preflight_for(ctx, terms.groups, here, is_secret=bool(terms.charter))
+    standing = await asyncio.to_thread(standing_requests, ctx.desk.folder, meeting)
+    numbered = await read_meeting(ctx, numbers=True) if standing else meeting
     return show(
         ctx,
         "chair.html",
@@ -163,6 +165,7 @@ async def chair(ctx: DeskContext) -> Response:
         missing=await read_missing(ctx, meeting),
         needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
         on_screen=_on_screen(ctx, meeting),
+        outdated=partial(count_outdated, numbered, standing),
         paper_takers=await read_paper_takers(ctx, meeting),
         preflight=preflight,
         public_link=public_link(ctx.desk, meeting.name, terms.groups),
@@ -170,7 +173,7 @@ async def chair(ctx: DeskContext) -> Response:
         suits_hands=lambda vote: not objection_to_hands(meeting, vote),
         totals_warnings=await _totals_warnings(ctx, meeting),
         upcoming=upcoming and items[upcoming.name],
-        waiting_requests=await asyncio.to_thread(count_waiting, ctx.desk.folder, meeting),
+        waiting_requests=count_waiting(numbered, standing),
     )
 
 

@@ -19,7 +19,7 @@ from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import door as steps
 from quorate_office.meetings.codes import who_has_voted
 from quorate_office.meetings.members import MeetingMembers, is_guest, is_scanned
-from quorate_office.meetings.proxy_requests import count_waiting
+from quorate_office.meetings.proxy_requests import count_waiting, standing_requests
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.qr_code import qr_svg
@@ -91,9 +91,8 @@ async def door(ctx: DeskContext) -> Response:
             "voted": who_has_voted(directory.client, meeting, page.rows),
         }
 
-    found = await ctx.members(read) | {
-        "waiting_requests": await asyncio.to_thread(count_waiting, ctx.desk.folder, meeting)
-    }
+    standing = await asyncio.to_thread(standing_requests, ctx.desk.folder, meeting)
+    found = await ctx.members(read) | {"waiting_requests": count_waiting(meeting, standing)}
     return scanner.allow_camera(show(ctx, "door.html", meeting, 200, added=bool(added), **found))
 
 
@@ -179,6 +178,7 @@ async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> 
     if numbers - names.keys() and meeting.state != MeetingState.ENDED:
         await ctx.desk.run(lambda client: steps.end_stale_proxies(client, meeting.name))
         meeting = await read_meeting(ctx, numbers=True)
+    standing = await asyncio.to_thread(standing_requests, ctx.desk.folder, meeting)
     return show(
         ctx,
         "proxies.html",
@@ -188,7 +188,7 @@ async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> 
         filled=ctx.filled,
         guests=guests,
         names=names,
-        waiting_requests=await asyncio.to_thread(count_waiting, ctx.desk.folder, meeting),
+        waiting_requests=count_waiting(meeting, standing),
         proxies=sorted(meeting.proxies, key=lambda each: names.get(each.member, "").casefold()),
     )
 
