@@ -10,10 +10,11 @@ import pytest
 from lifecycle.installation import RefusedError, until
 from lifecycle.officers.desk import Desk
 from lifecycle.steps.absence import Absentee
+from lifecycle.steps.recovery import back_up
 from lifecycle.steps.sign_in import portal_of
 from lifecycle.story import Story, parse_steps, play
 from quorate_office.mail import Mailer
-from quorate_office.meetings.proxy_requests import read_requests
+from quorate_office.meetings.proxy_requests import change_requests, read_requests, settle
 from support.mail_server import text_of
 from support.pages.parsing import Reader
 from support.pages.scriptless_officer import Officer
@@ -282,3 +283,32 @@ def test_the_chair_and_the_sheet_report_instructions_for_an_earlier_wording(plan
     planned.run("open")
     planned.run("check-in", planned.person.number)  # the holder keeps this ballot
     assert "earlier wording: 1." in desk.open(chair)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("then", ["nothing", "withdraws", "asks again"])
+def test_a_restored_proxy_does_not_accept_a_newer_request(planned, then, tmp_path):
+    world, member = planned.world, planned.member
+    member.send(planned.holder.name, 0)
+    planned.accept()
+    back_up(world, None)
+    member.send(planned.other.name, 1)
+    Desk(world).accept_request(world.club.meeting, planned.person, planned.other)
+    if then != "nothing":
+        member.post(withdraw="yes")
+    if then == "asks again":
+        member.send("", 2)
+    [before], folder = planned.stored, tmp_path  # the club's store is shared, and would go back too
+    copied = {before.member: lambda _: before}
+    change_requests(planned.here.client, folder, planned.meeting, copied, login=before.login)
+    planned.here.close()
+    world.installation = restored = world.new_installation()
+    restored.folder.mkdir()
+    restored.start("restore", f"--key={planned.here.cluster / 'backup.key'}", world.backup[0])
+    [old] = restored.client.get_meeting(planned.name, numbers=True).proxies
+    meeting, requests = settle(restored.client, folder, planned.name)
+    assert not meeting.proxies
+    assert requests[old.member].state == ("withdrawn" if then == "withdraws" else "waiting")
+    assert requests[old.member].instructions == before.instructions
+    assert restored.client.give_proxy(planned.name, old.member, old.holder)
+    assert settle(restored.client, folder, planned.name)[0].proxies

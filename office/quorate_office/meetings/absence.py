@@ -125,7 +125,7 @@ def submit(  # noqa: C901, PLR0913, PLR0917 - a whole form
         elif holder is None:  # a member can also end a proxy that came from no request
             new = old.ended("withdrawn")._replace(card=card) if card and sender.login_key else old
         elif not old.stands:
-            new = new._replace(state="waiting", holder=holder, card=-card)
+            new = new._replace(state="waiting", holder=holder, card=-card or old.card)
         elif not card or holder.casefold() != old.holder.casefold():
             new = new._replace(state="waiting", holder=holder)
         if json.dumps(new, default=repr) == json.dumps(old, default=repr):  # as stored

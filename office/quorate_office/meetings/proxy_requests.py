@@ -4,7 +4,9 @@ Rule 1. A member has one request for a meeting. One that was made with a code la
 Rule 2. A request's card stands only while the request is accepted. The store changes first, and
         `settle` revokes the card. So it does after a kill or a restore too.
 Rule 3. A proxy that is given while a request stands accepts it, even with another holder. Only an
-        accepted request's instructions count. They are only in the store.
+        accepted request's instructions count. They are only in the store. If the cluster has never
+        had a request's card, a restore brought the member's proxy back: it ends, and the request
+        waits.
 Rule 4. A vote's instructions are counted and deleted in one transaction, once it takes no more
         ballots. Those of a secret or deleted vote are only deleted. Requests end with the meeting.
 """
@@ -195,10 +197,17 @@ def settle(client: Client, folder: Path, name: str) -> tuple[Meeting, dict[int, 
     keys = _login_keys(client, meeting, requests)
     cards = {each.member: each.card for each in meeting.proxies}
     seen = {n: (each.at_us, each.card) for n, each in requests.items()}
+    lost = _lost_cards(client, meeting, requests)
 
     def follow(each: Request) -> Request:
         number, card = each.member, cards.get(each.member, 0)
-        if not each.stands or (each.at_us, each.card) != seen[number]:
+        if (each.at_us, each.card) != seen[number]:
+            return each
+        if abs(each.card) in lost:
+            each = each._replace(card=card)
+            if each.state == "accepted":
+                each = each._replace(state="waiting", mail_due=time.time())
+        if not each.stands:
             return each
         needs_proxy = each.state == "accepted" and number not in meeting.present
         if card != abs(each.card) and (card or needs_proxy):
@@ -212,6 +221,12 @@ def settle(client: Client, folder: Path, name: str) -> tuple[Meeting, dict[int, 
     void = {each.card for each in requests.values() if each.state != "accepted"}
     revoked = [client.revoke_proxy(name, it.member) for it in meeting.proxies if it.card in void]
     return client.get_meeting(name, numbers=True) if revoked else meeting, requests
+
+
+def _lost_cards(client: Client, meeting: Meeting, requests: Mapping[int, Request]) -> set[int]:
+    """Return the cards that a restore took. A card is given before it is stored, so none is new."""
+    ended = {abs(it.card) for it in requests.values()} - {0, *(it.card for it in meeting.proxies)}
+    return ended and ended - {each.card for each in client.list_attendance(meeting.name)}
 
 
 def _login_keys(
