@@ -312,3 +312,21 @@ def test_a_restored_proxy_does_not_accept_a_newer_request(planned, then, tmp_pat
     assert requests[old.member].instructions == before.instructions
     assert restored.client.give_proxy(planned.name, old.member, old.holder)
     assert settle(restored.client, folder, planned.name)[0].proxies
+
+
+@pytest.mark.extended
+def test_an_edited_request_lapses_with_its_code_and_a_paper_in_its_place_does_not(planned):
+    desk = planned.desk
+    for each in (planned.person, planned.other):
+        Absentee(planned.world, planned.portal, each).send("Tim", 0)
+    planned.requests()
+    desk.follow(f"Change or refuse: {planned.person.name}")
+    assert "Either choose the chair" in desk.press("Save the form", {"holder": ""})
+    assert "The form is saved" in desk.press("Save the form", {"holder": "Tom"})
+    desk.follow("Type in a paper form")
+    desk.press("Save the form", {"member": planned.other.number, "holder": "Tam"})
+    desk.press("Save the form")
+    for each in (planned.person, planned.other):
+        Desk(planned.world).new_code(each)
+    planned.requests()
+    assert [(it.state, it.holder) for it in planned.stored] == [("lapsed", ""), ("waiting", "Tam")]

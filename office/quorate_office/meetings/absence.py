@@ -97,11 +97,14 @@ def submit(  # noqa: C901, PLR0913, PLR0917 - a whole form
     seen: str,
     holder: str | None,
     instructions: Mapping[str, Instruction],
+    *,
+    is_edit: bool = False,
 ) -> None:
     """Make or change a request. `holder` is empty for the chair, and None to withdraw it.
 
     An accepted request stays so if it names the same holder. Otherwise its proxy ends.
     A change raises StaleFormError unless `seen` is the request's `at_us`.
+    `is_edit`: an officer corrects the request, which still lapses with the code that made it.
     """
     meeting, holder = settle(client, folder, name)[0], holder and _line(holder)
     if meeting.state == MeetingState.ENDED:
@@ -119,7 +122,8 @@ def submit(  # noqa: C901, PLR0913, PLR0917 - a whole form
             given = {
                 v: it for v, it in old.instructions.items() if not it.fits(offered.get(v))
             } | given
-        new = old._replace(instructions=given, login_key=sender.login_key, reason="")
+        key = old.login_key if is_edit and old.stands else sender.login_key
+        new = old._replace(instructions=given, login_key=key, reason="")
         if holder is None and old.stands:
             new = old.ended("withdrawn")
         elif holder is None:  # a member can also end a proxy that came from no request

@@ -160,7 +160,8 @@ async def paper_form(ctx: DeskContext) -> Response:
         request = requests.get(member.number, request)
         wanted, seen = read_request(meeting, ctx.filled), form_value(ctx.filled, "seen")
         sender = absence.Sender(member.number, member.login_id)
-        absence.submit(directory.client, ctx.desk.folder, meeting.name, sender, seen, *wanted)
+        submit = partial(absence.submit, directory.client, ctx.desk.folder, meeting.name)
+        submit(sender, seen, *wanted, is_edit=form_value(ctx.filled, "edits") == str(member.number))
 
     try:
         if ctx.filled:
