@@ -4,6 +4,7 @@ import re
 import subprocess
 from contextlib import closing
 from copy import copy
+from unittest.mock import Mock
 
 import pytest
 
@@ -13,6 +14,7 @@ from lifecycle.steps.absence import Absentee
 from lifecycle.steps.recovery import back_up
 from lifecycle.steps.sign_in import portal_of
 from lifecycle.story import Story, parse_steps, play
+from quorate_office.jobs import proxies
 from quorate_office.mail import Mailer
 from quorate_office.meetings.proxy_requests import change_requests, read_requests, settle
 from support.mail_server import text_of
@@ -330,3 +332,38 @@ def test_an_edited_request_lapses_with_its_code_and_a_paper_in_its_place_does_no
         Desk(planned.world).new_code(each)
     planned.requests()
     assert [(it.state, it.holder) for it in planned.stored] == [("lapsed", ""), ("waiting", "Tam")]
+
+
+def save_agenda(planned, *items):
+    """Replace the agenda by a file. An item is a motion's text, and then any further keys."""
+    file = planned.world.drawer / "meeting.toml"
+    text = file.read_text().partition("\n[[questions]]")[0]
+    for title, _, keys in (each.partition(", ") for each in items):
+        text += f'\n[[questions]]\ntext = "{title}"\n{keys}'
+        text += '\nmethod = "motion"' * (keys != "vote = false")
+    file.write_text(text)
+    planned.here.run("meeting", "create", file, "--replace")
+
+
+@pytest.mark.extended
+def test_a_file_may_amend_a_vote_with_instructions_but_not_shift_it(planned):
+    save_agenda(planned, "A", "B", "C")
+    planned.member.post()
+    planned.member.send("", 0)
+    before = planned.meeting.agenda, planned.stored[0].instructions
+    for items in ("XABC", "BC", "BAC", "XYBC", ["X, vote = false"], ["X", "A, description = 'Y'"]):
+        with pytest.raises(RefusedError, match=f"{planned.name}-1, for which.*at the desk"):
+            save_agenda(planned, *items)
+        assert (planned.meeting.agenda, planned.stored[0].instructions) == before
+    for items in ("ACB", "YCBD"):
+        save_agenda(planned, *items)
+        assert [each.draft.title for each in planned.meeting.agenda] == [*items]
+        assert planned.stored[0].instructions == before[1]
+
+
+@pytest.mark.extended
+def test_a_file_that_makes_a_vote_secret_deletes_its_instructions(planned, monkeypatch):
+    monkeypatch.setattr(proxies, "proxy_requests", Mock(meetings_with_requests=lambda _: []))
+    planned.member.send("", 0, 1)
+    save_agenda(planned, "A, secret = true")
+    assert [*planned.stored[0].instructions] == [f"{planned.name}-2"]

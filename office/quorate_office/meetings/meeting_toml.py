@@ -8,6 +8,7 @@ import secrets
 from collections.abc import Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
+from operator import attrgetter
 from pathlib import Path
 from typing import NamedTuple, TypeVar, cast
 from unicodedata import normalize
@@ -23,11 +24,13 @@ from quorate_office.election_toml import (
     read_time,
     read_toml_file,
 )
+from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings import weighting
 from quorate_office.meetings.changes import change_meeting, with_access_of, with_paper
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.minutes_notes import keep_wording, wording_of
+from quorate_office.meetings.proxy_requests import follow_meeting, standing_requests
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -244,6 +247,7 @@ def save_meeting(
     LocalError and MeetingRefused, after which nothing has changed.
     """
     name, terms = written.name, written.terms
+    folder = Path() if letters is None else letters.path.parent
     drafts = _drafts(client, letters, written)
     try:
         known: Meeting | None = client.get_meeting(name)
@@ -263,7 +267,8 @@ def save_meeting(
             _refuse_differences(known, terms, drafts)
         elif terms.weighted != known.terms.weighted:
             drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
-        _keep_wordings(client, Path() if letters is None else letters.path.parent, known, drafts)
+        _refuse_shifts(folder, known, drafts)
+        _keep_wordings(client, folder, known, drafts)
     with creating(letters, terms) if known is None else nullcontext():
         changed = change_meeting(client, name, known, terms, drafts)
     warnings = [f"{each}: {warning}" for each, found in changed.items() for warning in found]
@@ -274,6 +279,7 @@ def save_meeting(
         warnings.append(f"{name}: {shifted}")
     if problem := follow_members(client, letters, saved):
         warnings.append(f"{name}: not all members are in it yet: {problem}")
+    follow_meeting(client, folder, name)
     warnings += (
         f'{vote}: {weighting.WITHHOLDS}; small = "accept" counts every ballot'
         for vote, draft in drafts.items()
@@ -288,6 +294,25 @@ def save_meeting(
             "command then, or add each vote with --weighted"
         )
     return Saved(bool(changed), warnings)
+
+
+def _refuse_shifts(folder: Path, known: Meeting, drafts: Mapping[str, VoteDraft]) -> None:
+    """Raise LocalError if a vote would part from its instructions, which stay with its name.
+
+    Once any item moves, a new wording cannot be told from another motion.
+    """
+    old = {each.name: each.draft for each in known.agenda}
+    shifted = {name for name, draft in drafts.items() if not draft.questions}
+    for key in (wording_digest, attrgetter("title")):
+        was, now = ({name: key(it) for name, it in each.items()} for each in (old, drafts))
+        new = {name: it for name, it in now.items() if it != was.get(name)}
+        if moved := {name for name, it in was.items() - now.items() if it in new.values()}:
+            shifted |= moved | new.keys()
+    if shifted := shifted & {n for it in standing_requests(folder, known) for n in it.instructions}:
+        raise LocalError(
+            f"the file moves or replaces {', '.join(sorted(shifted))}, for which absent members "
+            "have given instructions; nothing was changed. Add, move or remove items at the desk"
+        )
 
 
 def _keep_wordings(
