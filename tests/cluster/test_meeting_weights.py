@@ -253,3 +253,13 @@ def test_a_file_with_an_item_changes_nothing_before_format_7(chair, monkeypatch)
     before = chair.client.list_meetings()
     assert "format 7" in chair.save("early", MOTION + ITEM("Close"), status=4).err
     assert chair.client.list_meetings() == before
+
+
+@pytest.mark.extended
+def test_an_item_without_a_vote_can_be_added(chair):
+    chair.save("report", MOTION)
+    assert "no rules" in chair("meeting add report News --no-vote --secret", status=2).err
+    assert "1000" in chair(f"meeting add report {'x' * 1001} --no-vote", status=2).err
+    assert "added: item 1" in chair("meeting add report News --no-vote --position 1").out
+    [(place, item)] = chair.client.get_meeting("report").without_vote
+    assert (place, item.draft.title) == (1, "News")

@@ -32,6 +32,13 @@ def test_instructions_are_given_and_followed():
 
 
 @pytest.mark.extended
+def test_instructions_are_followed_behind_an_item_without_a_vote():
+    story = play(parse_steps(STEPS.replace("proxies:1", "proxies:4") + " end_meeting:1:none"))
+    assert not story.failure, story.failure.report()
+    assert any("begins with a report" in each for each in story.lines)
+
+
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("club", "mishap"),
     [(100001, "killed"), (200011, "killed"), (100003, "repeated"), (100004, "raced")],

@@ -27,6 +27,9 @@ def call_for_proxies(world, choose):
         world.officer.add_vote(vote, None)
         vote.name = world.installation.client.get_meeting(meeting.name).votes[-1].name
         meeting.agenda.append(vote)
+    if choose.chance("a report", 0.3):
+        world.say("the agenda begins with a report")
+        world.installation.run("meeting", "add", meeting.name, "News", "--no-vote", "--position=1")
     invite(world, choose, meeting)
 
 

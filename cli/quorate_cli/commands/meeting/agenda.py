@@ -95,6 +95,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     count_every_ballot: RareWeightsOption = None,
     secret: Annotated[bool, typer.Option("--secret", help="Seal the ballots.")] = False,
     roll_call: Annotated[bool, typer.Option("--roll-call", help=_ROLL_CALL)] = False,
+    no_vote: Annotated[bool, typer.Option("--no-vote", help="An item without a vote.")] = False,
     exclude: ExcludeOption = None,
     position: PositionOption = None,
     codes: CodesOption = None,
@@ -109,6 +110,9 @@ def add(  # noqa: PLR0913 - a vote has that many properties
 
     Example: quorate meeting add agm "Who shall chair?" --candidate Ann --candidate Ben --secret
     """
+    rules = candidates, seats, majority, casting_vote, secret, roll_call, exclude
+    if no_vote and (any(rules) or {weighted, count_every_ballot} != {None}):
+        raise typer.BadParameter("--no-vote takes no rules for a vote; leave them out")
     fields: dict[str, object] = {"id": "q1", "method": "plurality" if candidates else "motion"}
     fields |= {"casting_vote": True} if casting_vote else {}
     question = _question(fields | _changes(text, candidates, seats, majority, base))
@@ -118,7 +122,9 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         draft = draft_of(question, secret=secret, excluded=excluded)
         draft = _with_roll_call(draft, roll_call=roll_call)
         draft = weighting.weigh(meeting, draft, weighted=weighted)
-        if weighted is None and weighting.is_mixed(meeting):
+        if no_vote:
+            draft = VoteDraft(" ".join(text.split()), ())
+        elif weighted is None and weighting.is_mixed(meeting):
             console.warn(
                 "this vote counts by heads, while others of this meeting count by weight; choose "
                 "with --weighted or --one-vote-each, which `quorate meeting reword` takes too"
