@@ -109,6 +109,8 @@ def test_every_node_has_the_same_result_after_kills(
     for name, vote in zip(NAMES, VOTES, strict=False):
         assert client.cast_vote("kills", vote, by=voters[name]).outcome == CastBallotOutcome.COUNTED
     assert client.withdraw_candidate("kills", "chair", "Ann").outcome == ActionOutcome.DONE
+    mine = {it.election.name: it.election for it in client.list_my_elections(by=voters[NAMES[0]])}
+    assert mine["kills"].withdrawn["chair"].choices == [0]
     client.unregister_voter("leaves")
     client.close_election("kills")
     first = client.wait_results("kills").result

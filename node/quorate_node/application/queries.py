@@ -307,8 +307,11 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
         entry = state.entry_for(election.electorate_id, bearer.message) if has_entry else None
         needs_other_code = has_entry and entry is None
         on_paper = entry is not None and entry.number in election.marks
+        view = view_of(state, election)
+        if not election.box.is_sealed and (withdrawn := withdrawn_from(state, election)):
+            view = replace(view, withdrawn=withdrawn)
         found = VotersElection(
-            view_of(state, election),
+            view,
             voted=voter.name in election.participation and not (needs_other_code or on_paper),
             excluded=is_excluded(state, election, voter),
             read_token=state.access(election.name).read_token,

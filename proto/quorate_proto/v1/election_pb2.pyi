@@ -382,7 +382,7 @@ class Election(_message.Message):
 
     @_builtins.property
     def withdrawn(self) -> _containers.MessageMap[_builtins.str, Global___Withdrawn]:
-        """By question id, the candidates who have withdrawn. Unset in lists."""
+        """By question id, the candidates who have withdrawn. Unset in lists, except for a voter's plain elections."""
 
     @_builtins.property
     def announce_time(self) -> _timestamp_pb2.Timestamp:

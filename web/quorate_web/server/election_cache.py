@@ -7,7 +7,7 @@ Rule 1. It answers only while the feed is current (`ClusterClient.feed_version`)
         from nodes before 0.3.0 or in the desk, every read goes to the nodes.
 Rule 2. An entry is void once the feed has reported any change since it was asked for. So a change
         shows after a quarter of a second, or after FEED_TRUST_S if the feed's node has just failed.
-        The ballot form is also compared with the voter's fresh list, so it is never outdated.
+        The ballot form is also compared with the voter's fresh list, so only a notice can be late.
 Rule 3. It holds open elections only, and not in their last NEAR_END_S. So no voter is turned away
         on its word. If it says "open" too long, the log refuses the ballot, and the voter is told.
 Rule 4. A receipt is kept for the one redirect that follows the log's answer "counted", and only if
@@ -127,10 +127,10 @@ def _open_s(details: ElectionDetails) -> float:
 
 
 def _terms(election: Election) -> tuple[object, ...]:
-    """Return all of an election that a ballot page depends on and that can change."""
+    """Return what a ballot page depends on, can change, and is in a voter's list."""
     withdrawn = {question: list(each.choices) for question, each in election.withdrawn.items()}
     identity = election.definition_hash, list(election.choices)
-    return identity, election.state, election.end_time, withdrawn, len(election.corrections.notices)
+    return identity, election.state, election.end_time, withdrawn
 
 
 def _put(entries: dict[K, V], key: K, value: V, limit: int) -> None:
