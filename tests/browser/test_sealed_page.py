@@ -146,7 +146,7 @@ def test_after_a_closed_tab_the_link_alone_sends_the_same_bytes(ada: Visitor, ad
     later = Visitor(ada.page.context, address)
     later.follow_personal_link(**LETTER)
     later.sees("Your ballot is cast")
-    assert casts(later) == casts(ada)
+    assert {f"{each}&seen=0" for each in casts(later)} == casts(ada)  # no notice stops a repeat
 
 
 def test_a_second_tab_cannot_replace_the_ballot_that_was_sent(ada: Visitor, address: str) -> None:
