@@ -409,6 +409,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         self, route: Route, send: Callable[[aio.Channel, float], Awaitable[T]], extra_s: float = 0
     ) -> T:
         """Send a stream to one node after another, until one has taken it."""
+        await self.get_roll_head()  # a stream is not hedged, so first find a node that answers
         deadline = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S + extra_s)
         untried, definite = list(route.health.endpoints), True
         failure = Failure(definite=True, reason="no node has answered")

@@ -145,6 +145,16 @@ async def test_a_frozen_node_costs_the_hedge_delay_not_its_timeout(cluster: Fake
     assert [answer.outcome for answer in answers] == [COUNTED] * 5
 
 
+async def test_an_upload_avoids_a_node_that_hangs_but_answers_pings(cluster, monkeypatch):
+    monkeypatch.setattr("random.shuffle", lambda _: None)
+    cluster.nodes[0].faults.extend([Fault.FREEZE] * 2)
+    files = {"layer-1/weight-1.json": b"", "layer-1/weight-1.list": b""}
+    async with client_of(cluster) as client:
+        await client.put_opening(bytes(32), files)
+    streams = [sum(isinstance(it, Iterator) for it in node.seen) for node in cluster.nodes]
+    assert (streams[0], sum(streams)) == (0, 1)
+
+
 async def test_an_attempt_that_nobody_waits_for_any_more_is_cancelled(cluster: FakeCluster) -> None:
     cluster.nodes[0].faults.append(Fault.FREEZE)
     cluster.nodes[1].faults.append(Fault.FREEZE)
