@@ -78,8 +78,8 @@ async def _announce(ctx: DeskContext, planned: WrittenElection) -> Response:
     """Announce a plain run-off. If it will hit a limit, stop at its draft, which says so."""
     name, desk, query = planned.name, ctx.desk, urlencode({"name": planned.name})
     act: ActionResult | Response
-    is_new = not (await desk.run(lambda it: drafting.progress(it, planned))).is_announced
-    if is_new and await desk.run(lambda it: capacity_warnings(it, desk.folder, planned.definition)):
+    warnings = await desk.run(lambda it: capacity_warnings(it, desk.folder, planned.definition))
+    if warnings and not (await desk.run(lambda it: drafting.progress(it, planned))).is_announced:
         save = partial(drafting.save_draft, folder=desk.folder, written=planned, replaces=b"")
         act, page = (await desk.run(save)).act, "/draft"
     else:
