@@ -228,16 +228,6 @@ def chromium(project, link):
         yield playwright.chromium.launch(**options)
 
 
-def test_the_site_leads_to_the_form_for_a_lost_link(chromium):
-    page = Visitor(chromium, SITE).page
-    page.goto(SITE)
-    page.click("text=Send my link again")
-    assert urlsplit(page.url).netloc == PORTAL
-    page.fill("[name=email]", "zoe@example.org")
-    page.click("main form button")
-    expect(page.locator("main")).to_contain_text("We cannot send e-mail")  # the tour sets up none
-
-
 def ask(project: Project, call):
     """Make a call as an officer, in another thread: Playwright has an event loop in this one."""
 
@@ -301,6 +291,20 @@ def officers_in(project, service, path):
         if name.startswith("office.sqlite"):
             (copy / name).write_bytes(content)
     return AccountStore(copy).current().officers
+
+
+def test_the_site_leads_to_the_form_for_a_lost_link(project, chromium):
+    page = Visitor(chromium, SITE).page
+    page.goto(f"https://{PORTAL}")
+    page.fill("[name=email]", "zoe@example.org")
+    page.click("main form button")
+    expect(page.locator("main")).to_contain_text("We cannot send e-mail")  # the tour sets up none
+    assert "Send my link again" not in page.goto(SITE).text()
+    account = "--smtp=smtp://127.0.0.1:2525", "--from=vote@example.org"
+    docker("exec", project.container("desk"), "quorate", "organisation", "set", *account)
+    eventually(lambda: "Send my link again" in page.goto(SITE).text(), "the site offers it")
+    page.click("text=Send my link again")
+    assert urlsplit(page.url).netloc == PORTAL
 
 
 def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_project, target):
