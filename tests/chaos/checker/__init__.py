@@ -12,14 +12,14 @@ What it holds a cluster to, and the rules by which a violation goes:
 4. It is there from its creation on, once and for ever: `spooky-election` (`existence`).
 5. Results are the same everywhere and for ever after, and in the end all nodes are equal:
    `results-changed`, `results-differ`, `digests-differ`, `not-converged` (`finals`).
-   What an officer has withdrawn does not come back: `withdrawn-came-back` (`withdrawing`).
+   What an officer has withdrawn does not come back: `withdrawn-came-back` (`annulment`).
 6. Service is back soon after each fault: `service-not-back` (`service`).
 7. Changes and reads are linearizable: `not-linearizable` (`orders`).
 8. Of a sealed election every ballot with a majority's receipt is on the board, once, and nothing
    else is; every node has the same record, no auditor finds a flaw in it, and nobody has signed
    two things that exclude one another (`chaos.sealed.checker` has the rules' names).
 9. All but 6 and 8 is true of a cluster, too, that was restored from a backup: of what was promised
-   before (`copies`).
+   before (`restores`).
 10. The officers' store loses and doubles no commit, and its lease has one holder (`store`).
 11. Nobody has both a mark and an online ballot, and every mark and paper counts once (`paper`).
 

@@ -1,7 +1,7 @@
 """Small histories, and whether one order explains each of them.
 
 Linearizability is local: a history is linearizable if and only if the history of each object is.
-So the run is cut: into the life of each election (see `life`), and into one register for each
+So the run is cut: into the life of each election (see `lifecycle`), and into one register for each
 voter in each election (see `register`). Of an election a voter's history keeps what binds her:
 the creation, the last moment at which it was not there, the last at which it was open, and the
 first at which it was closed. Of the ballots an election's life keeps that each was counted at a

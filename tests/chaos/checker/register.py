@@ -1,7 +1,7 @@
 """One voter's ballot in one election as a sequential model: a register that is written once.
 
 State: whether the election is not there yet, open or closed, and which ballot of the voter is
-counted. Left free, besides what `life` leaves free: when GROUP_NOT_ALLOWED is said.
+counted. Left free, besides what `lifecycle` leaves free: when GROUP_NOT_ALLOWED is said.
 """
 
 from collections.abc import Iterator
