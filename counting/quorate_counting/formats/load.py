@@ -127,7 +127,8 @@ def _question(content: FileContent, options: CountOptions) -> Question:
     )
     method = question.counting_method
     if method.single_seat and seats > 1:
-        raise refusal(0, f"it is for {seats} seats, and {method.short_name} elects one; ask for 1")
+        reason = f"it is for {seats} seats, and {method.short_name} elects one"
+        raise refusal(0, f"{reason}; use --seats 1, or another --method")
     most = (
         1
         if method.one_choice

@@ -309,3 +309,9 @@ def test_a_source_and_a_comment_after_the_title_are_ignored_with_a_warning() -> 
     ballots = read(data, CountOptions("meek"))
     assert (ballots.title, ballots.question.choices) == ("Chair", ("Ann", "Ben"))
     assert "check that 'Chair' is the title" in ballots.warnings[0]
+
+
+def test_a_single_seat_method_names_the_option_for_a_file_with_more_seats():
+    [(_, reason)] = refused(CORE, CountOptions("irv"))
+    assert reason == "it is for 2 seats, and irv elects one; use --seats 1, or another --method"
+    assert held(CORE, CountOptions("irv", seats=1)).question.seats == 1
