@@ -194,7 +194,8 @@ def is_common(parameter: Any) -> bool:
 
 def argument_name(argument: Any) -> str:
     """Return the placeholder of a positional argument."""
-    return (argument.metavar or argument.name.upper()).strip("[].")
+    name: str = (argument.metavar or argument.name.upper()).rstrip(".")
+    return name.strip("[].") if name.startswith("[") else name
 
 
 def argument_usage(argument: Any) -> str:
