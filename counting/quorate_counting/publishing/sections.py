@@ -128,8 +128,6 @@ def _section(
         ballots = gettext("{}; by heads: {}").format(ballots, by_heads.ballots())
         heads = replace(totals_chart(by_heads), title=gettext("Votes by heads"))
     chart = totals_chart(words)
-    if result.papers and (paper := publication.paper):  # the verdict has those that are lacking
-        publication = replace(publication, paper=replace(paper, marks=paper.ballots, uncounted=0))
     said, quorum = verdict(words), list(quorum_reasons(words))
     dispute = describe_dispute(publication, question, result, gettext)
     ties = (words.tie(tie) for tie in final if not words.is_in_outcome(tie))
@@ -147,7 +145,7 @@ def _section(
         dispute=dispute,
         corrections=describe_corrections(publication, gettext, name=name),
         tone=_tone(question, result),
-        turnout=describe_turnout(publication, gettext),
+        turnout=describe_turnout(publication, gettext, with_missing=not result.papers),
         method=f"{title}, {words.seats(question.seats)}" if has_seats else title,
         ballots=ballots,
         chart=chart if result.pairs else replace(chart, title=words.measured(chart.title)),

@@ -1,15 +1,19 @@
 """The wording of an election's turnout, and of how its votes were given."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.publication import PaperCount, Publication
 from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
 
 
-def describe_turnout(publication: Publication, gettext: Translate = untranslated) -> list[str]:
+def describe_turnout(
+    publication: Publication, gettext: Translate = untranslated, *, with_missing: bool = True
+) -> list[str]:
     """Return the turnout by heads, by weight if a rule uses weights, and `describe_counting`."""
-    return [*_turnout(publication, gettext), *describe_counting(publication, gettext)]
+    counting = describe_counting(publication, gettext, with_missing=with_missing)
+    return [*_turnout(publication, gettext), *counting]
 
 
 def _turnout(publication: Publication, gettext: Translate) -> Iterator[str]:
@@ -37,14 +41,20 @@ def _turnout(publication: Publication, gettext: Translate) -> Iterator[str]:
         yield turnout(sentence, weight, electorate.weight, definition.weight_unit)
 
 
-def describe_counting(publication: Publication, gettext: Translate = untranslated) -> list[str]:
-    """Return the sentences on a show of hands, a roll call and paper ballots; often none."""
+def describe_counting(
+    publication: Publication, gettext: Translate = untranslated, *, with_missing: bool = True
+) -> list[str]:
+    """Return the sentences on a show of hands, a roll call and paper ballots; often none.
+
+    Turn `with_missing` off beside a verdict that already states the marks without a paper.
+    """
     if publication.definition.by_hands:
         return [gettext("The vote was taken by show of hands.")]
     paper, is_meetings = publication.paper, bool(publication.heading)
-    sentences = (
-        list(describe_paper(paper, gettext)) if paper and (paper.marks or not is_meetings) else []
-    )
+    sentences: list[str] = []
+    if paper and (paper.marks or not is_meetings):
+        stated = paper if with_missing else replace(paper, marks=paper.ballots, uncounted=0)
+        sentences += describe_paper(stated, gettext)
     if publication.definition.roll_call:
         sentences.append(gettext("This was a roll call: the minutes say who voted how."))
     return sentences

@@ -101,6 +101,15 @@ def test_every_form_says_no_decision_and_the_signed_result_is_unchanged(example)
     assert (after["undecided"], after["paper"]["uncounted"]) == (["q0"], 900)
 
 
+@pytest.mark.parametrize("done", [False, True])
+def test_a_meetings_vote_states_its_late_marks_although_no_paper_was_counted(done):
+    shown = with_marks(counted("motion", {"0": 4, "1": 1}), 1, done=done)
+    paper = replace(shown.paper, ballots=0, marks=1, late_marks=1)
+    for text in forms(replace(shown, heading="1. Dues", paper=paper)):
+        assert "0 ballots were on paper." in text
+        assert "1 voter was marked for paper after online voting had ended." in text
+
+
 @pytest.mark.parametrize(
     ("marks", "done", "sentence"),
     [
