@@ -105,7 +105,8 @@ def test_every_form_says_no_decision_and_the_signed_result_is_unchanged(example)
 def test_a_meetings_vote_states_its_late_marks_although_no_paper_was_counted(done):
     shown = with_marks(counted("motion", {"0": 4, "1": 1}), 1, done=done)
     paper = replace(shown.paper, ballots=0, marks=1, late_marks=1)
-    for text in forms(replace(shown, heading="1. Dues", paper=paper)):
+    vote = replace(shown, heading="1. Dues", paper=paper)
+    for text in (write(vote).decode() for write in (write_csv, write_certificate, write_page)):
         assert "0 ballots were on paper." in text
         assert "1 voter was marked for paper after online voting had ended." in text
 
