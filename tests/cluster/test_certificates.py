@@ -23,6 +23,7 @@ from quorate_client import (
     QuorateError,
     VoterKey,
 )
+from quorate_client.transport import diagnosis
 from quorate_node.commands import health
 from quorate_operations.deploy import bundle
 from quorate_operations.doctor import run_checks
@@ -186,7 +187,7 @@ def test_who_was_revoked_is_refused_by_nodes_that_run(cluster: LocalCluster) -> 
 
 
 def test_an_officer_who_missed_a_new_ca_is_told_so_and_not_that_all_nodes_are_down(
-    tmp_path: Path,
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with LocalCluster(tmp_path / "cluster", nodes=1) as cluster:
         folder = issue_officer(cluster.folder, "operator", "Ada", now())
@@ -206,6 +207,15 @@ def test_an_officer_who_missed_a_new_ca_is_told_so_and_not_that_all_nodes_are_do
         eventually(is_told, "she is told")
         [finding] = [each for each in run_checks(hers).findings if each.level == Level.PROBLEM]
         assert "if the CA has changed since" in finding.what
+
+        rejects = diagnosis._rejects_certificate  # noqa: SLF001
+
+        async def time_out_once(*_):
+            monkeypatch.setattr(diagnosis, "_rejects_certificate", rejects)
+            raise TimeoutError
+
+        monkeypatch.setattr(diagnosis, "_rejects_certificate", time_out_once)
+        assert [it for it in run_checks(hers).findings if it.level == Level.PROBLEM] == [finding]
 
 
 def test_a_new_ca_comes_by_any_remaining_officer(cluster: LocalCluster) -> None:

@@ -197,7 +197,7 @@ async def diagnose(
         return Diagnosis(os.strerror(error.errno).lower()) if error.errno else UNEXPLAINED
     if found == UNEXPLAINED and trust is not None and trust.presented is not None:
         with suppress(OSError):  # includes timeouts: a slow node has not refused
-            async with asyncio.timeout(PROBE_TIMEOUT_S):
+            async with asyncio.timeout(handshake_timeout_s):
                 return (
                     CERTIFICATE_REJECTED
                     if await _rejects_certificate(host, addresses, trust)

@@ -105,11 +105,14 @@ async def ask_nodes(target: Target) -> Responses:
     ]
     views = await asyncio.gather(*(_view(target.profile, node) for node in asked))
     responses = {view.answered_by: view for view in views if view is not None}
-    # A busy node may be slow on one port and then answer. Retry before blaming a firewall.
+    # A busy node may be slow on one port and then answer. Retry before blaming a firewall,
+    # or a revocation: a probe that ran out of time misses that TLS rejects the certificate.
+    as_voter = {name for name, view in responses.items() if not _own(view).version}
     slow = [
         listener
         for listener in listeners
-        if listener.error == TIMED_OUT.reason and listener.node in responses
+        if (listener.error == TIMED_OUT.reason and listener.node in responses)
+        or (listener.kind == "officer" and not listener.error and listener.node in as_voter)
     ]
     again, peers = await asyncio.gather(
         _probe_all(target, (replace(listener, error="") for listener in slow), CALL_TIMEOUT_S),
