@@ -51,6 +51,7 @@ AWAIT_DESK = (
     f"curl -fsS --retry {PATIENCE_S} --retry-delay 1 --retry-connrefused 127.0.0.1:7850/ready"
 )
 CHAIR, SMTP_PORT = "/meeting?name=agm", 2525
+SENDER = "vote@club.example"  # also gets the desk's alerts
 
 
 @pytest.fixture(scope="module")
@@ -92,7 +93,7 @@ def officer(servers: Servers, codes: list[str]) -> Generator[HostedOfficer]:
     with olga.browser:
         olga.enrol(link.rpartition("#")[2])
         account = {"provider": "other", "server": f"smtp://127.0.0.1:{SMTP_PORT}", "rate": "0"}
-        saved = olga.browser.post("/settings/mail", data=account | {"sender": "vote@club.example"})
+        saved = olga.browser.post("/settings/mail", data=account | {"sender": SENDER})
         assert saved.status_code == 200, saved.text
         olga.open("/meetings")
         olga.follow("New meeting")
@@ -275,13 +276,15 @@ def test_a_mailing_goes_on_when_the_desks_server_dies(
             "all is sent",
             PATIENCE_S,
         )
-        sent, lost = Counter(first.recipients + second.recipients), first.recipients[0]
+        sent = Counter(each for each in first.recipients + second.recipients if each != SENDER)
+        lost = next(iter(sent))
         assert "Look in your inbox" in ask_for_link(servers, lost)
         eventually(lambda: second.to(lost), "the link is sent again", PATIENCE_S)
     for address in MEMBERS.values():
         [code] = codes_mailed(address, first, second)
         invited.append(code)
     assert sent.keys() == set(MEMBERS.values())
+    assert not any("code=" in text_of(mail) for mail in (*first.to(SENDER), *second.to(SENDER)))
     assert sent.total() - len(sent) <= 20
     assert officer.desk == "n2"
 
@@ -367,7 +370,7 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     [(_, form, _)] = [each for each in officer.page.buttons if each[0] == "Save the backup"]
     officer.confirm(form.action, fields := form.filled({})).raise_for_status()
     officer.follow("Continue")
-    officer.press("Open the election", {"passphrase": fields["suggested"], "sure": "yes"})
+    officer.press("Open the election", {"passphrase": fields["suggested"]})
     eventually(lambda: "Invite the members" in officer.open(officer.url), "it opens", PATIENCE_S)
     servers.replace("n2")
     assert codes[-1] in (servers["n2"].files / FILES / "letters.csv").read_text()
