@@ -320,6 +320,8 @@ def _prepare(command: Command) -> None:
     """Add older option names, tidy the help, and enable interrupts once the command starts."""
     add_old_options(command)
     _hide_flag_metavars(command)
+    if any(each.secondary_opts for each in command.params):
+        command.format_help = functools.partial(_format_stacked, command)  # type: ignore[method-assign]
     if isinstance(command, TyperGroup):
         for inner in command.commands.values():
             _prepare(inner)  # type: ignore[arg-type]
@@ -335,6 +337,17 @@ def _hide_flag_metavars(command: Command) -> None:
     for option in command.get_params(context):  # this also creates --help, once
         if isinstance(option, TyperOption) and option.is_flag:
             option.metavar = ""
+
+
+def _format_stacked(command: Command, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - private in typer
+    """List `--no-x` below `--x`. Beside it, a terminal of 80 columns cuts off names and paths."""
+    listing = copy(command)
+    listing.params = [copy(each) for each in command.params]
+    for option in listing.params:
+        if isinstance(option, TyperOption) and option.secondary_opts:
+            option.opts = ["\n".join([*option.opts, *option.secondary_opts])]
+            option.secondary_opts = []
+    type(command).format_help(listing, ctx, formatter)
 
 
 def _with_interrupts(function: Callable[..., object]) -> Callable[..., object]:

@@ -232,6 +232,7 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         bool,
         typer.Option(
             "--replace-missing-codes",
+            rich_help_panel="Options for new codes",
             help="Give new codes to all voters whose valid code is not in the codes file.",
         ),
     ] = False,
@@ -239,6 +240,7 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         bool,
         typer.Option(
             "--replace-readdressed-codes",
+            rich_help_panel="Options for new codes",
             help="Give new codes to voters whose address changes. Earlier links stop working.",
         ),
     ] = False,

@@ -190,7 +190,7 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
             metavar="TARGET",
             help="Copy the backups to this S3, SFTP or WebDAV address. It is remembered. `ask` "
             f"keeps the password off the command line: it takes ${ENVIRONMENT}, or prompts. "
-            "`none` stops copying. See docs/operations/off-site-backups.md.",
+            "`none` stops copying.",
         ),
     ] = None,
     browser: Annotated[
@@ -201,7 +201,8 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
 
     It makes a cluster of three nodes, or reopens the one that you have, and runs it with the voting
     site and the desk until Ctrl-C. If it is already running, it opens the desk again. It keeps
-    encrypted backups in FOLDER/backups.
+    encrypted backups in FOLDER/backups. To copy them elsewhere, see
+    docs/operations/off-site-backups.md.
 
     Example: quorate start
     """

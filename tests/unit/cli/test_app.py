@@ -31,6 +31,15 @@ def test_every_command_option_and_argument_has_help(commands):
     assert missing == []
 
 
+@pytest.mark.long
+def test_no_help_cuts_off_a_word_in_a_terminal_of_80_columns(terminal, commands, monkeypatch):
+    monkeypatch.setattr("typer.rich_utils.MAX_WIDTH", 80)
+    for path, command in commands.items():
+        out, _ = terminal.run(*path.split()[1:], "--help")
+        assert re.findall(r"\S+…", out) == [], path
+        assert all(name in out for each in command.params for name in each.secondary_opts), path
+
+
 def test_help_texts_use_only_current_names(commands):
     old = [f"{group} {name}" for group, names in OLD_COMMANDS.items() for name in names.values()]
     old += [name for name in OLD_OPTIONS.values() if name != "--election"]  # it also takes a name
