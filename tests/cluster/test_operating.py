@@ -183,6 +183,10 @@ def test_two_desks_have_one_key_and_every_server_leads_to_the_first(
         assert officer.desk == "n1"
 
 
+def test_the_packaged_desk_serves_its_guides(officer: HostedOfficer) -> None:
+    assert "Hold your first election" in officer.open("/help/guides/first-election.md")
+
+
 def test_the_guides_election_is_counted(servers: Servers, held: str) -> None:
     assert re.search(r"^Barbara +1\b", servers.type(held), re.MULTILINE)
 
