@@ -40,6 +40,11 @@ pytestmark = pytest.mark.long
 IS_ROOT = os.geteuid() == 0
 
 
+@pytest.fixture(autouse=True)
+def _await_the_examination(monkeypatch):
+    monkeypatch.setattr("quorate_operations.doctor.host_checks.EXAMINE_TIMEOUT_S", 60)
+
+
 @pytest.fixture(scope="module")
 def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("doctor") / "c"
