@@ -16,7 +16,8 @@ web=/var/lib/quorate-web
 
 fail() {
     echo "error: $1" >&2
-    journalctl --no-pager --output cat --lines 8 --unit "$2" >&2
+    # Caddy logs a failed health check every 2 seconds, which would hide why it has no certificate.
+    journalctl --no-pager --output cat --lines 2000 --unit "$2" | grep -v health_checker | tail -n 8 >&2
     exit 1
 }
 
