@@ -347,7 +347,7 @@ def _format_stacked(command: Command, ctx: Any, formatter: Any) -> None:  # noqa
         if isinstance(option, TyperOption) and option.secondary_opts:
             option.opts = ["\n".join([*option.opts, *option.secondary_opts])]
             option.secondary_opts = []
-    type(command).format_help(listing, ctx, formatter)
+    type(command).format_help(listing, ctx, formatter)  # type: ignore[arg-type]
 
 
 def _with_interrupts(function: Callable[..., object]) -> Callable[..., object]:
