@@ -25,6 +25,7 @@ from support.pages.faults import DEATHS, Death
 from support.pages.window import Window
 
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
+_HAS_RECEIPT = "() => document.querySelector('h1')?.textContent === 'Your ballot is counted'"
 
 
 def main() -> None:
@@ -68,10 +69,9 @@ def wait(council: Council, browser: Browser, election: str, death: Death) -> flo
     window.press("text=Check my ballot")
     with death(council):
         began = time.monotonic()
-        window.press("text=Cast my ballot")
+        window.page.click("text=Cast my ballot")
+        window.page.wait_for_function(_HAS_RECEIPT)  # `press` polls in steps of up to 0.5 s
         took = time.monotonic() - began
-        if not window.page.title().startswith("Your ballot is counted"):
-            sys.exit(f"she has no receipt: {window.page.title()}")
     window.context.close()
     council.cluster.wait_ready()
     return took
