@@ -35,10 +35,11 @@ test: .venv/ready  ## static checks, unit tests, the course contract, and an ele
 LONG = .venv/bin/tox run -e long --
 POOL = $(LONG) --numprocesses=4
 CHAOS_RUNS = tests/chaos/test_chaos.py
-PLAYBOOKS = tests/cluster/test_operating.py tests/cluster/test_moving.py
+PLAYBOOKS = tests/cluster/test_operating.py
+MOVING = tests/cluster/test_moving.py
 ONE_SERVER = tests/cluster/test_one_server.py
 THREE_SERVERS = tests/cluster/test_three_servers.py tests/cluster/test_adopting.py
-APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) $(ONE_SERVER) $(THREE_SERVERS) tests/compose)
+APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) $(MOVING) $(ONE_SERVER) $(THREE_SERVERS) tests/compose)
 GATE = -m "long and not extended"
 SUITE = -m "long and not mutation"
 
@@ -52,7 +53,7 @@ test-deployment: .venv/ready  ## of the gate: the README's Compose job, on a rea
 	@$(LONG) $(GATE) tests/compose
 
 # Together with `make test`, these run every test once.
-SUITES = unit simulation lifecycle release cluster web browser chaos mutations compose playbooks server servers pythons
+SUITES = unit simulation lifecycle stories release cluster web browser chaos mutations compose playbooks moving server servers pythons
 .PHONY: test-system test-faults test-deployment $(SUITES:%=test-%)
 
 test-all: test test-long  ## every test
@@ -65,8 +66,11 @@ test-unit: .venv/ready  ## the long unit and property tests
 test-simulation: .venv/ready  ## the simulator's seeds
 	@$(POOL) $(SUITE) tests/simulation
 
-test-lifecycle: .venv/ready  ## the lifecycle's seeds and stories
-	@$(POOL) $(SUITE) tests/lifecycle
+test-lifecycle: .venv/ready  ## the lifecycle's seeds
+	@$(POOL) $(SUITE) tests/lifecycle/test_seeds.py
+
+test-stories: .venv/ready  ## the lifecycle's written stories
+	@$(POOL) $(SUITE) --ignore=tests/lifecycle/test_seeds.py tests/lifecycle
 
 test-release: .venv/ready  ## released programs and their data
 	@$(POOL) $(SUITE) tests/release
@@ -91,6 +95,9 @@ test-compose: .venv/ready  ## the image and docker-compose.yml, on a real Docker
 
 test-playbooks: .venv/ready  ## the operators' guides and playbooks, on machines made of namespaces
 	@$(LONG) $(SUITE) $(PLAYBOOKS)
+
+test-moving: .venv/ready  ## a move to such machines
+	@$(LONG) $(SUITE) $(MOVING)
 
 test-server: .venv/ready  ## `quorate server` on one such machine
 	@$(LONG) $(SUITE) $(ONE_SERVER)
