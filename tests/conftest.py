@@ -48,6 +48,7 @@ LONGEST_FIRST = (
     "browser",
     "property",
     "conformance",
+    "unit/web",  # has the type checker
     "unit",
 )
 

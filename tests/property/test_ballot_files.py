@@ -105,6 +105,7 @@ def test_a_damaged_file_is_counted_or_refused(lines: Sequence[str], data: DataOb
     check(damaged, data.draw(st.sampled_from(TERMS)))
 
 
+@pytest.mark.long
 @given(files())
 def test_what_is_written_counts_as_what_was_read(lines: Sequence[str]) -> None:
     held = read("\n".join(lines).encode(), RANKED)

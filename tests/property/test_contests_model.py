@@ -10,6 +10,7 @@ import json
 from dataclasses import replace
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -108,6 +109,7 @@ class Account:
         return found
 
 
+@pytest.mark.long
 @given(revote=st.booleans(), taken=st.lists(steps, max_size=25))
 def test_the_sums_are_those_of_each_voters_last_ballot(
     revote: bool, taken: list[tuple[Any, ...]]

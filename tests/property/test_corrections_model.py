@@ -1,5 +1,6 @@
 """An electorate follows a simple model through any order of corrections, ballots and restarts."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -61,6 +62,7 @@ def take(club, kind, name, version) -> Outcome:
     }[kind]()
 
 
+@pytest.mark.long
 @given(st.lists(st.tuples(st.sampled_from(KINDS), st.sampled_from(list(NUMBERS))), max_size=30))
 def test_the_state_follows_the_model_and_leaves_frozen_views_alone(steps):
     club, model = Club(), Model()

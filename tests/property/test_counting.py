@@ -4,6 +4,7 @@ import json
 from collections import Counter
 from itertools import product
 
+import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
@@ -73,6 +74,7 @@ def profile_of(election: Election, *, times: int = 1) -> Counter[bytes]:
     return profile
 
 
+@pytest.mark.long
 @OFTEN
 @given(rankings(), st.integers(1, 4))
 def test_scottish_stv_is_the_order_stage_by_stage(
@@ -94,6 +96,7 @@ def test_scottish_stv_is_the_order_stage_by_stage(
         assert min(each.lost, each.cut) >= 0
 
 
+@pytest.mark.long
 @OFTEN
 @given(rankings())
 def test_irv_drops_one_after_the_other(papers: tuple[int, list[tuple[int, ...]]]) -> None:
@@ -138,6 +141,7 @@ def test_majority_judgment_takes_middle_grades_away_one_by_one(answers: list[lis
     assert all(merits[choice] == merits[level[0]] for level in result.order for choice in level)
 
 
+@pytest.mark.long
 @OFTEN
 @given(elections())
 def test_every_profile_has_a_result_that_reads_back_what_it_writes(election: Election) -> None:
@@ -152,6 +156,7 @@ def test_every_profile_has_a_result_that_reads_back_what_it_writes(election: Ele
         assert len(result.elected) == asked.seats
 
 
+@pytest.mark.long
 @OFTEN
 @given(elections(), st.integers(2, 1_000_000))
 def test_a_weight_is_as_many_ballots(election: Election, weight: int) -> None:
@@ -164,6 +169,7 @@ def test_a_weight_is_as_many_ballots(election: Election, weight: int) -> None:
     assert (once.elected, once.order) == (more.elected, more.order)
 
 
+@pytest.mark.long
 @OFTEN
 @given(elections(), st.permutations(range(5)))
 def test_renumbering_the_choices_renumbers_the_result(election: Election, order: list[int]) -> None:

@@ -90,6 +90,7 @@ def test_voters_who_all_want_none_of_the_above_elect_nobody(method, seats):
     assert count(question, profile_of(question, [(marks, 100)]), b"").elected == ()
 
 
+@pytest.mark.long
 @OFTEN
 @given(st.sampled_from(["meek/1", "scottish-stv/1"]), st.integers(1, 4), st.data())
 def test_each_quota_that_re_opens_nominations_leaves_a_seat_vacant(rule, seats, data):

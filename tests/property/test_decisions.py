@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -67,6 +68,7 @@ def held(data: st.DataObject, question: Question) -> tuple[Any, Context, Result]
     return ballots, context, count(question, profile, b"seed", context)
 
 
+@pytest.mark.long
 @given(question=questions([f"{name}/1" for name in COUNTED_HERE]), data=st.data())
 def test_the_second_reader_decides_alike(question: Question, data: st.DataObject) -> None:
     ballots, context, result = held(data, question)
@@ -79,6 +81,7 @@ def test_the_second_reader_decides_alike(question: Question, data: st.DataObject
     assert ours.get("quorum") == quorum_of(written, *turnout)
 
 
+@pytest.mark.long
 @given(question=questions(list(METHODS)), data=st.data())
 def test_every_method_counts_whoever_withdraws(question: Question, data: st.DataObject) -> None:
     """A count that raises would be retried for ever."""

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 
+import pytest
 from hypothesis import event, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
@@ -269,5 +270,5 @@ class ElectionsAgainstModel(RuleBasedStateMachine):
                 assert which not in self.results
 
 
-TestElectionsAgainstModel = ElectionsAgainstModel.TestCase
+TestElectionsAgainstModel = pytest.mark.long(ElectionsAgainstModel.TestCase)
 TestElectionsAgainstModel.settings = settings(max_examples=3 * settings().max_examples // 2)

@@ -44,6 +44,7 @@ def voter() -> Generator[TestClient]:
         yield client
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("value", [None, "", "0", "1", "00" * 16])
 def test_every_address_answers_a_voter_who_is_logged_in(
     voter: TestClient, value: str | None
@@ -69,6 +70,7 @@ def test_every_form_and_address_has_an_answer(
     assert answer.status_code < 500
 
 
+@pytest.mark.long
 @given(
     name=st.sampled_from(["quorate", "ballot", "language"]),
     value=st.text("AWyJ-_=abc0123456789", max_size=200),

@@ -6,6 +6,7 @@ A voter whose ballot was dropped has evidence that names the culprit. Nobody els
 from collections.abc import Callable
 from random import Random
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -43,6 +44,7 @@ def ballot_file(election: SealedElection, name: str, vote: int) -> BallotFile:
     return BallotFile(election.definition, number, weight, key, ([vote],), own, row.signature)
 
 
+@pytest.mark.long
 @given(
     trustees=st.integers(1, 4),
     weights=st.lists(st.integers(1, 2), min_size=1, max_size=len(NAMES)),

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
@@ -164,4 +165,4 @@ class SignedRollAgainstModel(RuleBasedStateMachine):
             assert (voter.pairs, voter.own_keys) == (len(self.pairs(voter.number)), last.own)
 
 
-TestSignedRollAgainstModel = SignedRollAgainstModel.TestCase
+TestSignedRollAgainstModel = pytest.mark.long(SignedRollAgainstModel.TestCase)

@@ -93,5 +93,5 @@ class SortedMapAgainstDict(RuleBasedStateMachine):
             assert len(entries) == len(model)
 
 
-TestSortedMapAgainstDict = SortedMapAgainstDict.TestCase
+TestSortedMapAgainstDict = pytest.mark.long(SortedMapAgainstDict.TestCase)
 TestSortedMapAgainstDict.settings = settings(max_examples=3 * settings().max_examples)

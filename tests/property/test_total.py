@@ -242,6 +242,7 @@ ACTS = [
 # ------------------------------------------------------------------ what must not happen
 
 
+@pytest.mark.long
 @OFTEN
 @given(entry=st.binary(max_size=200))
 def test_no_bytes_make_it_raise(entry: bytes) -> None:

@@ -24,6 +24,7 @@ def test_an_old_name_is_the_renamed_object():
         assert pkgutil.resolve_name(old) is pkgutil.resolve_name(new), old
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "statement",
     [

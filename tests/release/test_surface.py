@@ -40,6 +40,7 @@ def test_no_released_metric_is_gone(tmp_path):
         check("metrics", servers.metrics(cluster))
 
 
+@pytest.mark.long
 def test_the_next_release_can_be_added():
     assert library.public_paths() >= {"quorate_client:Client", "quorate_counting:count"}
 

@@ -34,7 +34,7 @@ EXTENDED = (pytest.mark.long, pytest.mark.extended)
 @pytest.mark.parametrize(
     ("nodes", "seeds"),
     [
-        (3, range(1, 2)),
+        pytest.param(3, range(1, 2), marks=pytest.mark.long),
         pytest.param(3, range(2, 4), marks=pytest.mark.long),  # electorates, and a meeting
         pytest.param(5, range(1, A_FEW // 2 + 1), marks=pytest.mark.long),
         pytest.param(3, range(1, A_FEW + 1), marks=EXTENDED),

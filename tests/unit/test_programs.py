@@ -4,6 +4,8 @@ import fcntl
 import subprocess
 import sys
 
+import pytest
+
 from quorate_record.trustees import keystore
 from support import programs
 
@@ -29,6 +31,7 @@ def test_a_killed_group_has_released_the_locks_of_a_wrapped_program(tmp_path):
     assert wrapper.returncode < 0
 
 
+@pytest.mark.long
 def test_only_the_tests_hash_cheaply():
     program = "from quorate_record.trustees import keystore; print(keystore.SCRYPT_COST)"
     assert int(subprocess.check_output([sys.executable, "-c", program])) == 1 << 16

@@ -115,6 +115,7 @@ def test_the_help_imports_no_command_and_no_client(words):
     assert imported_by(*words) & {"quorate_cli.commands", *slow} == set()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("words", "modules"),
     [(("--json", "--help"), set()), (("status", "--help"), {"quorate_cli.commands.status"})],

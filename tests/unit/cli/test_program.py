@@ -64,6 +64,7 @@ def test_a_repeated_ballot_says_that_the_answer_is_the_first_requests(terminal: 
     assert again == first | {"repeated": True}
 
 
+@pytest.mark.long
 def test_a_rejected_ballot_says_why_and_exits_with_3(terminal: Terminal) -> None:
     terminal.cluster.state.cast_outcome = CastBallotOutcome.CAST_BALLOT_OUTCOME_ELECTION_CLOSED
     out, err = terminal.ask("vote", "lunch", "soup", *AS_ALICE, exit_code=3)
@@ -227,6 +228,7 @@ def test_a_result_that_is_not_there_yet_is_a_rejection(terminal: Terminal) -> No
     assert json.loads(out)["counts"] == [{"choice": "soup", "count": 2}]
 
 
+@pytest.mark.long
 def test_a_certificate_is_written_in_the_language_and_name_given(terminal: Terminal) -> None:
     terminal.cluster.state.tally = [("soup", 2)]
     options = ("--organisation", "Ruderclub", "--language", "de", "--output", "lunch.html")
@@ -521,6 +523,7 @@ def test_an_interrupted_command_exits_with_130(
     assert err.startswith("error: interrupted")
 
 
+@pytest.mark.long
 def test_help_and_version_exit_with_0(terminal: Terminal) -> None:
     for arguments in ((), ("--help",), ("vote", "--help"), ("--version",)):
         out, _ = terminal.run(*arguments)

@@ -54,6 +54,7 @@ def test_the_age_program_and_we_read_each_others_files_and_keys(tmp_path, size):
     assert decrypt(run("age", *recipients, given=plaintext), identity) == plaintext
 
 
+@pytest.mark.long
 def test_every_changed_byte_and_every_cut_is_noticed():
     whole = age.encrypt(IDENTITY.recipient, b"minutes")
     assert decrypt(whole) == b"minutes"

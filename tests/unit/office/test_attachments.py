@@ -54,6 +54,7 @@ def test_the_largest_photo_fits_the_desks_container() -> None:
     assert shown(source).convert("L").getextrema() == pytest.approx((76, 76), abs=2)
 
 
+@pytest.mark.long
 def test_even_noise_fits() -> None:
     noise = bytes(255 * (byte & 1) for byte in shake_128().digest(480 * 480 * 3))
     assert shown(encoded(Image.frombytes("RGB", (480, 480), noise), "PNG")).size == (480, 480)

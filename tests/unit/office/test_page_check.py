@@ -100,6 +100,7 @@ def test_a_server_that_drips_is_left_when_the_time_is_over() -> None:
         thread.join()
 
 
+@pytest.mark.long
 def test_a_certificate_that_nobody_vouches_for_is_refused(tmp_path: Path) -> None:
     own = CertificateAuthority("c" * 32, datetime.now(UTC)).issue_node("n1", "localhost")
     (tmp_path / "both.pem").write_bytes(own.certificate + own.key)

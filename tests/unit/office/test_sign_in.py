@@ -100,6 +100,7 @@ def test_each_wrong_claim_of_a_token_is_refused(uni):
         assert identify(party).subject == "1"
 
 
+@pytest.mark.long
 def test_forged_and_replayed_tokens_are_refused(uni):
     uni.rotate("RSA")
     party = relying_party(uni.provider(), BACK)

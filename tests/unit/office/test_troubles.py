@@ -224,6 +224,7 @@ def test_the_settings_stay_out_of_the_file_that_earlier_releases_read(tmp_path):
     assert (tmp_path / FILE_NAME).read_bytes() == before
 
 
+@pytest.mark.long
 def test_the_command_sets_them_and_never_shows_the_heartbeat(tmp_path, capsys):
     (url := tmp_path / "url").write_text("https://ping.example.org/secret\n")
     words = ["organisation", "set", "--folder", str(tmp_path)]

@@ -84,6 +84,7 @@ def test_a_public_address_needs_https_and_a_host_of_its_own(url):
         parse_public_url(url)
 
 
+@pytest.mark.long
 def test_a_failing_off_site_target_replaces_no_other_and_none_turns_it_off(made):
     former = "webdav://club:first-secret@backups.example.org/quorate"
     dead = f"webdav+http://club:other-secret@127.0.0.1:{free_ports(1)}/quorate"

@@ -70,6 +70,7 @@ def test_a_voter_proves_that_a_trustee_replaced_the_ballot(layer: int) -> None:
     assert verdict(election, files, accusation(election, "bob", layer)).parties == []
 
 
+@pytest.mark.long
 def test_accusations_against_the_honest_convict_nobody(over: SealedElection) -> None:
     files, true = over.files(), accusation(over, "ada", 1)
     other_key = true.__class__(**{name: getattr(true, name) for name in true.__slots__})
@@ -200,6 +201,7 @@ def test_dropped_votes_are_compared_with_the_closest_margin() -> None:
     )
 
 
+@pytest.mark.long
 def test_a_ballot_that_was_sealed_for_another_voter_accuses_nobody() -> None:
     """It does not decrypt for the voter who cast it, so an honest trustee drops it."""
     election = SealedElection()

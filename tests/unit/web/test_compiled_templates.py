@@ -51,6 +51,7 @@ def test_without_a_cache_each_start_compiles(compiled, monkeypatch):
     assert compiled == ["de", "page"] * 2
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("compiled")
 def test_a_page_follows_its_colour_translation_scripts_and_source(monkeypatch):
     assert start() != start(colour="#123456")

@@ -110,6 +110,7 @@ def test_nobody_gets_in_without_the_secret(stranger: TestClient, key: DeskSecret
     assert "Your first election" in stranger.post("/open", data={"secret": link}).text
 
 
+@pytest.mark.long
 def test_the_first_page_warns_when_backups_have_stopped(desk, cluster) -> None:
     cluster.nodes = [node := NodeStatus(reachable=True, ready=True)]
     node.last_backup.time.FromSeconds(1000)
@@ -119,6 +120,7 @@ def test_the_first_page_warns_when_backups_have_stopped(desk, cluster) -> None:
         assert ("Your backups have stopped" in desk.get("/").text) == is_shown
 
 
+@pytest.mark.long
 def test_the_first_page_names_a_dead_node_and_says_if_nobody_is_told(desk, cluster) -> None:
     cluster.nodes = [NodeStatus(name=name, reachable=True, ready=True) for name in ("n1", "n2")]
     assert "Nobody gets an e-mail" not in desk.get("/").text
@@ -128,6 +130,7 @@ def test_the_first_page_names_a_dead_node_and_says_if_nobody_is_told(desk, clust
     assert "Nobody gets an e-mail" in page
 
 
+@pytest.mark.long
 def test_alerts_are_tested_and_the_heartbeat_is_never_shown(desk, tmp_path) -> None:
     with MailServer() as server:
         Organisation("Club", mail=MailAccount(server.url, sender="vote@example.org")).save(tmp_path)
@@ -292,6 +295,7 @@ def test_nothing_that_a_file_states_is_lost_at_the_desk(
     assert read_election_file(file).attachments == stated.attachments
 
 
+@pytest.mark.long
 def test_a_motion_needs_only_its_text(desk: TestClient, cluster: OfficeStandIn) -> None:
     typed = {"title": "Fee", "name": "fee", "groups": "g", "sealed": "no", "do": "save"}
     typed |= {"q0.text": "Raise it?", "q0.method": "motion"}
@@ -340,6 +344,7 @@ def test_a_time_that_daylight_saving_skips_is_refused() -> None:
         election_form.moment_of("ends", "2030-03-31T03:30", "Europe/Nowhere")
 
 
+@pytest.mark.long
 def test_questions_come_and_go_without_a_script_and_nothing_typed_is_lost(desk: TestClient) -> None:
     filled = {**shown(desk.get("/draft/new").text), "q0.text": ["Who?"], "title": ["<b>"]}
     more = desk.post("/draft/write", data={**filled, "do": "add"}).text
@@ -403,6 +408,7 @@ def test_a_german_page_shows_errors_in_german(desk: TestClient, field: str) -> N
     assert told.rpartition(": ")[2] not in page
 
 
+@pytest.mark.long
 def test_a_late_trustee_or_a_lost_key_does_not_block_the_opening(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
@@ -486,6 +492,7 @@ def test_reloading_a_response_or_changing_its_language_submits_nothing(
     assert desk.get(plan.url).status_code == 404  # they are kept for a while
 
 
+@pytest.mark.long
 def test_a_form_makes_one_new_code_however_often_it_is_sent(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
 ) -> None:
@@ -544,6 +551,7 @@ def test_no_field_can_break_a_page(desk: TestClient, cluster: OfficeStandIn) -> 
         assert desk.post("/draft/write", data=filled | {"zone": zone}).status_code == 422
 
 
+@pytest.mark.long
 def test_an_election_without_an_end_in_sight_breaks_no_page(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
@@ -555,6 +563,7 @@ def test_an_election_without_an_end_in_sight_breaks_no_page(
         assert desk.get(path).status_code == 200
 
 
+@pytest.mark.long
 def test_what_is_typed_for_a_new_end_is_there_after_a_mistake(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
@@ -598,6 +607,7 @@ def test_a_result_that_is_being_counted_can_be_published_in_a_moment(
     assert list(cluster.acts.values()) == [("publish", "lunch")]
 
 
+@pytest.mark.long
 def test_an_ended_election_says_counting_and_then_its_result(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
@@ -667,6 +677,7 @@ def test_a_weighted_secret_ballot_needs_the_choice_about_rare_weights(desk, tmp_
     assert save(again | {"small": "withhold"}) == ("withhold", 3)
 
 
+@pytest.mark.long
 def test_the_form_asks_how_ballots_count_once_members_have_weights(desk, tmp_path):
     asked = 'type="radio" name="weighted"'
     assert asked not in desk.get("/draft/new").text
@@ -761,6 +772,7 @@ def test_a_result_with_trustees_is_called_a_secret_ballot(
         assert "Sealed" not in page
 
 
+@pytest.mark.long
 def test_withheld_ballots_lead_to_a_repeat_and_to_no_runoff(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
@@ -775,6 +787,7 @@ def test_withheld_ballots_lead_to_a_repeat_and_to_no_runoff(
     assert "Ann\nBen\nCyn" in form
 
 
+@pytest.mark.long
 def test_no_casting_vote_decides_a_tie_that_withheld_ballots_could_break(
     desk: TestClient, cluster: OfficeStandIn, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -899,6 +912,7 @@ def test_every_outcome_has_words() -> None:
         assert change in ROLL_ERRORS
 
 
+@pytest.mark.long
 def test_announcing_a_sealed_election_warns_of_receipt_keys_without_a_copy(
     desk, cluster, monkeypatch
 ):

@@ -102,6 +102,7 @@ def methods_on(page):
     return re.findall(r'<option data-has="[^"]*" value="(.*?)"', page.text)
 
 
+@pytest.mark.long
 def test_one_remembered_switch_shows_all_options_and_changes_no_value(desk, cluster):
     enrol(cluster, "full")
     usual = desk.get("/draft/new")
@@ -118,6 +119,7 @@ def test_one_remembered_switch_shows_all_options_and_changes_no_value(desk, clus
     assert len(methods_on(desk.get("/draft/new"))) == 4
 
 
+@pytest.mark.long
 def test_the_summary_states_once_each_default_that_can_decide(desk, cluster):
     enrol(cluster, *["full"] * 7)
     motion = {"q1.text": "Fee?", "q1.method": "motion", "q0.choices": "Ann\nBen", "quorum": "1/3"}
@@ -135,6 +137,7 @@ def test_the_summary_states_once_each_default_that_can_decide(desk, cluster):
     assert "could find out who voted what" in desk.get("/caveats").text
 
 
+@pytest.mark.long
 def test_settings_are_remembered_and_used_on_every_page(desk, cluster, tmp_path):
     account = MailAccount(server="mail.example.org", sender="vote@example.org")
     Organisation(mail=account).save(tmp_path)
@@ -197,6 +200,7 @@ def test_a_template_needs_only_words_and_offers_the_rolls_groups(desk, cluster):
     }
 
 
+@pytest.mark.long
 def test_a_copy_has_the_same_ballot_with_a_free_name_and_new_dates(desk, cluster):
     cluster.elections["lunch"] = replace(LUNCH, revote=True, opens_us=ENDS_US - 60_000_000)
     desk.post("/draft/write", data=shown(desk.get("/draft/new?copy=lunch").text) | {"do": "save"})
@@ -271,6 +275,7 @@ def histories(folder):
         return Documents(store, TURNOUT).names()
 
 
+@pytest.mark.long
 def test_the_history_is_bounded_and_survives_damage(tmp_path, monkeypatch):
     monkeypatch.setattr(turnout, "MAX_SAMPLES", 6)
     for n in range(20):
@@ -293,6 +298,7 @@ def test_a_damaged_store_has_no_history_and_no_practice(tmp_path):
     assert practice.is_running(tmp_path)
 
 
+@pytest.mark.long
 def test_the_turnout_is_sampled_while_no_page_is_open(cluster, tmp_path):
     cluster.elections["lunch"] = LUNCH
     with jobs.running(cluster.office(tmp_path)):
@@ -373,6 +379,7 @@ def test_a_wrong_passphrase_starts_no_count(desk, monkeypatch):
     assert not count.called
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("large")
 @pytest.mark.parametrize(
     ("outcome", "status"),

@@ -120,6 +120,7 @@ def test_a_workbook_is_mapped_and_filtered_by_choosing(desk, cluster, tmp_path):
     assert form(again, "/roll/look")["column-group"] == ["Kind"]
 
 
+@pytest.mark.long
 def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     desk, cluster, monkeypatch
 ):
@@ -251,6 +252,7 @@ def test_a_chosen_removal_takes_only_those_who_were_shown_and_never_most(desk, c
     assert cluster.voters.keys() == {"Al", "Bo", "Di", "Ed"}
 
 
+@pytest.mark.long
 def test_weights_accounts_and_lasting_codes_appear_once_in_use(desk):
     def hidden(path):
         return re.findall(
@@ -267,6 +269,7 @@ def test_weights_accounts_and_lasting_codes_appear_once_in_use(desk):
     assert "/letters?only" in desk.get("/voter?name=Al&options=all").text
 
 
+@pytest.mark.long
 def test_a_typed_condition_is_offered_again_and_can_be_unticked(desk):
     sent = {"file": ("members.csv", "Name,Kind\nAl,full\nBo,junior\n")}
     apply(desk, desk.post("/roll/look", files=sent, data={"where": "Kind=full"}))
@@ -279,6 +282,7 @@ def test_a_typed_condition_is_offered_again_and_can_be_unticked(desk):
     assert "Import 1 member<" in desk.post("/roll/look", data=filled).text
 
 
+@pytest.mark.long
 def test_an_import_keeps_a_correction_unless_the_officer_takes_the_lists_value(desk, tmp_path):
     apply(desk, preview(desk, "14,Di,a@example.org"))
     outdated = preview(desk, "14,Di,a@example.org\n15,Ed,")
@@ -321,6 +325,7 @@ def test_a_file_that_is_no_member_list_is_refused_at_the_upload(desk, content):
     assert (refused.status_code, 'id="flaw-file"' in refused.text) == (422, True)
 
 
+@pytest.mark.long
 def test_the_list_is_paged_and_searched(desk, cluster):
     for number in range(1, 61):
         name, group = f"Member {number:02}", "staff" if number > 5 else "board"
@@ -335,6 +340,7 @@ def test_the_list_is_paged_and_searched(desk, cluster):
     assert names("group=board&q=member+0") == ["01", "02", "03", "04", "05"]
 
 
+@pytest.mark.long
 def test_a_namesake_is_added_only_when_confirmed_and_a_correction_keeps_the_code(
     desk, cluster, tmp_path
 ):
@@ -355,6 +361,7 @@ def test_a_namesake_is_added_only_when_confirmed_and_a_correction_keeps_the_code
     assert (after.display_name, after.code) == ("Ada Oak", before.code)
 
 
+@pytest.mark.long
 def test_a_frozen_roll_says_until_when_and_offers_no_removal(desk, cluster):
     desk.post("/voter/save", data={"display_name": "Ada", "group": "members"})
     assert "/voter/strike" in desk.get("/voter?name=Ada").text
@@ -365,6 +372,7 @@ def test_a_frozen_roll_says_until_when_and_offers_no_removal(desk, cluster):
     assert "/voter/strike" not in desk.get("/voter?name=Ada").text
 
 
+@pytest.mark.long
 def test_the_mail_password_is_kept_for_its_server_and_never_shown(desk, tmp_path):
     filled = {"provider": "gmail", "sender": "ida@example.org", "password": "s3cret", "do": "save"}
     pages = [desk.post("/settings/mail", data=filled | {"rate": "x"})]
@@ -380,6 +388,7 @@ def test_the_mail_password_is_kept_for_its_server_and_never_shown(desk, tmp_path
     assert not any("s3cret" in page.text for page in pages)
 
 
+@pytest.mark.long
 def test_accounts_are_imported_corrected_and_exported(desk):
     listed = "Name,Username\nAda Ash,ada\nBob Birch,ADA\n"
 
@@ -406,6 +415,7 @@ def test_accounts_are_imported_corrected_and_exported(desk):
     assert ("1 member matches" in found, "<td>bbirch</td>" in found) == (True, True)
 
 
+@pytest.mark.long
 def test_accounts_tell_namesakes_apart_and_recognise_a_respelled_name(desk, tmp_path):
     def imported(*lines, answer=None):
         listed = "\n".join(("Name,Account", *lines))

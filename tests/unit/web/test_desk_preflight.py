@@ -193,6 +193,7 @@ def test_the_form_returns_only_to_pages_of_the_check(desk):
     assert result(desk, page="//elsewhere.example/draft?path=x").url.path == "/preflight"
 
 
+@pytest.mark.long
 def test_reloading_repeats_no_refused_login(desk, mail_server, tmp_path, monkeypatch):
     monkeypatch.setattr(runs, "MAX_AGE_S", dict.fromkeys(runs.MAX_AGE_S, 0))
     set_up(tmp_path, mail_server.port, "wrong")
@@ -203,6 +204,7 @@ def test_reloading_repeats_no_refused_login(desk, mail_server, tmp_path, monkeyp
     assert mail_server.logins == ["wrong"] * 2
 
 
+@pytest.mark.long
 def test_a_new_password_is_tested_at_once(desk, mail_server, tmp_path):
     set_up(tmp_path, mail_server.port, "wrong")
     result(desk)

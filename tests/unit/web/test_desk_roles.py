@@ -117,6 +117,7 @@ def test_the_door_role_sees_no_colleague_and_cannot_promote_itself(ada):
     assert REFUSED in set_role(ben, "Ben", role="administrator")
 
 
+@pytest.mark.long
 def test_a_changed_role_holds_at_once_at_another_desk_and_ends_invitations(ada, tmp_path):
     ben, there = join(ada, "Ben"), DeskBrowser(desk_in(tmp_path))
     there.cookies, accomplice = ben.cookies, token_for(ben, "Eve")
@@ -126,6 +127,7 @@ def test_a_changed_role_holds_at_once_at_another_desk_and_ends_invitations(ada, 
     assert ben.post("/invitation/check", data={"token": accomplice}).status_code == 403
 
 
+@pytest.mark.long
 def test_the_last_administrator_stays(ada, tmp_path):
     join(ada, "Ben", role="officer")
     own = AccountStore(tmp_path).current().named("Ada").id
@@ -138,6 +140,7 @@ def test_the_last_administrator_stays(ada, tmp_path):
         it.invite("Eve", it.named("Ada"))  # a request that passed the gate just before
 
 
+@pytest.mark.long
 def test_an_earlier_release_sees_only_administrators_and_loses_no_role(ada, tmp_path):
     join(ada, "Ben", role="door", shows_codes="yes")
     cy = join(ada, "Cy")
@@ -163,6 +166,7 @@ def test_an_earlier_release_sees_only_administrators_and_loses_no_role(ada, tmp_
     assert (ada.is_signed_in, ben.is_signed_in, cy.is_signed_in) == (True, True, True)
 
 
+@pytest.mark.long
 def test_a_projectors_link_ends_with_its_makers_rights(ada, tmp_path):
     join(ada, "Ben", role="officer")
     with AccountStore(tmp_path).changing() as accounts:
@@ -174,6 +178,7 @@ def test_a_projectors_link_ends_with_its_makers_rights(ada, tmp_path):
     assert "does not work any more" in hall.get("/projector?name=agm").text
 
 
+@pytest.mark.long
 def test_a_cure_that_the_role_may_not_open_says_whom_to_ask(ada):
     ben = join(ada, "Ben", role="officer")
     hers, his = (each.post("/preflight").text for each in (ada, ben))

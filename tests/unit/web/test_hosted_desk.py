@@ -152,6 +152,7 @@ def test_a_session_ends_when_idle_although_its_page_refreshes_itself(ada, clock)
     assert ada.is_signed_in
 
 
+@pytest.mark.long
 def test_activity_keeps_a_session_alive_until_its_absolute_end(ada, clock):
     for _ in range(sessions.LIFETIME_S // 1800):
         assert ada.post("/session", headers=POLL).status_code == 200
@@ -217,6 +218,7 @@ def test_an_invitation_that_expires_while_its_page_is_open_is_refused(app, stran
         assert "does not work any more" in stranger.post(path, data=form).json()["error"]
 
 
+@pytest.mark.long
 def test_the_inviter_chooses_the_name(ada, stranger):
     stranger.enrol(token_in(ada.confirm("invite", invitee="Ben")), "The chair")
     assert "Ben" in re.findall('class="signed-in".*', stranger.get(OFFICERS).text)[0]
@@ -259,6 +261,7 @@ def test_a_cancelled_link_stops_working(app, ada):
     assert ada.post("/invitation/check", data={"token": token}).status_code == 403
 
 
+@pytest.mark.long
 def test_nobody_can_lock_themselves_out(app, ada):
     invite(app, "Ben")  # who may never come
     for action in ("reset", "remove", "passkey/remove"):
@@ -267,6 +270,7 @@ def test_nobody_can_lock_themselves_out(app, ada):
     assert ada.sign_in().status_code == 200
 
 
+@pytest.mark.long
 def test_a_second_passkey_replaces_a_lost_one(app, ada):
     phone = DeskBrowser(app)
     [written] = re.findall('data-create="(.*?)"', ada.confirm("passkey/new").text)
@@ -281,6 +285,7 @@ def test_a_second_passkey_replaces_a_lost_one(app, ada):
     assert (ada.is_signed_in, phone.is_signed_in) == (False, True)
 
 
+@pytest.mark.long
 def test_a_stranger_is_rate_limited_and_locks_nobody_out(app, ada, stranger, monkeypatch):
     monkeypatch.setattr(sign_in, "ATTEMPTS", Rate(3, 1e-9))
     assert [stranger.sign_in().status_code for _ in range(4)] == [403, 403, 403, 429]
@@ -333,12 +338,14 @@ def test_damaged_accounts_let_nobody_in(ada, stranger, tmp_path):
     assert not AccountStore(tmp_path).current().officers
 
 
+@pytest.mark.long
 def test_a_list_that_the_container_cannot_hold_is_refused(ada: DeskBrowser) -> None:
     for content in (b"Name\n" * 120_001, b"," * 1_200_001):
         page = ada.post("/roll/upload", files={"file": ("members.csv", content)})
         assert (page.status_code, "too large for a desk" in page.text) == (422, True)
 
 
+@pytest.mark.long
 def test_a_list_of_100_000_members_is_taken(ada: DeskBrowser) -> None:
     row = b"1234567,Maria Magdalena,Mustermann-Schmidt,maria.mustermann@example.org,North East,de\n"
     files = {"file": ("members.csv", row * 100_001)}

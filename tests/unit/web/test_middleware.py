@@ -151,6 +151,7 @@ def test_other_methods_do_nothing(method: str) -> None:
     assert (answer.status_code, answer.headers["Allow"]) == (405, "GET, HEAD, POST")
 
 
+@pytest.mark.long
 def test_a_form_is_limited_in_size_and_fields() -> None:
     with browser() as client:
         client.headers["Origin"] = HERE

@@ -392,6 +392,7 @@ async def test_pipelined_requests_are_answered_in_order(tmp_path: Path) -> None:
         assert re.findall(rb"HTTP/1.1 (\d+)", await reader.read()) == [b"200", b"404"]
 
 
+@pytest.mark.long
 async def test_a_renewed_certificate_is_used_at_once_and_half_of_one_never(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -455,6 +456,7 @@ def self_signed(folder: Path, key, *names: str) -> str:
     return made.public_bytes(pem).decode()
 
 
+@pytest.mark.long
 async def test_a_new_certificate_of_another_key_type_is_served(tmp_path, monkeypatch):
     monkeypatch.setattr(tls_reload, "POLL_S", 0.05)
     async with secured(tmp_path) as there:

@@ -131,6 +131,7 @@ def offered(page: str) -> list[str]:
     return [form.fields["voter"][0] for form in Reader(page).forms if form.action == "/switch"]
 
 
+@pytest.mark.long
 def test_two_logins_take_turns_and_keep_their_own_forms_receipts_and_keys(
     cluster: StandIn, browser: TestClient, her_ballot: Fields
 ) -> None:
@@ -151,6 +152,7 @@ def test_two_logins_take_turns_and_keep_their_own_forms_receipts_and_keys(
     assert browser.post("/switch", data={"voter": "Mia"}).url.path == "/"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["voter ", "\N{BALLOT BOX}" * 84])
 def test_the_oldest_logins_make_room(browser: TestClient, name: str) -> None:
     names = [f"{name}{number}" for number in range(MAX_LOGINS + 2)]

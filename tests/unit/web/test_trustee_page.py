@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
@@ -36,6 +37,7 @@ def test_every_text_and_refusal_that_the_page_names_exists() -> None:
     assert named | {f"refused.{code}" for code in refusals} <= trustee_texts().keys()
 
 
+@pytest.mark.long
 def test_both_addresses_serve_the_one_file_which_loads_nothing() -> None:
     page, client = build(PACKAGE), TestClient(Starlette(routes=ROUTES))
     for path in ("/trustee/", f"/trustee/{FILE_NAME}"):

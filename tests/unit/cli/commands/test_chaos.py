@@ -95,6 +95,7 @@ def test_healing_says_that_nothing_was_broken(
     assert capsys.readouterr().out == "nothing was broken\n"
 
 
+@pytest.mark.long
 def test_every_command_has_an_example(capsys: pytest.CaptureFixture[str]) -> None:
     for name in ("kill-leader", "kill", "pause", "partition", "heal", "show"):
         assert main(["chaos", name, "--help"]) == 0

@@ -72,6 +72,7 @@ def test_an_unfinished_change_is_finished(terminal, client, monkeypatch):
     assert who_logs_in(terminal) == ["Ann", "Ben"]
 
 
+@pytest.mark.long
 def test_a_wrong_copy_of_the_roll_is_rebuilt(terminal, client):
     Directory(client, open_codes(FILE)).store.query("UPDATE members SET display_name = 'Wrong'")
     assert doctor(terminal, exit_code=1) == {"check-stale"}
@@ -88,6 +89,7 @@ def test_new_codes_need_consent(terminal, client):
     assert who_logs_in(terminal) == ["Ann", "Ben", "Cy"]
 
 
+@pytest.mark.long
 def test_consent_covers_only_those_who_were_shown(terminal, client):
     def check(**options):
         return check_folder(Path(), lambda: Client(terminal.cluster.profile), **options)
@@ -99,6 +101,7 @@ def test_consent_covers_only_those_who_were_shown(terminal, client):
     assert (found.new_codes, len(found.without_code)) == (0, 2)
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("client")
 def test_another_clusters_list_gets_no_codes(terminal):
     Path("other").mkdir()
@@ -109,6 +112,7 @@ def test_another_clusters_list_gets_no_codes(terminal):
     assert who_logs_in(terminal) == ["Ann", "Ben"]
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("client")
 def test_an_emptied_store_gets_its_codes_back_and_warns_of_mail(terminal):
     STORE.write_bytes(b"")
@@ -123,6 +127,7 @@ def test_an_emptied_store_gets_its_codes_back_and_warns_of_mail(terminal):
     assert who_logs_in(terminal) == ["Ann", "Ben"]
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("client")
 def test_a_store_is_repaired_without_a_cluster(terminal):
     STORE.write_bytes(b"x" * 100 + STORE.read_bytes()[100:])
@@ -131,6 +136,7 @@ def test_a_store_is_repaired_without_a_cluster(terminal):
     assert "not checked: store against the roll" in told
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("client")
 def test_a_spoilt_codes_file_is_a_problem(terminal):
     FILE.write_text("no list\n")

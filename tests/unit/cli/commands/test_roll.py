@@ -56,6 +56,7 @@ def test_a_file_becomes_the_roll_and_letters_with_codes(terminal: Terminal) -> N
     assert stat.S_IMODE(Path("letters.csv").stat().st_mode) == 0o600
 
 
+@pytest.mark.long
 def test_addresses_reach_the_code_list_and_no_node(terminal: Terminal) -> None:
     put("Member,First name,Last name,Email,Paid\n1,Ada,Lee,ada@example.org,yes\n2,Bob,Ray,,no\n")
     told = imported(terminal, "--where", "Paid=yes")
@@ -74,6 +75,7 @@ def test_addresses_reach_the_code_list_and_no_node(terminal: Terminal) -> None:
     assert not any(b"example.org" in each for each in sent)
 
 
+@pytest.mark.long
 def test_the_same_file_again_changes_nothing(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
@@ -93,6 +95,7 @@ def test_errors_are_reported_by_line_and_nothing_is_done(terminal: Terminal) -> 
     assert not Path("letters.csv").exists()
 
 
+@pytest.mark.long
 def test_a_dry_run_shows_the_difference_and_does_nothing(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
@@ -106,6 +109,7 @@ def test_a_dry_run_shows_the_difference_and_does_nothing(terminal: Terminal) -> 
     assert (document["new"], document["changed"], document["done"]) == (["Eve"], ["Ada"], 0)
 
 
+@pytest.mark.long
 def test_importing_again_changes_weights_and_removes_only_on_request(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
@@ -116,6 +120,7 @@ def test_importing_again_changes_weights_and_removes_only_on_request(terminal: T
     assert sorted(voters(terminal)) == ["Ada"]
 
 
+@pytest.mark.long
 def test_half_a_file_removes_nobody(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
@@ -172,6 +177,7 @@ def test_an_import_that_was_interrupted_resumes_with_the_same_letters(terminal: 
     assert Path("letters.csv").read_bytes() == kept
 
 
+@pytest.mark.long
 def test_changing_groups_during_an_election_warns(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
@@ -199,6 +205,7 @@ def test_new_voters_need_a_place_for_their_letters(terminal: Terminal) -> None:
     assert "2 new voters: give --codes FILE.csv" in err
 
 
+@pytest.mark.long
 def test_an_export_is_imported_as_it_is(terminal: Terminal) -> None:
     put("name,group\n+1,staff\nAda,staff\n")
     imported(terminal)
@@ -232,6 +239,7 @@ def test_the_list_of_letters_survives_a_spreadsheet(terminal: Terminal) -> None:
     assert "line 3: was changed: a spreadsheet has rounded the number to 6.36727E+11" in err
 
 
+@pytest.mark.long
 def test_a_lost_letter_gets_another_code(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
@@ -286,6 +294,7 @@ def test_officers_find_a_voter_whatever_spaces_they_type(terminal: Terminal) -> 
     assert list(voters(terminal)) == ["Alan Turing"]
 
 
+@pytest.mark.long
 def test_a_name_that_may_be_a_correction_needs_an_answer_during_an_election(terminal, monkeypatch):
     put(MEMBERS)
     imported(terminal)
@@ -451,6 +460,7 @@ def test_an_export_as_json_writes_its_file_too(terminal):
     assert "Ada,staff" in Path("roll.csv").read_text(encoding="utf-8-sig")
 
 
+@pytest.mark.long
 def test_rows_that_return_to_a_deleted_codes_file_get_a_warning(terminal, caplog):
     put(MEMBERS)
     imported(terminal)

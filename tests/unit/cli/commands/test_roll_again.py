@@ -51,6 +51,7 @@ def test_the_last_options_are_used_only_on_request(terminal):
     assert voters(terminal) == ["Al", "Di", "Ed"]
 
 
+@pytest.mark.long
 def test_a_terminal_asks_about_the_options_and_those_who_drop_out(terminal, monkeypatch):
     imported(terminal, FIRST, *OPTIONS)
     monkeypatch.setattr(prompts, "in_terminal", lambda: True)
@@ -66,6 +67,7 @@ def test_a_filter_removes_most_of_the_roll_only_when_confirmed(terminal):
     assert voters(terminal) == ["Al", "Bo", "Di"]
 
 
+@pytest.mark.long
 def test_a_list_of_latecomers_does_not_displace_the_yearly_options(terminal):
     imported(terminal, "Name,Paid\nAl,yes\nBo,no\n", "--where", "Paid=yes")
     assert "the last import used 'Paid'" in imported(terminal, "Name\nCy\n")
@@ -73,6 +75,7 @@ def test_a_list_of_latecomers_does_not_displace_the_yearly_options(terminal):
     assert voters(terminal) == ["Al", "Cy"]
 
 
+@pytest.mark.long
 def test_a_correction_stays_until_the_list_changes(terminal):
     imported(terminal, ANN)
     run(terminal, "edit", "Ann Lee", "--name", "Zoe King", "--email", "zoe@example.org")
@@ -97,6 +100,7 @@ def test_a_deleted_address_does_not_return(terminal):
     assert details() == [("7", "Ann Lee", "")]
 
 
+@pytest.mark.long
 def test_a_name_that_was_corrected_twice_is_no_new_member(terminal):
     imported(terminal, "Name\nAnn Lee\n")
     for name in ("Ann King", "Zoe Ray"):
@@ -105,6 +109,7 @@ def test_a_name_that_was_corrected_twice_is_no_new_member(terminal):
     assert details() == [("", "Zoe Ray", "")]
 
 
+@pytest.mark.long
 def test_erasure_leaves_nothing_of_corrections_and_filters(terminal):
     imported(terminal, f"{ANN}8,Bo,bo@example.org\n")
     imported(terminal, f"{ANN}8,Bo,bo@example.org\n", "--where", "Name!=Ann Lee")

@@ -70,6 +70,7 @@ def test_a_code_that_reaches_no_leader_is_not_kept(terminal, client, monkeypatch
     assert who_logs_in(terminal) == ["Ann"]
 
 
+@pytest.mark.long
 def test_fresh_codes_log_in_without_a_name(terminal, client):
     imported(terminal, [ANN, BEN])
     before = CodeList(FILE)
@@ -77,6 +78,7 @@ def test_fresh_codes_log_in_without_a_name(terminal, client):
     assert (who_logs_in(terminal), who_logs_in(terminal, before)) == (["Ann", "Ben"], [])
 
 
+@pytest.mark.long
 def test_writers_at_the_same_time_keep_all_codes(terminal):
     def add(name):
         with Client(terminal.cluster.profile) as client:
@@ -100,6 +102,7 @@ def test_an_outdated_plan_does_not_overwrite_a_valid_code(terminal, client):
     assert (result.outcome, who_logs_in(terminal)) == (PutRollBatchOutcome.NAME_TAKEN, ["Ann"])
 
 
+@pytest.mark.long
 def test_codes_that_an_older_list_lacks_are_named_and_replaced_together(terminal):
     imported(terminal, [ANN, "Cy,,1"])
     older = FILE.read_bytes()

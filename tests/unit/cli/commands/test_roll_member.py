@@ -3,6 +3,8 @@
 import json
 from pathlib import Path
 
+import pytest
+
 from quorate_office.roll.credentials import COLUMNS, CodeList
 from quorate_proto.signing.codes import derive_lookup
 from quorate_record.formats.signed_messages import Head
@@ -46,6 +48,7 @@ def test_a_wrong_value_changes_nothing(terminal: Terminal) -> None:
     assert before.decode("utf-8-sig").splitlines()[0] == ",".join(COLUMNS)
 
 
+@pytest.mark.long
 def test_a_frozen_roll_takes_corrections_and_nothing_else(terminal: Terminal) -> None:
     imported(terminal, "1,Ann Lee,ann@example.org,1")
     before = CodeList(FILE)["Ann Lee"]

@@ -77,6 +77,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_late", [False, True])
 @pytest.mark.parametrize("change", CHANGES)
 def test_the_next_reader_finishes_a_change_whose_answer_was_lost(
@@ -115,6 +116,7 @@ def test_a_refusal_leaves_nothing(client, monkeypatch, change):
     assert (FILE.read_bytes(), intents.count_open(CodeList(FILE))) == (before, 0)
 
 
+@pytest.mark.long
 def test_a_code_that_arrives_late_keeps_an_address_changed_meanwhile(terminal, client, monkeypatch):
     arrive = interrupted(monkeypatch, lambda: CHANGES["code"](client), arrives=False)
     members.edit_member(client, open_codes(FILE), "Ann", email="new@example.org")
@@ -234,6 +236,7 @@ def test_a_group_is_dropped_without_reading_the_list(client, monkeypatch):
     assert [each.name for each in CodeList(FILE)] == ["Ann", "Ben"]
 
 
+@pytest.mark.long
 def test_a_file_that_cannot_be_replaced_delays_nothing_but_itself(terminal, client, monkeypatch):
     def refuse(_):
         raise PermissionError(13, "open in another program")
@@ -261,6 +264,7 @@ def test_an_older_or_deleted_file_replaces_no_code_that_the_roll_accepts(termina
         assert b"new@example.org" in FILE.read_bytes()
 
 
+@pytest.mark.long
 def test_a_code_from_a_copy_elsewhere_and_an_edited_address_are_taken_up(terminal, client):
     (elsewhere := Path("stick/letters.csv")).parent.mkdir()
     elsewhere.write_bytes(FILE.read_bytes())
@@ -272,6 +276,7 @@ def test_a_code_from_a_copy_elsewhere_and_an_edited_address_are_taken_up(termina
     assert who_logs_in(terminal) == ["Ann", "Ben"]
 
 
+@pytest.mark.long
 def test_an_older_file_brings_back_nobody_who_was_erased(client):
     older = FILE.read_bytes()
     members.remove_member(client, "Ben")
@@ -296,12 +301,14 @@ def test_the_copy_follows_changes_without_listing_the_roll(terminal, client):
     assert whole_listings(terminal) == before
 
 
+@pytest.mark.long
 def test_a_name_that_another_officer_has_changed_is_seen(client):
     number = directory(client).get("Ben").number
     client.put_voter_details([VoterDetails(number=number, display_name="Benno")])
     assert directory(client).search("benno").total == 1
 
 
+@pytest.mark.long
 def test_a_search_pages_and_counts(client):
     members.add_member(client, open_codes(FILE), "Zoë Bennett", group="staff", member_number="7%")
     found = directory(client)
@@ -318,6 +325,7 @@ def test_a_search_pages_and_counts(client):
     assert names("9" * 30) == ([], 0)
 
 
+@pytest.mark.long
 def test_the_desk_writes_a_long_file_in_the_background_and_when_it_stops(
     terminal, client, monkeypatch
 ):
@@ -333,6 +341,7 @@ def test_the_desk_writes_a_long_file_in_the_background_and_when_it_stops(
     assert b"Bob@" in FILE.read_bytes()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("listed", "typed"),
     [
@@ -352,6 +361,7 @@ def test_letters_without_a_decomposition_are_found_and_asked_about(client, liste
     assert members.add_member(client, open_codes(FILE), typed, namesake=True) != member
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("listed", "typed"), [("Rob Smith", "Bob Smith"), ("Jo Bär", "Jo Baer"), ("Al Lee", "Al B Lee")]
 )
@@ -361,6 +371,7 @@ def test_the_door_asks_about_a_name_that_is_nearly_the_same(client, listed, type
     assert look_alikes(directory(client), typed) == [member]
 
 
+@pytest.mark.long
 def test_a_copy_with_the_keys_of_an_older_version_is_made_again(client, monkeypatch):
     with monkeypatch.context() as older:
         older.setattr(roll_copy, "fold", name_key)

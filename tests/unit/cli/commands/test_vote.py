@@ -51,6 +51,7 @@ def test_a_counted_ballot_gives_a_receipt_and_the_command_that_checks_it(
     assert out == receipt
 
 
+@pytest.mark.long
 def test_a_withdrawn_choice_is_refused_but_an_earlier_ballot_can_be_repeated(
     terminal: Terminal,
 ) -> None:
@@ -139,6 +140,7 @@ def test_a_ballot_that_is_not_cast_leaves_no_file(terminal: Terminal, why: str) 
     assert not Path("b.json").exists()
 
 
+@pytest.mark.long
 def test_a_ballot_begun_with_one_choice_is_not_repeated_with_another(terminal: Terminal) -> None:
     lose_replies(terminal, lost=True)
     terminal.ask(*VOTE, exit_code=5)
@@ -202,6 +204,7 @@ def test_a_receipt_is_saved_even_if_it_cannot_be_printed(terminal: Terminal) -> 
     assert out.startswith("counted")
 
 
+@pytest.mark.long
 def test_a_receipt_that_cannot_be_kept_is_reported_and_the_file_still_finds_the_ballot(
     terminal: Terminal, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -65,6 +65,7 @@ def test_a_sealed_ballot_is_cast_by_most_signatures_and_no_choice_is_sent_or_pri
     assert kept.answers == ([1],)
 
 
+@pytest.mark.long
 def test_a_ballot_that_is_pending_resumes_from_its_file_alone(booth: Terminal) -> None:
     booth.cluster.state.sealed.signing = {"n1"}
     _, err = booth.ask(*VOTE, "--ballot", "b", "--timeout", "1", exit_code=5)
@@ -147,6 +148,7 @@ def test_verify_fetches_the_same_whatever_it_looks_for_and_shows_the_vote(
     assert asked[0] == asked[1]
 
 
+@pytest.mark.long
 def test_verify_says_that_a_file_without_a_receipt_was_never_accepted(booth: Terminal) -> None:
     booth.ask(*VOTE, "--ballot", "cast.ballot")  # the record has another ballot of hers
     out, _ = booth.ask("verify", "cast.ballot", "--number", "5", exit_code=1)
@@ -160,6 +162,7 @@ def test_verify_says_that_a_file_without_a_receipt_was_never_accepted(booth: Ter
     assert "missing" not in out
 
 
+@pytest.mark.long
 def test_verify_reads_a_record_that_is_there_and_says_if_it_is_none(booth: Terminal) -> None:
     ballot_of("ada", "ada.ballot")
     out, _ = booth.ask("record", "fetch", NAME, "-o", "it.qrecord")
@@ -178,6 +181,7 @@ def test_a_non_voter_sees_whether_their_number_was_used(booth: Terminal) -> None
     assert json.loads(out)["voted"]
 
 
+@pytest.mark.long
 def test_a_ballot_that_is_nowhere_is_complained_about_with_its_receipt(booth: Terminal) -> None:
     _, err = booth.ask("complain", "b", "-o", "e.json", exit_code=6)
     assert "no such ballot file" in err
@@ -206,6 +210,7 @@ def test_an_audit_is_good_only_for_the_election_that_was_named(booth: Terminal) 
     assert "No such file" in err
 
 
+@pytest.mark.long
 def test_evidence_that_a_voter_wrote_proves_a_fault_in_an_audit(booth: Terminal) -> None:
     Path("it.qrecord").write_bytes(trust.record())
     booth.ask(*VOTE, "--ballot", "b")
@@ -215,6 +220,7 @@ def test_evidence_that_a_voter_wrote_proves_a_fault_in_an_audit(booth: Terminal)
     assert json.loads(out)["parties"] == ["node n2", "node n3"]  # who signed the board
 
 
+@pytest.mark.long
 def test_an_auditor_witnesses_only_what_is_to_be_witnessed(booth: Terminal) -> None:
     seed = bytes.fromhex(trust.vectors()["auditor_seed"])
     aude = Ed25519PrivateKey.from_private_bytes(seed)

@@ -187,6 +187,7 @@ def test_a_backup_of_another_cluster_is_kept(client_of: Clients, tmp_path: Path)
     assert read_backup(tmp_path / "b").header.cluster_id == "c"
 
 
+@pytest.mark.long
 def test_one_bit_or_a_byte_less_is_noticed_wherever_it_is(
     client_of: Clients, tmp_path: Path
 ) -> None:

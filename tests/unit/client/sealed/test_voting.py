@@ -107,6 +107,7 @@ def test_nor_where_all_voters_have_one_weight(
         assert client.seal_vote(election, VOTE, file, by=ada).weight == true
 
 
+@pytest.mark.long
 def test_nodes_that_need_longer_than_an_attempt_are_given_the_time(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:
@@ -144,6 +145,7 @@ def test_signatures_are_gathered_from_several_nodes_and_a_silent_one_is_not_wait
     assert told[0] == (1, 3)
 
 
+@pytest.mark.long
 def test_a_receipt_that_too_few_have_signed_is_unfinished_and_goes_on_later(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:
@@ -238,6 +240,7 @@ def test_another_ballot_is_believed_with_the_voters_signature(
     assert len(cluster.asked(CastSealedBallotRequest)) == 1
 
 
+@pytest.mark.long
 def test_without_an_answer_it_is_definite_only_if_nothing_can_have_been_done(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:

@@ -155,6 +155,7 @@ def test_remarks_are_told_from_names() -> None:
     assert [text for text in remarks + names if is_remark(Row(1, ["", text]))] == remarks
 
 
+@pytest.mark.long
 def test_the_workbook_library_is_imported_only_for_a_workbook() -> None:
     check = "import sys, quorate_counting.formats; sys.exit('python_calamine' in sys.modules)"
     subprocess.run([sys.executable, "-c", check], check=True)

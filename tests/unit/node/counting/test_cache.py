@@ -155,6 +155,7 @@ def test_the_bound_follows_method_choices_seats_and_weight(question, answers, we
     assert work.is_small([(question, answers)], weight) is is_small
 
 
+@pytest.mark.long
 async def test_a_count_that_fails_in_the_thread_is_left_to_a_child(alone, monkeypatch, caplog):
     def fail(*_):
         raise MemoryError("a choice")

@@ -154,6 +154,7 @@ def test_imap_needs_a_trusted_certificate_and_only_reads(tls):
     assert {(b"AUTHENTICATE", b"\0vote\0secret"), (b"EXAMINE", folder)} < {*session.result()}
 
 
+@pytest.mark.long
 def test_saving_tests_imap_and_the_last_failure_is_shown_until_it_works(tls, tmp_path, capsys):
     with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as thread:
         listener.settimeout(60)

@@ -87,6 +87,7 @@ def test_a_voter_with_own_keys_gets_no_code():
     assert "#" not in mail.link
 
 
+@pytest.mark.long
 @given(st.text(st.characters(codec="utf-8"), min_size=1, max_size=200))
 @example("Club\r\nBcc: eve@example.org\r\n\r\n.\r\n")
 @example("=?utf-8?q?x=0D=0ABcc:_eve@example.org?=")

@@ -145,6 +145,7 @@ def test_a_failed_sign_in_names_its_cause_and_changes_nothing(microsoft, folder,
     assert load_sign_in(folder) is None
 
 
+@pytest.mark.long
 def test_without_a_ca_of_its_own_the_system_decides(microsoft, folder, monkeypatch):
     save_cloud(folder, replace(microsoft.cloud, ca=""))
     with pytest.raises(LocalError, match="certificate"):
@@ -209,6 +210,7 @@ def test_a_lapsed_sign_in_is_a_trouble_before_any_mail_fails(microsoft, folder, 
     assert [it.reason.code for it in watch.troubles(None) if it.reason] == ["microsoft-lapsed"]
 
 
+@pytest.mark.long
 def test_mail_waits_while_microsoft_is_down(microsoft, folder, monkeypatch):
     sign_in(folder)
     later(monkeypatch, 3600)
@@ -218,6 +220,7 @@ def test_mail_waits_while_microsoft_is_down(microsoft, folder, monkeypatch):
     assert not Mailer(folder).sign_in_problem()
 
 
+@pytest.mark.long
 def test_a_full_disk_stops_no_renewal(microsoft, folder, monkeypatch):
     sign_in(folder)
     later(monkeypatch, 3600)
@@ -230,6 +233,7 @@ def test_a_full_disk_stops_no_renewal(microsoft, folder, monkeypatch):
     assert load_sign_in(folder).renewals == microsoft.renewals == 1
 
 
+@pytest.mark.long
 def test_a_sender_that_the_account_may_not_use(microsoft, folder):
     sign_in(folder)
     change(folder, sender="board@club.example.org")
@@ -238,6 +242,7 @@ def test_a_sender_that_the_account_may_not_use(microsoft, folder):
     assert not microsoft.smtp.mails
 
 
+@pytest.mark.long
 def test_tokens_go_to_no_other_server(microsoft, folder, tmp_path):
     sign_in(folder)
     with Microsoft(tmp_path) as other:
@@ -250,6 +255,7 @@ def test_tokens_go_to_no_other_server(microsoft, folder, tmp_path):
     assert load_sign_in(folder) is None
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("microsoft")
 def test_a_password_replaces_the_sign_in(folder):
     sign_in(folder)

@@ -49,6 +49,7 @@ def test_a_password_is_sent_only_over_verified_tls_and_never_shown(tls, without)
     assert (right.outcome, server.recipients) == (Outcome.SENT, [ADA])
 
 
+@pytest.mark.long
 def test_implicit_tls_verifies_the_ca_and_the_name(tls):
     with MailServer(ssl_context=tls.context) as server:
         for host, ca in (("127.0.0.1", ""), ("localhost", tls.ca)):
@@ -66,6 +67,7 @@ def test_the_system_is_asked_if_openssl_knows_no_ca(tls, monkeypatch, tmp_path):
         assert send(f"smtps://localhost:{server.port}").reply.code == "mail-untrusted"
 
 
+@pytest.mark.long
 def test_only_a_server_on_this_machine_may_do_without_trusted_tls(tls, monkeypatch):
     with MailServer() as plain, MailServer(tls_context=tls.context) as self_signed:
         assert send(plain.url).outcome == send(self_signed.url).outcome == Outcome.SENT

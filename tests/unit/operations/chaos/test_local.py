@@ -93,6 +93,7 @@ def test_a_node_is_killed_whatever_it_does(cluster: Cluster) -> None:
     assert states(cluster.machine) == {"n1": "running", "n2": "down", "n3": "running"}
 
 
+@pytest.mark.long
 def test_a_stopped_node_is_not_killed_or_paused(cluster: Cluster) -> None:
     end(cluster.processes["n2"])
     for do in (cluster.machine.kill, cluster.machine.pause):
@@ -100,6 +101,7 @@ def test_a_stopped_node_is_not_killed_or_paused(cluster: Cluster) -> None:
             do("n2")
 
 
+@pytest.mark.long
 def test_a_paused_node_stays_paused_until_heal(cluster: Cluster) -> None:
     for _ in range(2):
         cluster.machine.pause("n1")
@@ -186,6 +188,7 @@ def test_a_cluster_without_peer_addresses_of_its_own_is_not_cut(tmp_path: Path) 
     assert lines_about(CHAIN) == before
 
 
+@pytest.mark.long
 def test_cuts_are_unknown_without_root(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     cluster.machine.pause("n1")
     monkeypatch.setattr("shutil.which", found)

@@ -193,6 +193,7 @@ def test_the_cluster_is_unchanged_if_its_folder_is_not_writable(apart: Apart, bl
     assert apart.cluster.asked == []
 
 
+@pytest.mark.long
 def test_the_shared_host_is_recognized_in_another_spelling(tmp_path: Path) -> None:
     changing, _ = together(tmp_path / "c")
     assert changing.put("add", "n4", "localhost:7404").settings, "no archive: it runs here"

@@ -111,6 +111,7 @@ def test_nodes_at_adjacent_steps_trust_one_another_and_voters_trust_all(
     assert step(folder) == 1, "and so on, years later"
 
 
+@pytest.mark.long
 def test_renewals_and_revocations_between_steps_persist(folder: Path) -> None:
     revoke(folder, ["operator"], NOW)
     for _ in range(3):

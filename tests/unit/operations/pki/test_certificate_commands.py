@@ -95,6 +95,7 @@ def test_renewal_gives_a_new_key_and_keeps_names_and_files(folder: Path) -> None
     assert client_credentials(profile, profile.officers["registrar"])
 
 
+@pytest.mark.long
 def test_renewal_updates_mounted_volumes_like_the_vault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -276,6 +277,7 @@ def test_revocation_is_permanent_and_reaches_all_nodes(folder: Path) -> None:
     assert listed(folder)["operator"].revoked, "only who names a revoked officer renews her"
 
 
+@pytest.mark.long
 def test_ca_rotation_does_not_reissue_revoked_certificates(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -45,6 +45,7 @@ def test_a_gathered_folder_delivers_the_same_files_without_the_cas_key(cluster, 
     assert deliver(new, "n1") == deliver(new, "n2") == []
 
 
+@pytest.mark.long
 def test_a_revocation_that_one_server_missed_stays_and_a_dead_node_can_be_revoked(
     cluster, tmp_path
 ):
@@ -60,6 +61,7 @@ def test_a_revocation_that_one_server_missed_stays_and_a_dead_node_can_be_revoke
     }
 
 
+@pytest.mark.long
 def test_services_last_as_long_as_the_ca_unless_a_setting_says_otherwise(cluster, tmp_path):
     def ends():
         files = [it.with_suffix(".pem") for it in (tmp_path / "n1").rglob("*.key")]

@@ -223,6 +223,7 @@ async def test_a_node_that_is_unfit_for_another_reason_is_not_to_be_replaced(
         assert await events.wait_for(unfit) == Unfit("n1", "port 1 is taken", "")
 
 
+@pytest.mark.long
 async def test_a_node_is_told_to_replace_its_disk_at_its_first_start_only(tmp_path: Path) -> None:
     events = Events()
     code = f"""

@@ -123,6 +123,7 @@ class Company:
         return [f"{found.where} {found.what}" for found in report.findings]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("trustees", [1, 2, 3, 7])
 def test_any_number_of_trustees_opens_an_election(trustees: int) -> None:
     company = Company(trustees)

@@ -139,6 +139,7 @@ def test_a_leader_waits_for_no_follower_and_sends_no_snapshot_to_one_that_lags(
     assert member.sent(SnapshotChunk) == []
 
 
+@pytest.mark.long
 def test_many_closes_share_few_snapshots_if_these_are_slow(member: Lone) -> None:
     snapshots = 0
     for number in range(100):

@@ -160,6 +160,7 @@ async def test_a_restart_keeps_every_entry(alone: Alone) -> None:
         assert (await replica.digest())[1] == digest
 
 
+@pytest.mark.long
 async def test_a_restart_after_the_log_was_cut_keeps_every_entry(alone: Alone) -> None:
     digest = await alone.fill(55, snapshot_entries=10)
     assert (alone.data / "snapshot").exists()

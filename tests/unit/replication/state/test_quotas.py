@@ -32,6 +32,7 @@ def of(*voters: str) -> Machine:
     return machine
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("attackers", "least"), [(1, 150), (10, 40), (100, 1)])
 def test_voters_who_take_all_they_can_one_after_the_other_leave_something_for_the_next(
     attackers: int, least: int, monkeypatch: pytest.MonkeyPatch

@@ -43,6 +43,7 @@ CHANGES: dict[str, Callable[[Machine], None]] = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("change", CHANGES.values(), ids=CHANGES.keys())
 def test_later_commands_change_only_the_live_state(change: Callable[[Machine], None]) -> None:
     machine = filled()
@@ -64,6 +65,7 @@ def test_each_of_many_frozen_states_stays_what_it_was() -> None:
     assert len({then for _, then in frozen}) == len(frozen)
 
 
+@pytest.mark.long
 def test_a_snapshot_is_of_the_moment_when_it_was_asked_for() -> None:
     machine = filled()
     before = digest(machine.state)
@@ -96,6 +98,7 @@ def test_after_a_freeze_the_live_state_goes_on_as_if_there_had_been_none() -> No
     assert digest(frozen.state) == digest(plain.state)
 
 
+@pytest.mark.long
 def test_dismantling_takes_nothing_from_the_live_state_nor_from_another_frozen_one() -> None:
     machine = filled()
     before = digest(machine.state)

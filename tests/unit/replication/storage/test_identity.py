@@ -144,6 +144,7 @@ def test_a_member_that_has_met_others_is_refused_without_its_wal(folder: Path) -
         member(folder)
 
 
+@pytest.mark.long
 def test_every_file_cut_short_and_every_form_but_its_own_is_refused(folder: Path) -> None:
     bootstrap_marker(folder)
     greet(member(folder), hello())

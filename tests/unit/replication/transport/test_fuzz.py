@@ -81,6 +81,7 @@ def test_a_truncated_frame_is_never_taken_for_another_message(
     check(frame[: data.draw(st.integers(0, len(frame) - 1))])
 
 
+@pytest.mark.long
 @given(st.lists(anything, max_size=5), st.data())
 def test_a_stream_in_any_pieces_gives_the_same_messages(
     messages: list[Message | HandshakeMessage], data: st.DataObject

@@ -272,6 +272,7 @@ async def test_a_member_that_answers_in_another_members_place_is_not_connected(
     assert "+n2" not in one.events.told
 
 
+@pytest.mark.long
 async def test_a_member_is_found_behind_an_address_where_somebody_else_answers(
     start: Start,
 ) -> None:
