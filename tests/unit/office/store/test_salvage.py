@@ -4,7 +4,7 @@ import random
 import shutil
 import sqlite3
 from contextlib import closing
-from pathlib import Path, PureWindowsPath
+from pathlib import Path
 
 import pytest
 
@@ -187,7 +187,7 @@ def test_a_failed_write_is_a_full_disk_if_nothing_is_free(path, monkeypatch, fre
 
 
 def test_a_network_folder_of_windows_is_named_as_the_cause(tmp_path, monkeypatch):
-    on_share = PureWindowsPath(r"\\server\share\club", STORE_FILE).as_uri()
+    on_share = f"file://server/share/club/{STORE_FILE}"
     monkeypatch.setattr(Path, "as_uri", lambda _: on_share)
     with pytest.raises(LocalError, match="network folder") as raised:
         Store(tmp_path)
