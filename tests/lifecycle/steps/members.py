@@ -62,8 +62,10 @@ def newcomer(choose, people, members, weights):
     names = {it.name for it in known} - {it.name for it in known if it.code and it not in members}
     if known and choose.chance("partner", 0.2):
         partner = choose.one("partner", known)
+        # The same first name at the same address may be a member who has married.
+        at_home = {it.name.split()[0] for it in known if it.email == partner.email != ""}
         new.name, new.email = (
-            new_name(choose, people, family=partner.name.split()[1:]),
+            new_name(choose, people, set(_GIVEN) - at_home, partner.name.split()[1:]),
             partner.email,
         )
     elif names and choose.chance("namesake", 0.2):
