@@ -112,8 +112,13 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
     [
         "found:135944 call_meeting:83277 remove_member:22140",
         "found:134621 import_list:18123 edit_member:72117 add_member:8085",
+        "found:228625 announce:61362 two_officers:20663 add_member:8225",
     ],
-    ids=["a-repeated-removal-finishes-a-killed-one", "a-returning-member-keeps-their-language"],
+    ids=[
+        "a-repeated-removal-finishes-a-killed-one",
+        "a-returning-member-keeps-their-language",
+        "a-member-is-removed-just-after-a-new-code",
+    ],
 )
 def test_a_kept_story_passes(steps):
     story = play(parse_steps(steps))

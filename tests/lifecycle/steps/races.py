@@ -11,6 +11,13 @@ from lifecycle.steps import elections, members
 from lifecycle.steps.mail import catch_up
 
 
+class _RacingDesk(Desk):
+    def _show(self, response):
+        """A member may be removed between a change and the page that reports it."""
+        is_gone = response.status_code == 404 and "done" in response.url.params
+        return response if is_gone else super()._show(response)
+
+
 def two_officers(world, choose):
     club = world.club
     may_remove = len(club.members) > members.MIN_MEMBERS and not club.freezes
@@ -24,7 +31,7 @@ def two_officers(world, choose):
 def _race(world, choose, *actions):
     """Give each of two actions an officer, and return their refusals."""
     order = slice(None, None, choose.one("who does which", [1, -1]))
-    officers = CommandLine(world), Desk(world)
+    officers = CommandLine(world), _RacingDesk(world)
     return list(world.race(*map(partial, actions[order], officers))[order])
 
 
