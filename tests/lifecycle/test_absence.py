@@ -39,7 +39,6 @@ def test_instructions_are_followed_behind_an_item_without_a_vote():
 
 
 @pytest.mark.extended
-@pytest.mark.timeout(900)
 @pytest.mark.parametrize(
     ("club", "mishap"),
     [(100001, "killed"), (200011, "killed"), (100003, "repeated"), (100004, "raced")],
