@@ -15,6 +15,7 @@ from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import Letter
 from quorate_record.meetings import MeetingTerms
 from support import fake_sealed
+from support.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 
@@ -52,7 +53,7 @@ def test_the_lost_time_includes_the_last_seconds_before_the_restore():
     assert re.search("after [^.]* 10:40 UTC and before [^.]* 10:41 UTC were lost", sheet)
 
 
-@pytest.mark.parametrize("paper", PAPERS)
+@pytest.mark.parametrize("paper", first_in_gate(reversed(PAPERS)))  # letter is the shorter
 @pytest.mark.parametrize("language", LANGUAGES)
 @pytest.mark.parametrize("kind", ELECTIONS)
 def test_each_letter_is_printed_on_one_sheet(page, pictures, kind, language, paper):

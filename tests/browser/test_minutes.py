@@ -28,6 +28,7 @@ from quorate_office.store.database import Store
 from quorate_proto.v1.meeting_pb2 import RollCallVote
 from quorate_record.offline_votes import Hands, Papers, PaperStack
 from support.cluster import LocalCluster
+from support.levels import first_in_gate
 from support.pages.accessibility import barriers
 from support.pages.officer import open_desk
 from support.pages.pictures import save_picture
@@ -254,7 +255,7 @@ def test_a_refused_note_changes_nothing(owners, options, status, words):
     assert "Max Manager" in owners.minutes()
 
 
-@pytest.mark.parametrize("language", ["en", "de"])
+@pytest.mark.parametrize("language", first_in_gate(["en", "de"]))
 def test_nine_votes_take_two_pages_and_an_annex(owners, chromium, pictures, language):
     if shutil.which("pdftotext") is None:
         pytest.skip("needs pdftotext: Debian's package poppler-utils")

@@ -21,6 +21,7 @@ from quorate_node.admission.limits import GRPC_OPTIONS
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome, CheckBallotOutcome
 from quorate_proto.v1.election_pb2 import GetResultsOutcome
 from support.cluster import LocalCluster
+from support.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -58,7 +59,7 @@ async def election(profile: Profile, by: VoterKey, seconds: float = 3600.0) -> s
     return name
 
 
-@pytest.mark.parametrize("who", ["the leader", "a follower"])
+@pytest.mark.parametrize("who", first_in_gate(["the leader", "a follower"]))
 async def test_no_call_fails_or_waits_for_a_frozen_node(cluster: LocalCluster, who: str) -> None:
     profile = Profile.load(cluster.folder)
     cluster.wait_ready()

@@ -13,6 +13,7 @@ from quorate_proto.signing.codes import make_code
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
 from support.fake_voter_cluster import StandIn
+from support.levels import first_in_gate
 
 HERE = "http://localhost"
 SITE = make_app(Settings(cluster=Path("cluster.toml")), StandIn(("a", "b", "c"), "?").client)
@@ -45,7 +46,7 @@ def voter() -> Generator[TestClient]:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("value", [None, "", "0", "1", "00" * 16])
+@pytest.mark.parametrize("value", first_in_gate([None, "", "0", "1", "00" * 16], 2))
 def test_every_address_answers_a_voter_who_is_logged_in(
     voter: TestClient, value: str | None
 ) -> None:

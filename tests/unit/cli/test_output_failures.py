@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from support.levels import first_in_gate
 from support.terminal import AS_ALICE, Terminal, shell, typed
 
 pytestmark = pytest.mark.long
@@ -26,7 +27,7 @@ OUTPUTS: dict[str, tuple[str, dict[str, str]]] = {
 SILENT = ("all closed", "all full")
 
 
-@pytest.mark.parametrize("output", OUTPUTS)
+@pytest.mark.parametrize("output", first_in_gate(OUTPUTS, 3))
 def test_a_counted_ballot_is_a_success_and_its_id_is_reported_whatever_the_output_is(
     terminal: Terminal, output: str
 ) -> None:

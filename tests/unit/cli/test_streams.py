@@ -8,6 +8,7 @@ from importlib.metadata import version
 import pytest
 
 from support.cluster import eventually
+from support.levels import first_in_gate
 from support.terminal import AS_ALICE, Terminal
 
 pytestmark = pytest.mark.long
@@ -62,7 +63,7 @@ def test_the_version_needs_none_of_the_slow_imports():
     assert ran.stdout.decode().split() == ["quorate", version("quorate")]
 
 
-@pytest.mark.parametrize("name", ["SIGINT", "SIGTERM", "SIGHUP"])
+@pytest.mark.parametrize("name", first_in_gate(["SIGINT", "SIGTERM", "SIGHUP"]))
 def test_a_ballot_in_flight_keeps_its_id_on_any_signal(terminal: Terminal, name: str) -> None:
     """A terminal that is closed and `timeout` send other signals than Ctrl-C."""
     for node in terminal.cluster.nodes:

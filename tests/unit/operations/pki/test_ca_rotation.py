@@ -21,6 +21,7 @@ from quorate_operations.pki.store import read_certificates
 from quorate_operations.provision import plan_cluster, provision
 from quorate_replication.runtime import PeerTls
 from quorate_replication.transport.tls import client_context, server_context
+from support.levels import first_in_gate
 
 NOW = dt.datetime.now(dt.UTC)
 NODES = ("n1", "n2", "n3")
@@ -127,7 +128,7 @@ def test_renewals_and_revocations_between_steps_persist(folder: Path) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("renames", [0, 1, 2, 3, 5, 8, 13, 18, 19, 20])
+@pytest.mark.parametrize("renames", first_in_gate([1, 13, 0, 2, 3, 5, 8, 18, 19, 20], 2))
 def test_an_interrupted_step_is_repeated(
     folder: Path, monkeypatch: pytest.MonkeyPatch, renames: int
 ) -> None:

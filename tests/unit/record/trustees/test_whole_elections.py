@@ -32,6 +32,7 @@ from quorate_record.trustees.session import (
     accept,
     check,
 )
+from support.levels import first_in_gate
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID
 from support.sealed.people import public, signing_key
@@ -124,7 +125,7 @@ class Company:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("trustees", [1, 2, 3, 7])
+@pytest.mark.parametrize("trustees", first_in_gate([1, 2, 3, 7], 3))
 def test_any_number_of_trustees_opens_an_election(trustees: int) -> None:
     company = Company(trustees)
     company.vote()
