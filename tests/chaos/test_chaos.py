@@ -84,15 +84,8 @@ def test_every_promise_is_kept_while_the_cluster_itself_is_changed(tmp_path: Pat
     ("broken", "kinds", "rules"),
     [
         ("acknowledge-before-commit", "kill-all,kill-leader", {"lost-ballot"}),
-        pytest.param(
-            "no-dedup",
-            "none",
-            {"doubled-ballot", "two-ballots-of-one-voter", "doubled-commit"},
-            marks=pytest.mark.extended,
-        ),
-        pytest.param(
-            "forgetful-board", "none", {"receipt-not-on-board"}, marks=pytest.mark.extended
-        ),
+        ("no-dedup", "none", {"doubled-ballot", "two-ballots-of-one-voter", "doubled-commit"}),
+        ("forgetful-board", "none", {"receipt-not-on-board"}),
     ],
 )
 def test_a_broken_promise_makes_the_checker_red(
