@@ -6,7 +6,9 @@ containers. What takes long begins first.
 
 import gc
 import os
+import sys
 from collections.abc import Generator
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -81,6 +83,10 @@ def pytest_configure(config: pytest.Config) -> None:
     """Let whatever the tests start react to signals, also under `nohup` and in the background."""
     told: dict[str, list[int]] = getattr(config, "workerinput", {})
     ignore_alone(told.get("ignored", IGNORED))
+    if told and sys.platform == "linux":
+        # Workers and their children fill the cores, and switch less often under this policy.
+        with suppress(OSError):
+            os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
     os.environ["PATH"] = f"{TOOLS}{os.pathsep}{os.environ['PATH']}"
     providers = (parse_server(each.server).host for each in PROVIDERS.values())
     os.environ["QUORATE_UNCHECKED_DOMAINS"] = ",".join((*MADE_UP_DOMAINS, *providers))

@@ -124,7 +124,10 @@ def _preload(program: str) -> Any:
         for desk in _DESKS:
             with suppress(ImportError):  # of an earlier version
                 import_module(f"{desk}.__main__")
-    return script.load()
+    main = script.load()
+    if static := sys.modules.get("quorate_web.server.static_files"):
+        static.static_files()  # joins the scripts, and keeps them
+    return main
 
 
 class _BecomesDesk(BaseException):
