@@ -88,7 +88,6 @@ FOUND = {
 """By mutation: a short story that finds it, and its violation."""
 
 
-@pytest.mark.mutation
 @pytest.mark.parametrize(
     "mutation",
     [
@@ -96,6 +95,15 @@ FOUND = {
         for it in MUTATIONS
     ],
 )
+def test_a_fixed_fault_has_not_returned(mutation):
+    steps, _ = FOUND[mutation]
+    failure = play(parse_steps(steps)).failure
+    assert not failure, failure.report()
+
+
+@pytest.mark.extended
+@pytest.mark.mutation
+@pytest.mark.parametrize("mutation", MUTATIONS)
 def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
     steps, violation = FOUND[mutation]
     with mutated(mutation):

@@ -31,7 +31,7 @@ def test_the_store_keeps_its_rules_whatever_fails() -> None:
     assert verdict.counts["store commits"] > 0
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.mutation
 @pytest.mark.parametrize(
     ("mutation", "symptom"),

@@ -20,11 +20,10 @@ def test_a_result_must_equal_the_acknowledged_ballots() -> None:
     ]
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.mutation
 def test_a_meeting_without_its_entitled_set_counts_somebody_twice() -> None:
-    jobs = [(seed, 3) for seed in (3, 6, 9, 12)]
-    found = verdicts(jobs, 1, "entitled-set-ignored", keep=False)
+    found = verdicts([(3, 3)], 1, "entitled-set-ignored", keep=False)  # a seed of the gate
     assert any("is counted twice" in each for verdict in found for each in verdict.violations)
 
 

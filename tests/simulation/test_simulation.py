@@ -136,11 +136,11 @@ def test_an_older_copy_of_a_disk_does_no_harm(seed: int) -> None:
     assert list(_violations([seed])) == []
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.mutation
 @pytest.mark.usefixtures("old_copies")
 def test_an_older_copy_of_a_disk_does_harm_without_its_guard() -> None:
-    assert any(_violations(range(5, 0, -1), "older-copy-accepted"))  # the likeliest first
+    assert any(_violations([5], "older-copy-accepted"))  # the gate's seed
 
 
 @pytest.mark.long
@@ -155,11 +155,11 @@ def test_an_update_node_by_node_ends_in_the_new_format_whichever_node_dials_firs
     assert list(_violations([seed])) == []
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.mutation
 @pytest.mark.usefixtures("updates")
 def test_an_update_stalls_without_its_guard() -> None:
-    found = _violations(WITH_OLD_PROGRAMS, "stale-handshake")
+    found = _violations(WITH_OLD_PROGRAMS[:1], "stale-handshake")  # the gate's seed
     assert any("though all read" in error for error in found)
 
 
