@@ -250,6 +250,7 @@ def assert_members_only(club):
     assert_hidden(club, club.site, wrong | {"Cookie": f"quorate={outsider.cookies['quorate']}"})
 
 
+@pytest.mark.extended
 def test_one_browser_votes_in_two_elections_by_their_links(club, window):
     first, second = window.page, window.context.new_page()
     first.clock.install()
@@ -332,6 +333,7 @@ def test_no_other_code_reaches_a_ballot(club, window):
     assert without_scripts.cast(PLAIN, {"q0": "0"}).title == "Your ballot is counted"
 
 
+@pytest.mark.extended
 def test_a_secret_ballot_takes_five_requests_and_one_for_each_photo(club, launch):
     log = club.council.log(site := club.council.site_urls[2])
     before = len(log.read_text())

@@ -243,12 +243,14 @@ def test_programs_get_the_names_and_notes_with_whole_weights(owners):
 
 @pytest.mark.parametrize(
     ("options", "status", "words"),
-    [
-        ("--vote-note Amended", 2, "write the vote and its note"),
-        ("--vote-note 77=Amended", 6, "no vote '77'"),
-        (f"--secretary Else --chair {'x' * 201}", 6, "shorten it to 200"),
-        ("--chair 'Ada\u202e'", 6, "invisible"),
-    ],
+    first_in_gate(
+        [
+            ("--vote-note Amended", 2, "write the vote and its note"),
+            ("--vote-note 77=Amended", 6, "no vote '77'"),
+            (f"--secretary Else --chair {'x' * 201}", 6, "shorten it to 200"),
+            ("--chair 'Ada\u202e'", 6, "invisible"),
+        ]
+    ),
 )
 def test_a_refused_note_changes_nothing(owners, options, status, words):
     assert words in owners.run(f"meeting minutes agm {options}", status)

@@ -23,6 +23,7 @@ from quorate_office.sign_in.delivery import ALONE
 from quorate_proto.signing.codes import make_code
 from support import electorates, programs
 from support.cluster import eventually
+from support.levels import first_in_gate
 from support.pages import Council
 from support.pages.accessibility import barriers
 from support.pages.pictures import save_picture
@@ -354,7 +355,9 @@ def test_a_mark_for_paper_wins_the_race_and_then_replaces_the_ballot(
     assert not window.complaints
 
 
-@pytest.mark.parametrize("kind", [electorates.PLAIN, electorates.HELD], ids=["plain", "secret"])
+@pytest.mark.parametrize(
+    "kind", first_in_gate([electorates.PLAIN, electorates.HELD]), ids=["plain", "secret"]
+)
 def test_a_link_ends_the_other_logins_unless_the_person_was_added(
     club: Club, window: Window, kind: str
 ) -> None:

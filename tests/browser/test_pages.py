@@ -10,6 +10,7 @@ from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import personal_link
 from quorate_proto.signing.codes import make_code
 from support.cluster import eventually
+from support.levels import first_in_gate
 from support.pages import Council
 from support.pages.accessibility import barriers
 from support.pages.chromium import FULL_BROWSER
@@ -219,7 +220,7 @@ def test_a_first_time_voter_makes_seven_requests_from_the_link_to_the_receipt(
     assert not window.complaints
 
 
-@pytest.mark.parametrize("status", [429, 503, None])
+@pytest.mark.parametrize("status", first_in_gate([429, 503, None]))
 def test_one_click_repeats_a_links_failed_login_and_the_history_holds_none(
     council: Council, window: Window, status: int | None
 ) -> None:
@@ -254,7 +255,7 @@ def test_a_ballot_that_came_with_the_login_follows_the_end_and_a_log_out(
     page.locator("#entrance").wait_for()
 
 
-@pytest.mark.parametrize("by_link", [False, True])
+@pytest.mark.parametrize("by_link", first_in_gate([False, True]))
 def test_back_leads_to_a_ballot_that_is_filled_in_as_it_was(
     council: Council, window: Window, by_link: bool
 ) -> None:
@@ -319,14 +320,20 @@ def test_when_an_entrance_dies_the_next_one_takes_the_ballot(
 
 @pytest.mark.parametrize(
     ("browser", "shown"),
-    [
-        ({"locale": "en-GB"}, "Friday, 1 January 2027, 23:30 UTC"),
-        (
-            {"locale": "en-US", "timezone_id": "America/New_York"},
-            "Friday, 1 January 2027, 18:30 EST",
-        ),
-        ({"locale": "de-DE", "timezone_id": "Europe/Berlin"}, "Samstag, 2. Januar 2027, 00:30 MEZ"),
-    ],
+    first_in_gate(
+        [
+            ({"locale": "en-GB"}, "Friday, 1 January 2027, 23:30 UTC"),
+            (
+                {"locale": "en-US", "timezone_id": "America/New_York"},
+                "Friday, 1 January 2027, 18:30 EST",
+            ),
+            (
+                {"locale": "de-DE", "timezone_id": "Europe/Berlin"},
+                "Samstag, 2. Januar 2027, 00:30 MEZ",
+            ),
+        ],
+        2,
+    ),
 )
 def test_times_are_written_in_the_voters_own_zone(
     council: Council, chromium: Browser, browser: dict[str, str], shown: str

@@ -12,6 +12,7 @@ from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from release.user import User
 from support.electorates import PLAIN
+from support.levels import first_in_gate
 from support.mail_server import MailServer, text_of
 from support.pages.accessibility import barriers
 from support.pages.council import Council
@@ -92,7 +93,7 @@ def read(page):
     return page.inner_text("body")
 
 
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", first_in_gate(KINDS))
 def test_voting_takes_few_words(chromium, officer, server, kind):
     invite(officer, f"Board election ({kind})", KINDS[kind], "paper = true", "weighted = false")
     page = follow(chromium, last_mail(server))
@@ -110,6 +111,7 @@ def test_voting_takes_few_words(chromium, officer, server, kind):
     assert pages[0].count("could read your vote") == 1
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", ["secret", pytest.param("ordinary", marks=pytest.mark.extended)])
 def test_the_first_screen_has_a_candidate_and_one_risk(chromium, officer, server, kind):
     terms = [KINDS[kind], "paper = true", "weighted = true"]
@@ -124,6 +126,7 @@ def test_the_first_screen_has_a_candidate_and_one_risk(chromium, officer, server
         assert ("gewicht" in risk.lower()) == (member == 0 or kind == "ordinary")
 
 
+@pytest.mark.extended
 def test_the_result_begins_with_every_outcome(chromium, council, officer, server):
     invite(officer, "lot", KINDS["secret"], "weighted = false")
     invitation = last_mail(server)

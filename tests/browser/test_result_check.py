@@ -18,6 +18,7 @@ from quorate_record.crypto.onion import open_layer
 from quorate_record.trustees import decrypt
 from release.user import User
 from support.cluster import eventually
+from support.levels import first_in_gate
 from support.mail_server import MailServer, text_of
 from support.pages.accessibility import barriers
 from support.pages.council import Council
@@ -166,6 +167,7 @@ def test_the_result_mail_checks_the_vote_and_tells_no_server(voter):
     assert not window.complaints
 
 
+@pytest.mark.extended
 def test_another_browser_or_a_changed_link_points_to_the_invitation(chromium, voter):
     window, link, _ = voter
     other = Window(chromium, "", viewport=SMALL)
@@ -182,6 +184,7 @@ def test_another_browser_or_a_changed_link_points_to_the_invitation(chromium, vo
     assert downloads(window) == downloads(other) == 0
 
 
+@pytest.mark.extended
 def test_another_address_leads_to_the_one_that_has_the_ballot(club, voter):
     window, link, _ = voter
     used, other, _ = club.council.site_urls
@@ -255,7 +258,7 @@ def test_a_large_record_is_downloaded_only_on_request(voter, mail):
 
 @pytest.mark.parametrize(
     ("cheat", "terms"),
-    [(replacing, DESK), (leaving_unopened, "weighted = false\nmin_cast = 1")],
+    first_in_gate([(replacing, DESK), (leaving_unopened, "weighted = false\nmin_cast = 1")]),
     ids=["replaced", "unopened, with lasting codes"],
 )
 def test_a_dishonest_key_holder_is_caught_by_the_voter(club, monkeypatch, cheat, terms):
@@ -300,6 +303,7 @@ def test_a_replaced_code_and_added_paper_raise_no_alarm(club):
     expect(window.page.locator(".outcome")).to_contain_text("1 yes, 1 no")
 
 
+@pytest.mark.extended
 def test_a_phone_checks_between_votes_and_keeps_its_alarm(chromium, council, tmp_path, monkeypatch):
     meeting, holder, away = Assembly(council), council.someone(), council.someone()
 

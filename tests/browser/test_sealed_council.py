@@ -77,6 +77,7 @@ def finish(held: Announced, folder: Path, client: Client) -> None:
         assert client.submit_action(what, said).outcome == ActionOutcome.DONE
 
 
+@pytest.mark.extended
 def test_votes_of_every_kind_are_cast_in_browsers_and_each_open_page_finds_its_own_at_the_end(
     chromium: Browser, tmp_path: Path
 ) -> None:

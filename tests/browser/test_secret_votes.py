@@ -155,6 +155,7 @@ def test_the_audit_finds_a_plain_vote_whose_card_stands_for_another_member(run, 
     assert findings == [f"{vote}: no officer has opened the vote with this entitled set"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("hall", [{"codes": "lasting", "audience": "members"}], indirect=True)
 def test_tellers_open_each_vote_with_one_click(chromium, run, served, hall):
     client, site = served

@@ -8,6 +8,7 @@ from quorate_proto.signing.roll import Change
 from quorate_record.formats.definition import format_fingerprint
 from release.user import User
 from support.booth_voter import Visitor
+from support.levels import first_in_gate
 from support.pages.council import Council
 from support.pages.officer import open_desk
 from support.pages.window import DESKTOP, Window
@@ -82,6 +83,7 @@ def count(officer, name):
     return officer.ask("election", "result", name)["counts"][0]["count"]
 
 
+@pytest.mark.extended
 def test_with_one_vote_each_the_booth_seals_every_ballot_alike(chromium, council, officer):
     officer.run(
         "election", "announce", write(officer, "heads", SEALED, "weighted = false"), "--yes"
@@ -118,7 +120,7 @@ def test_the_form_asks_about_rare_weights_only_for_a_weighted_secret_vote(desk):
     expect(choice).to_be_hidden()
 
 
-@pytest.mark.parametrize("weighted", ["true", "false"])
+@pytest.mark.parametrize("weighted", first_in_gate(["true", "false"]))
 def test_a_plain_ballot_says_that_a_rare_weight_can_reveal_it(officer, desk, weighted):
     name = f"plain-{weighted}"
     officer.run(

@@ -271,6 +271,7 @@ def test_shared_desks_mail_once_while_the_cluster_can_arbitrate(
     assert subjects(server)[2:] == [STOPPED, STOPPED, WORKS]
 
 
+@pytest.mark.extended
 def test_an_open_trouble_is_repeated_weekly_by_one_desk(cluster, server, monkeypatch, tmp_path):
     first, second = set_up(tmp_path / "first", server.url), tmp_path / "second"
     sharing.share(first, cluster.folder, replace=True)

@@ -205,6 +205,7 @@ def test_the_course_api_gives_the_counts_of_a_motion(
     assert [(n.choice_name, n.count) for n in counts] == [("Yes", 0), ("No", 1), ("Abstain", 0)]
 
 
+@pytest.mark.extended
 def test_a_sealed_meeting_passes_both_audits_and_has_a_sealed_run_off(
     cluster: LocalCluster, client: Client, voters: dict[str, VoterKey], desk: Desk
 ) -> None:

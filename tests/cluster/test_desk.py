@@ -153,6 +153,7 @@ def test_a_meeting_is_decided_by_its_rules(folder: Path, desk: httpx2.Client) ->
         assert client.get_attachment(question.details[0].statement_file).startswith(b"Long.")
 
 
+@pytest.mark.extended
 def test_a_trustee_opens_for_another_one_whose_key_an_officer_declares_lost(
     folder: Path, desk: httpx2.Client
 ) -> None:

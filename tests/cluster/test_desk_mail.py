@@ -261,6 +261,7 @@ def test_a_corrected_address_gets_a_new_code(folder, client, server, election):
         desk.post("/voter/strike", data={"name": "Flo", "sure": "yes"})
 
 
+@pytest.mark.extended
 def test_microsoft_365_from_signing_in_to_signing_out(folder, server, election, tmp_path):
     about, path = {"election": election, "kind": "invitation"}, "/settings/mail/microsoft"
     ids, send = {"application": APPLICATION, "tenant": TENANT}, {"do": "send", "sure": "yes"}

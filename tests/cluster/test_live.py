@@ -78,6 +78,7 @@ def test_without_a_terminal_it_takes_keys_from_a_pipe_and_ctrl_c_compares(tmp_pa
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.extended
 def test_watching_goes_on_without_a_majority(tmp_path: Path) -> None:
     with LocalCluster(tmp_path / "cluster") as cluster:
         words = ["status", "--watch", "--cluster", str(cluster.folder)]

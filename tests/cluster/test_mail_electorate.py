@@ -101,7 +101,7 @@ def add(client, name):
     add_member(client, open_codes(CODES), name, email=email, group="members")
 
 
-@pytest.mark.parametrize("codes", ["election", pytest.param("lasting", marks=pytest.mark.long)])
+@pytest.mark.parametrize("codes", ["election", pytest.param("lasting", marks=pytest.mark.extended)])
 def test_the_mail_follows_the_electorate_through_every_mishap(officer, client, server, codes):
     write(codes)
     officer.type("election", "draft", "board.toml")

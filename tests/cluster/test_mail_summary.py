@@ -109,6 +109,7 @@ def check_lists(mailer, plan, summary):
         assert (shown, found.total) == (wanted[offset : offset + 7], len(wanted))
 
 
+@pytest.mark.extended
 def test_a_summary_agrees_with_the_plan_after_every_kind_of_change(client, server):
     def vote(name):
         by = client.voter_by_code(name, open_codes(CODES)[name].code)

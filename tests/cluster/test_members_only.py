@@ -41,6 +41,7 @@ from quorate_record.formats import archive, signed_messages
 from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
 from support import entries, second_reader
 from support.cluster import LocalCluster
+from support.levels import first_in_gate
 from support.registrar import private
 from support.sealed import hall, on_nodes
 
@@ -206,7 +207,9 @@ def walk(channel, subject, token=b"", read_token=b""):
 BY_THE_CLOCK = ("GetChallenge", "PreAuth", "Status", "WatchElections", "/Batch")
 
 
-@pytest.mark.parametrize("login", ["none", "of another group", "of another election"])
+@pytest.mark.parametrize(
+    "login", first_in_gate(["none", "of another group", "of another election"])
+)
 def test_no_call_tells_a_hidden_name_from_an_unknown_one(club, login):
     by = {"of another group": club.stranger, "of another election": club.public.key("ada")}
     token = token_of(club, by[login]) if login in by else b""

@@ -24,7 +24,7 @@ MAD = "n3"
 NOT_SERVING = health_pb2.HealthCheckResponse.NOT_SERVING
 
 
-@pytest.fixture(scope="module", params=["+90s", pytest.param("-90s", marks=pytest.mark.long)])
+@pytest.fixture(scope="module", params=["+90s", pytest.param("-90s", marks=pytest.mark.extended)])
 def cluster(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[LocalCluster]:

@@ -119,6 +119,7 @@ def test_a_script_marks_members_and_enters_totals_of_each_weight(client, officer
     assert tellers_of(HERE, client.get_election("roof")) == ("Tia", "Tom")
 
 
+@pytest.mark.extended
 def test_tellers_type_a_secret_ballot_at_the_desk(client, officer, folder):  # noqa: PLR0915
     club.announce(client, "post", club.EVERY_KIND, f"{HELD}\nweighted = false")
     assert club.vote_online(client, "post", BEN, [[0], [[0]], [5, 0], [2, 0]])

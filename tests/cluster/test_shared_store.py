@@ -37,6 +37,7 @@ from quorate_office.store.schema.table import Holds
 from quorate_proto.v1.store_pb2 import Branding
 from support import programs
 from support.cluster import LocalCluster, eventually
+from support.levels import first_in_gate
 from support.microsoft import APPLICATION, TENANT, Microsoft
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -367,7 +368,7 @@ def test_files_edited_by_hand_are_shared_and_deleted_ones_come_back(client, a, b
     assert content(a) == before
 
 
-@pytest.mark.parametrize("mishap", ["deleted", "damaged", "restored"])
+@pytest.mark.parametrize("mishap", first_in_gate(["deleted", "damaged", "restored"]))
 def test_a_copy_is_rebuilt(cluster, client, a, b, mishap):
     add(client, b, f"Before{mishap}")
     backup = dict(backup_files(b))

@@ -21,6 +21,7 @@ from lifecycle.steps.mail import catch_up, invite
 from lifecycle.steps.meetings import end_meeting, note_hands, welcome_guest
 from lifecycle.steps.members import admit, correct, import_people
 from lifecycle.world import World
+from support.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 
@@ -331,7 +332,7 @@ def hands_and_guests(scene):
     end_meeting(world, CHOOSE)
 
 
-@pytest.mark.parametrize("interface", [CommandLine, Desk])
+@pytest.mark.parametrize("interface", first_in_gate([Desk, CommandLine]))
 @pytest.mark.parametrize(
     "scenario", [members, frozen_roll, elections, meetings, paper, hands_and_guests]
 )

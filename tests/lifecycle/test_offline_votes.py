@@ -39,7 +39,7 @@ STORIES = {
 }
 """The steps, and patterns for the events that they are kept for, in order."""
 REPETITIONS = {"a guest votes in a roll call, and hands replace a vote"}
-"""The gate has these events in its seeds and in the scenarios of both interfaces."""
+"""The gate has these events in its seeds and in the scenarios of `test_interfaces.py`."""
 
 
 @pytest.mark.parametrize(

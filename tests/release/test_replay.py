@@ -82,6 +82,7 @@ def roll_after(*imports):
     return {given: (entry.group, entry.weight) for given, entry in entries.items()}
 
 
+@pytest.mark.extended
 @pytest.mark.cluster
 @pytest.mark.parametrize(("name", "commit"), cases(LISTS))
 def test_two_imports_give_the_same_people_a_vote(released, tmp_path, name, commit):

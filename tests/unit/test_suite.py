@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from support.levels import first_in_gate
+
 pytestmark = pytest.mark.long
 
 TESTS = Path(__file__).parents[1]
@@ -20,7 +22,9 @@ def inner_children_end_on_signals() -> None:
             assert child.wait(timeout=10) == -number
 
 
-@pytest.mark.parametrize("workers", [[], ["--numprocesses=1"]], ids=["one process", "workers"])
+@pytest.mark.parametrize(
+    "workers", first_in_gate([[], ["--numprocesses=1"]]), ids=["one process", "workers"]
+)
 def test_it_passes_also_where_signals_are_ignored(workers: list[str]) -> None:
     started_by = "import os, signal, sys; signal.signal(1, signal.SIG_IGN);"
     started_by += "signal.signal(2, signal.SIG_IGN); os.execv(sys.argv[1], sys.argv[1:])"

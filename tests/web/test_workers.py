@@ -10,6 +10,7 @@ import pytest
 
 from support import programs
 from support.cluster import TIMEOUT_S, eventually, free_ports
+from support.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 NO_CLUSTER = 'cluster_id = "ab"\nlab = true\n[[nodes]]\nname = "n1"\nclient = "127.0.0.1:1"\n'
@@ -32,7 +33,9 @@ def is_closed(port):
         return probe.connect_ex(("127.0.0.1", port)) != 0
 
 
-@pytest.mark.parametrize(("by", "status"), [(signal.SIGTERM, 0), (signal.SIGKILL, -9)])
+@pytest.mark.parametrize(
+    ("by", "status"), first_in_gate([(signal.SIGTERM, 0), (signal.SIGKILL, -9)])
+)
 def test_dead_workers_are_replaced_and_all_end_with_their_parent(tmp_path, by, status):
     port, log = free_ports(1), tmp_path / "web.log"
     (tmp_path / "cluster.toml").write_text(NO_CLUSTER)

@@ -31,7 +31,7 @@ def test_every_command_option_and_argument_has_help(commands):
     assert missing == []
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_no_help_cuts_off_a_word_in_a_terminal_of_80_columns(terminal, commands, monkeypatch):
     monkeypatch.setattr("typer.rich_utils.MAX_WIDTH", 80)
     for path, command in commands.items():

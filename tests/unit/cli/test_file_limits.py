@@ -41,7 +41,7 @@ def test_an_invisible_character_in_an_election_file_is_named(terminal):
     assert "line 2, column 8: invalid value; there is a no-break space here" in error
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_the_search_for_a_line_number_gives_up_on_a_huge_broken_list():
     assert line_of("a = [[\n" + "1,\n" * 2000 + "]]\nb = 1\n", ("a",)) == 0
 

@@ -14,6 +14,7 @@ from quorate_node import __main__ as command
 from quorate_node.config import NodeConfig
 from quorate_node.errors import DiskError, SetupError, TransientSetupError, setup_error
 from quorate_operations.provision import plan_cluster, provision
+from support.levels import first_in_gate
 
 
 @pytest.fixture
@@ -108,7 +109,9 @@ print(os.environ["GRPC_VERBOSITY"])
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("outputs", [">/dev/full", ">/dev/full 2>&1", "| true", ">&- 2>&- <&-"])
+@pytest.mark.parametrize(
+    "outputs", first_in_gate([">/dev/full", ">/dev/full 2>&1", "| true", ">&- 2>&- <&-"])
+)
 def test_a_failure_to_print_does_not_change_the_exit_status(config: str, outputs: str) -> None:
     """A whole data folder is no damaged one because the report found no room."""
     node = shlex.join([sys.executable, "-P", "-m", "quorate_node"])

@@ -41,7 +41,7 @@ def test_an_exif_field_of_the_wrong_type_does_not_matter(kind: str) -> None:
     assert shown(encoded(Image.new("RGB", (40, 30)), kind, exif=exif[:12])).size == (40, 30)
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
 def test_the_largest_photo_fits_the_desks_container() -> None:
     program = (

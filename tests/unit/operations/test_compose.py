@@ -40,6 +40,7 @@ from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_web.__main__ import main as web_main
 from support.cluster import eventually
+from support.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 
@@ -157,7 +158,9 @@ def test_concurrent_fills_create_one_cluster(volumes: Volumes) -> None:
     assert made == {Profile.load(volumes.officers / "cluster").cluster_id}
 
 
-@pytest.mark.parametrize("instant", ["vault/.cluster.*", "vault/cluster", "nodes/n*/node"])
+@pytest.mark.parametrize(
+    "instant", first_in_gate(["vault/.cluster.*", "vault/cluster", "nodes/n*/node"])
+)
 def test_a_killed_fill_is_completed_by_the_next(volumes: Volumes, instant: str) -> None:
     root = volumes.vault.parent
     command = (

@@ -29,6 +29,7 @@ from quorate_web.server.middleware import security
 from quorate_web.server.settings import load_settings
 from quorate_web.site import server
 from support.cluster import TIMEOUT_S, free_ports
+from support.levels import first_in_gate
 
 GET = b"GET /about HTTP/1.1\r\nHost: localhost\r\n\r\n"
 UNFINISHED_FORM = (
@@ -345,7 +346,7 @@ async def test_a_dual_stack_server_knows_its_ipv4_proxy(tmp_path, caplog, proxy)
 
 @pytest.mark.long
 @with_and_without_tls
-@pytest.mark.parametrize("header", [b"", b"Connection: close\r\n"])
+@pytest.mark.parametrize("header", first_in_gate([b"", b"Connection: close\r\n"]))
 async def test_a_slow_reader_gets_the_whole_answer(tmp_path, monkeypatch, running, header):
     monkeypatch.setattr(connections, "STALLED_S", 0.6)
     monkeypatch.setattr(server, "KEEP_ALIVE_S", 0.1)

@@ -64,6 +64,7 @@ def test_a_restored_cluster_lists_what_it_lacks_and_who_needs_new_files(
     assert told["lost"] is None
 
 
+@pytest.mark.extended
 @pytest.mark.usefixtures("backup")
 def test_an_election_that_ended_since_the_backup_gets_a_warning_or_more_time(
     terminal: Terminal,

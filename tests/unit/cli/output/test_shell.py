@@ -5,6 +5,7 @@ import os
 import pytest
 
 from quorate_cli.output.console import command_line
+from support.levels import first_in_gate
 from support.terminal import AS_ALICE, Terminal, Typist, command_in, shell
 
 pytestmark = pytest.mark.long
@@ -24,7 +25,7 @@ def test_words_survive_the_shell() -> None:
     assert ran.stdout == os.fsencode("".join(f"{name}|" for name in NAMES))
 
 
-@pytest.mark.parametrize("name", [NAMES[0], NAMES[2], NAMES[5]])
+@pytest.mark.parametrize("name", first_in_gate([NAMES[0], NAMES[2], NAMES[5]]))
 def test_the_command_that_checks_a_ballot_works_when_it_is_pasted(
     terminal: Terminal, name: str
 ) -> None:

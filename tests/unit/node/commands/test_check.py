@@ -13,6 +13,7 @@ from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.transport.messages import Entry
+from support.levels import first_in_gate
 from support.peers import roster_of
 
 CLUSTER = "0" * 32
@@ -211,7 +212,8 @@ def test_the_data_folder_is_found_where_the_settings_say_however_wrong_they_are(
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    "arguments", [["node", "check"], ["--json", "node", "check"], ["node", "check", "--json"]]
+    "arguments",
+    first_in_gate([["node", "check"], ["--json", "node", "check"], ["node", "check", "--json"]]),
 )
 def test_quorate_node_check_forwards_output_and_exit_status(
     node: Path, capfd: pytest.CaptureFixture[str], arguments: Sequence[str]

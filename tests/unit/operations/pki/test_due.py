@@ -25,6 +25,7 @@ from quorate_operations.provision import plan_cluster, write_cluster
 from quorate_operations.provision.layout import generate_cluster
 from quorate_proto.signing.x509 import has_issued
 from quorate_web.server.cluster import ClusterClient, reload_profile
+from support.levels import first_in_gate
 
 NOW = dt.datetime.now(dt.UTC)
 NODES = ("n1", "n2", "n3")
@@ -156,7 +157,7 @@ def test_the_next_run_completes_an_interrupted_one(
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("steps", [1, 2])
+@pytest.mark.parametrize("steps", first_in_gate([1, 2]))
 def test_a_change_of_ca_that_was_left_half_done_goes_on(tmp_path: Path, steps: int) -> None:
     folder = cluster(tmp_path / "c", 3600)
     for _ in range(steps):

@@ -99,6 +99,7 @@ def test_a_node_that_closes_connections_blocks_recovery(folder: Path) -> None:
         assert survey(folder, even_in_doubt=True).best.name == "n3"
 
 
+@pytest.mark.extended
 def test_one_server_with_an_unknown_ca_does_not_make_a_folder_stale(folder: Path) -> None:
     hers = Path(shutil.copytree(folder, folder.with_name("hers")))
     for _ in range(3):

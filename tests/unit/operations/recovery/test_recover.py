@@ -255,6 +255,7 @@ def test_nodes_of_two_cas_are_refused_and_the_hint_works(folder: Path) -> None:
     assert not (old / "nodes/n2/revoked.pem").exists(), "no node starts with another CA's list"
 
 
+@pytest.mark.extended
 def test_an_unfinished_ca_rotation_does_not_block_recovery(folder: Path) -> None:
     for _ in range(3):
         rotate_ca(folder, datetime.now(UTC), stopped=True)
