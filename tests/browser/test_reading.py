@@ -112,7 +112,7 @@ def test_voting_takes_few_words(chromium, officer, server, kind):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("kind", ["secret", pytest.param("ordinary", marks=pytest.mark.extended)])
+@pytest.mark.parametrize("kind", KINDS)
 def test_the_first_screen_has_a_candidate_and_one_risk(chromium, officer, server, kind):
     terms = [KINDS[kind], "paper = true", "weighted = true"]
     terms += ['small = "accept"', "min_class = 1"] * (kind == "secret")
