@@ -15,7 +15,7 @@ from typing import Self
 from quorate_operations.pki.ca import CertificateAuthority, Identity
 from quorate_replication.runtime import PeerTls
 from quorate_replication.transport.codec import decode, encode, framed
-from quorate_replication.transport.connection import ResolvedAddress, Timeouts
+from quorate_replication.transport.connection import Timeouts
 from quorate_replication.transport.interface import HandshakeHandler
 from quorate_replication.transport.messages import (
     ConfirmLeader,
@@ -27,6 +27,7 @@ from quorate_replication.transport.messages import (
     Standing,
     Welcome,
 )
+from quorate_replication.transport.resolver import ResolvedAddress
 from quorate_replication.transport.tcp import TlsNetwork
 
 NAMES = ("n1", "n2", "n3")

@@ -7,7 +7,6 @@ refused from then on.
 """
 
 import asyncio
-import socket
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -20,6 +19,7 @@ from quorate_proto.v1 import members_pb2 as pb
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_replication import NotCommitted
 from quorate_replication.membership import MAX_MEMBERS, ClusterConfig, ClusterMember
+from quorate_replication.transport.resolver import resolve
 
 
 class ChangeRefused(Exception):  # noqa: N818 - a response, not a failure
@@ -238,20 +238,25 @@ def _counts(status: NodeStatus) -> bool:
 
 async def _check_reachable(address: str) -> None:
     """Raise ChangeRefused if the host is unreachable. A closed port is acceptable."""
-    why = "no machine answers there"
-    try:
+    why = "the host name cannot be resolved"
+    with suppress(OSError):  # a timeout too
         async with asyncio.timeout(PROBE_TIMEOUT_S):
-            _, writer = await asyncio.open_connection(*split_address(address))
-        writer.close()
-    except ConnectionRefusedError:
-        return
-    except socket.gaierror:
-        why = "the host name cannot be resolved"
-    except (OSError, TimeoutError):
-        pass
-    else:
-        return
+            host, port = split_address(address)
+            resolved = await resolve(host, port)
+            why = "no machine answers there"
+            for _, socket_address in resolved:
+                if await _machine_answers(str(socket_address[0]), port):
+                    return
     raise ChangeRefused(
         pb.PUT_MEMBER_OUTCOME_UNREACHABLE,
         f"{address} can't be reached from the other members: {why}",
     )
+
+
+async def _machine_answers(ip_address: str, port: int) -> bool:
+    try:
+        _, writer = await asyncio.open_connection(ip_address, port)
+    except OSError as error:
+        return isinstance(error, ConnectionRefusedError)
+    writer.close()
+    return True

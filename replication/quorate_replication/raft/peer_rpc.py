@@ -9,6 +9,7 @@ Only `received`, `unsent` and `notify` run in the Raft thread. The rest runs in 
 
 import asyncio
 import logging
+from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from itertools import count
 
@@ -28,7 +29,7 @@ OnNotification = Callable[[str, bytes], None]
 """Receives a peer's name and its notification."""
 NOTIFICATION_ID = 0
 MAX_CONCURRENT_REQUESTS = 200
-"""Peers' requests in progress. Further ones are dropped.
+"""One peer's requests in progress. Its further ones are dropped.
 
 While sealed ballots are cast, each peer has a request pending until the newest are applied and
 durable here.
@@ -44,7 +45,7 @@ class RpcChannel:
         self._loop = asyncio.get_running_loop()
         self._ids = count(1)
         self._pending: dict[int, asyncio.Future[bytes | None]] = {}
-        self._answering: set[asyncio.Task[None]] = set()
+        self._answering = defaultdict[str, set[asyncio.Task[None]]](set)
         self._silences: dict[str, tuple[float, float]] = {}  # length, and the last failure's time
         self.send: Send = lambda _peer, _message: None
         """Sends without waiting; set by the engine."""
@@ -109,10 +110,11 @@ class RpcChannel:
             set_result(answer, content)
 
     def _on_request(self, peer: str, question: RpcRequest) -> None:
-        if self.reply is not None and len(self._answering) < MAX_CONCURRENT_REQUESTS:
+        answering = self._answering[peer]
+        if self.reply is not None and len(answering) < MAX_CONCURRENT_REQUESTS:
             task = self._loop.create_task(self._answer(self.reply, peer, question))
-            self._answering.add(task)
-            task.add_done_callback(self._answering.discard)
+            answering.add(task)
+            task.add_done_callback(answering.discard)
 
     async def _answer(self, reply: Reply, peer: str, question: RpcRequest) -> None:
         timeout_s = question.timeout_ms / 1000

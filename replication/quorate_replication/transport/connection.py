@@ -2,7 +2,7 @@
 
 Rule: once a connection is `closed`, nothing more is read from it.
 
-The socket helpers resolve names, listen, and set keepalive options that detect dead links.
+The socket helpers listen, and set keepalive options that detect dead links.
 """
 
 import asyncio
@@ -12,7 +12,7 @@ import socket
 import ssl
 import traceback
 from abc import abstractmethod
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import cast
@@ -23,6 +23,7 @@ from quorate_replication.runtime import DescriptorReserve
 from quorate_replication.transport.codec import Deframer, decode
 from quorate_replication.transport.interface import HandshakeHandler, NetworkEvents
 from quorate_replication.transport.messages import HandshakeMessage, Message, WireError
+from quorate_replication.transport.resolver import ResolvedAddress, SocketAddress, resolve
 from quorate_replication.transport.tls import peer_name
 
 
@@ -30,8 +31,8 @@ from quorate_replication.transport.tls import peer_name
 class Timeouts:
     """Connection timeouts in seconds. The defaults suit latencies up to about 200 ms."""
 
-    resolve_s: float = 3.0
-    """For the resolver's answer."""
+    resolve_s: float = 1.0
+    """For the resolver's answer. A later one serves the next attempt."""
     connect_s: float = 2.0
     """For a TCP connection, for each address of a name."""
     handshake_s: float = 5.0
@@ -60,7 +61,8 @@ class LocalNode:
     """What connections need from this member. `handshake` and `events` must not raise.
 
     `source` is the address to dial from (`source_address`). `descriptors` is a reserve for
-    peer connections, in case clients on another port use up all others.
+    inbound connections, in case clients on another port use up all others. `on_call` is told the
+    name of each peer whose connection is accepted.
     """
 
     name: str
@@ -70,6 +72,7 @@ class LocalNode:
     source: str | None
     descriptors: DescriptorReserve
     is_revoked: Callable[[bytes], bool]
+    on_call: Callable[[str], None]
 
 
 class Connection(asyncio.Protocol):
@@ -189,23 +192,6 @@ _OPTIONS = (
     (socket.IPPROTO_TCP, "TCP_KEEPCNT", 3),
     (socket.IPPROTO_TCP, "TCP_USER_TIMEOUT", 4_000),  # milliseconds that sent bytes go unanswered
 )
-
-SocketAddress = tuple[str, int] | tuple[str, int, int, int] | tuple[int, bytes]
-"""An address as `getaddrinfo` returns it."""
-ResolvedAddress = tuple[int, SocketAddress]
-"""An address family and an address of it."""
-Resolver = Callable[[str, int], Awaitable[list[ResolvedAddress]]]
-"""Resolves a host and port to their current addresses. Raises OSError."""
-
-
-async def resolve(host: str, port: int) -> list[ResolvedAddress]:
-    """Ask the system's resolver, in another thread unless the host is a number. See `Resolver`."""
-    kind = socket.SOCK_STREAM
-    try:
-        found = socket.getaddrinfo(host, port, type=kind, flags=socket.AI_NUMERICHOST)
-    except OSError:
-        found = await asyncio.get_running_loop().getaddrinfo(host, port, type=kind)
-    return [(family, address) for family, _, _, _, address in found]
 
 
 def set_socket_options(sock: socket.socket) -> None:

@@ -6,6 +6,8 @@ Rule 1: messages may be sent once the certificate, the `Welcome` and our handsha
 the peer's identity.
 Rule 2: only the reply to `Hello` is ever received here.
 Rule 3: `connected` is reported once, then `disconnected` once, unless we stop.
+Rule 4: dialers share no thread, queue or reserved descriptor, so one peer cannot hold up another.
+Rule 5: a peer that calls is up, and is dialed at once.
 """
 
 import asyncio
@@ -16,14 +18,12 @@ from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 
-from quorate_common.address import split_address
 from quorate_common.logs import RateLimitedLog
+from quorate_replication.runtime import DescriptorReserve
 from quorate_replication.transport.codec import encode, framed
 from quorate_replication.transport.connection import (
     Connection,
     LocalNode,
-    ResolvedAddress,
-    Resolver,
     bind_source,
     describe_error,
     reject_self_connection,
@@ -37,6 +37,7 @@ from quorate_replication.transport.messages import (
     RejectReason,
     Welcome,
 )
+from quorate_replication.transport.resolver import PeerName, ResolvedAddress, Resolver
 from quorate_replication.transport.tls import PeerContexts, is_up_to_date
 
 log = logging.getLogger(__name__)
@@ -227,6 +228,7 @@ class OutboundConnection(Connection):
 
 MAX_LOGGED_REASONS = 5  # per outage
 RESOLVER_DESCRIPTORS = 3  # descriptors: files and sockets of the system's resolver
+DIALER_DESCRIPTORS = 2 * RESOLVER_DESCRIPTORS  # in reserve, for a lookup and then the connection
 
 
 class Dialer:
@@ -246,9 +248,13 @@ class Dialer:
         self.addresses = addresses
         """Where it may be; each is tried in turn."""
         self._resolver = resolver
+        self._names: dict[str, PeerName] = {}  # by address
+        self._descriptors = DescriptorReserve(DIALER_DESCRIPTORS)
+        self._has_called = False  # since the last lookup
         self._loop = asyncio.get_running_loop()
         self._connection: OutboundConnection | None = None
         self._in_tls_handshake = False
+        self._is_rejected = False  # at the last attempt
         self._stopping = False
         self._address = ""
         self._logged: set[str] = set()
@@ -265,6 +271,17 @@ class Dialer:
         connection = self._connection
         return connection is not None and connection.send(message)
 
+    def dial_now(self) -> None:
+        """Give up waiting for a lookup, an old address or the next attempt (rule 5)."""
+        is_connected = self._connection is not None and not self._connection.closed
+        if self._stopping or self._in_tls_handshake or is_connected:
+            return
+        if self._is_rejected:  # two members that reject each other would dial without a pause
+            return
+        self._has_called = True
+        self._task.cancel()
+        self._task = self._loop.create_task(self._run())
+
     async def leave(self) -> None:
         """Disconnect from a removed member, and report it like any other disconnection."""
         if self._connection is not None and self._connection.established:
@@ -280,6 +297,9 @@ class Dialer:
         else:
             self._task.cancel()
         await asyncio.gather(self._task, return_exceptions=True)
+        for name in self._names.values():
+            await name.close()
+        self._descriptors.release()
         if connection is None or connection.transport is None:
             return
         connection.finish()
@@ -293,20 +313,19 @@ class Dialer:
     async def _run(self) -> None:
         failures = 0
         while not self._stopping:
-            slowly = False
+            self._is_rejected = False
             try:
                 connection = await self._dial(failures)
             except Exception as error:  # noqa: BLE001 - whatever it is, it must dial again
-                # ValueError: no name that could be looked up; RuntimeError: no thread to do it in
                 self._log_failure(describe_error(error))
                 failures += 1
             else:
                 await connection.ended.wait()
                 failures = 0 if connection.established else failures + 1
-                slowly = connection.rejected
+                self._is_rejected = connection.rejected
                 self._log_end(connection)
             if not self._stopping:
-                await asyncio.sleep(self._backoff_s(failures, slowly=slowly))
+                await asyncio.sleep(self._backoff_s(failures, slowly=self._is_rejected))
 
     def _backoff_s(self, failures: int, *, slowly: bool) -> float:
         least, most = self._local.timeouts.redial_s
@@ -317,13 +336,10 @@ class Dialer:
 
     async def _dial(self, failures: int) -> OutboundConnection:
         """Resolve and dial one of the peer's addresses, and the next one after a failure."""
-        timeouts = self._local.timeouts
         if not self.addresses:
             raise OSError("its address is not known yet")
         self._address = self.addresses[failures % len(self.addresses)]
-        with self._local.descriptors.lend(RESOLVER_DESCRIPTORS):
-            async with asyncio.timeout(timeouts.resolve_s):
-                resolved = await self._resolver(*split_address(self._address))
+        resolved = await self._resolve()
         failures //= len(self.addresses)
         last_error = OSError("its name has no address")
         first = failures % max(1, len(resolved))
@@ -336,9 +352,25 @@ class Dialer:
                 return await self._start_tls(sock)
         raise last_error
 
+    async def _resolve(self) -> list[ResolvedAddress]:
+        """Return where the current address leads, or last led. Raises OSError."""
+        if self._address not in self._names:
+            self._names[self._address] = PeerName(self._address, self._resolver)
+        name = self._names[self._address]
+        is_urgent = self._has_called
+        self._has_called = False
+        with self._descriptors.lend(RESOLVER_DESCRIPTORS if name.needs_lookup else 0):
+            await name.refresh(self._local.timeouts.resolve_s, is_urgent=is_urgent)
+        if name.error is not None:
+            why = f"its name did not resolve: {describe_error(name.error)}"
+            if not name.addresses:
+                raise OSError(why)
+            self._log_failure(f"{why}; trying its last known address")
+        return name.addresses
+
     async def _connect(self, resolved: ResolvedAddress) -> socket.socket:
         family, address = resolved
-        sock = self._local.descriptors.obtain(lambda: socket.socket(family, socket.SOCK_STREAM))
+        sock = self._descriptors.obtain(lambda: socket.socket(family, socket.SOCK_STREAM))
         try:
             sock.setblocking(False)
             set_socket_options(sock)

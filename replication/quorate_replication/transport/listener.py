@@ -147,6 +147,7 @@ class Listener:
             current.abort()
         self._members[connection.peer] = connection
         self._unauthenticated.release(connection)
+        self.local.on_call(connection.peer)
         return True
 
     def previous_run(

@@ -11,16 +11,15 @@ from functools import partial
 from quorate_replication.runtime import RESERVED_DESCRIPTORS, DescriptorReserve, PeerTls
 from quorate_replication.transport.connection import (
     LocalNode,
-    Resolver,
     Timeouts,
     listen,
-    resolve,
     source_address,
 )
 from quorate_replication.transport.dialer import Dialer
 from quorate_replication.transport.interface import HandshakeHandler, NetworkEvents
 from quorate_replication.transport.listener import Listener
 from quorate_replication.transport.messages import Message
+from quorate_replication.transport.resolver import Resolver, resolve
 from quorate_replication.transport.tls import PeerContexts, check_own_name
 
 
@@ -67,10 +66,15 @@ class TlsNetwork:
             source,
             self._descriptors,
             self._tls.is_revoked,
+            self._on_call,
         )
         self._listener = Listener(local, tls)
         self._listener.open(sockets)
         self._make_dialer = partial(Dialer, local, tls, resolver=self._resolver)
+
+    def _on_call(self, peer: str) -> None:
+        if (dialer := self._dialers.get(peer)) is not None:
+            dialer.dial_now()
 
     def set_peers(self, peers: Mapping[str, tuple[str, ...]]) -> None:
         if self._listener is None or self._stopping:

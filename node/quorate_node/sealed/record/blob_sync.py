@@ -5,10 +5,12 @@ Rule 2: a member that is asked whether it has blobs fetches those it lacks. So p
 majority has them also distributes them.
 Rule 3: another member's note is only a hint where to look.
 Rule 4: the blobs of a deleted election are never fetched again, though a member may have them.
+Rule 5: transfers from one member take turns. A member that hangs holds up none from another.
 """
 
 import asyncio
 import logging
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import closing, suppress
 from itertools import takewhile
@@ -17,6 +19,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding
 
 from quorate_node.cluster.peer_rpc import FILE_CHUNK, HAVE_FILE, MAX_PAYLOAD_BYTES, PeerRpc
+from quorate_node.cluster.peers import HUNG_S
 from quorate_node.sealed.record.blobs import Blob, BlobStore, BlobWriter, StoreError
 from quorate_proto.signing.encoding import u64
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
@@ -49,7 +52,8 @@ class BlobSync:
         self._wanted: dict[bytes, None] = {}  # an ordered set
         self._deleted = set[bytes]()
         self._has_wanted = asyncio.Event()
-        self._lock = asyncio.Lock()
+        self._transfers = defaultdict[str, asyncio.Lock](asyncio.Lock)  # by member
+        self._storing = asyncio.Lock()  # so that no transfer brings back a deleted blob
         self._silent = set[str]()  # members that did not answer, and so are asked last
         rpc.on(FILE_CHUNK, self._serve_chunk)
         rpc.on(HAVE_FILE, self._serve_inventory)
@@ -60,7 +64,8 @@ class BlobSync:
             await self._has_wanted.wait()
             for digest in list(self._wanted):
                 try:
-                    if await self.fetch(digest) is not None or digest in self._deleted:
+                    blob = await self._fetch(digest, self._responsive())
+                    if blob is not None or digest in self._deleted:
                         del self._wanted[digest]
                 except OSError as error:
                     log.warning("a file from another member cannot be stored: %s", error)
@@ -77,20 +82,11 @@ class BlobSync:
 
     async def fetch(self, digest: bytes) -> Blob | None:
         """Return a blob, fetching it if necessary, or None if no member sends it."""
-        if known := await asyncio.to_thread(self._store.find, digest):
-            return known  # without waiting for another blob's transfer
-        async with self._lock:
-            if digest in self._deleted:
-                return None
-            known = await asyncio.to_thread(self._store.find, digest)
-            for name in () if known else sorted(self._others(), key=self._silence):
-                with suppress(StoreError):
-                    known = known or await self._fetch_from(name, digest)
-        return known
+        return await self._fetch(digest, self._others())
 
     async def delete(self, digests: Collection[bytes]) -> None:
         """Remove blobs from the disk, and refuse to fetch them from now on."""
-        async with self._lock:
+        async with self._storing:
             self._deleted.update(digests)
             await asyncio.to_thread(self._store.drop, digests, ())
 
@@ -118,10 +114,11 @@ class BlobSync:
         return True
 
     async def notes(self, name: str) -> list[bytes]:
-        """Return the other members' notes with this name."""
+        """Return the notes with this name of the other members that do not hang."""
         request = _NOTE + name.encode()
         asked = (
-            self._rpc.ask(each, HAVE_FILE, request, REQUEST_TIMEOUT_S) for each in self._others()
+            self._rpc.ask(each, HAVE_FILE, request, REQUEST_TIMEOUT_S)
+            for each in self._responsive()
         )
         return [answer for answer in await asyncio.gather(*asked) if answer]
 
@@ -129,6 +126,10 @@ class BlobSync:
 
     def _others(self) -> list[str]:
         return [name for name in self._config().names if name != self._name]
+
+    def _responsive(self) -> list[str]:
+        """Return the others that do not hang. One answer to a status poll brings a member back."""
+        return [name for name in self._others() if self._rpc.silent_s(name) < HUNG_S]
 
     def _silence(self, name: str) -> tuple[float, bool]:
         """Return a sort key. The status polls notice a frozen member before any blob is needed."""
@@ -155,6 +156,20 @@ class BlobSync:
                 return False
         return True
 
+    async def _fetch(self, digest: bytes, members: Iterable[str]) -> Blob | None:
+        if stored := await asyncio.to_thread(self._store.find, digest):
+            return stored  # without waiting for another blob's transfer
+        for name in sorted(members, key=self._silence):
+            async with self._transfers[name]:
+                if digest in self._deleted:
+                    return None
+                if stored := await asyncio.to_thread(self._store.find, digest):
+                    return stored
+                with suppress(StoreError):
+                    if fetched := await self._fetch_from(name, digest):
+                        return fetched
+        return None
+
     async def _fetch_from(self, name: str, digest: bytes) -> Blob | None:
         first = await self._request_chunk(name, digest, 0)
         (self._silent.add if first is None else self._silent.discard)(name)
@@ -169,7 +184,10 @@ class BlobSync:
                 failures = 0 if has_progress else failures + 1
                 if failures >= MAX_ATTEMPTS:
                     return None
-            return await asyncio.to_thread(writer.finish, digest)
+            async with self._storing:
+                if digest in self._deleted:
+                    return None
+                return await asyncio.to_thread(writer.finish, digest)
 
     async def _fetch_chunks(self, name: str, digest: bytes, writer: BlobWriter, size: int) -> bool:
         """Write the next chunks up to the first missing one. Return whether any arrived."""

@@ -10,8 +10,8 @@ from quorate_node.cluster.peer_keys import NAME, PeerKeys
 from quorate_node.cluster.peers import PeerMonitor
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_replication.membership import ClusterMember
-from quorate_replication.raft.peer_rpc import RpcChannel
-from quorate_replication.transport.messages import RpcResponse
+from quorate_replication.raft.peer_rpc import MAX_CONCURRENT_REQUESTS, RpcChannel
+from quorate_replication.transport.messages import RpcRequest, RpcResponse
 
 N2, OLD, NEW = ClusterMember("n2"), b"o" * 32, b"n" * 32
 
@@ -93,3 +93,20 @@ async def test_an_officer_does_not_wait_for_a_hung_member(monkeypatch, hangs, si
     assert [each.reachable for each in await peers.statuses()] == [False]
     await peers.poll()
     assert len(asked) == 2 + is_asked
+
+
+async def test_requests_that_pile_up_from_one_member_leave_room_for_another():
+    channel = RpcChannel()
+    answered = asyncio.Queue()
+
+    async def reply(question, _timeout_s):
+        if question == b"stuck":
+            await asyncio.Event().wait()
+        return b"answer"
+
+    channel.reply = reply
+    channel.send = lambda peer, _response: answered.put_nowait(peer)
+    for number in range(1, 2 * MAX_CONCURRENT_REQUESTS):
+        channel.received("n2", RpcRequest(number, 60_000, b"stuck"))
+    channel.received("n3", RpcRequest(1, 60_000, b"status"))
+    assert await asyncio.wait_for(answered.get(), 20) == "n3"

@@ -5,14 +5,13 @@ import socket
 import pytest
 
 from quorate_replication.transport.connection import (
-    SocketAddress,
     bind_source,
     listen,
     reject_self_connection,
-    resolve,
     set_socket_options,
     source_address,
 )
+from quorate_replication.transport.resolver import SocketAddress, resolve
 
 
 async def test_a_name_is_resolved_to_all_its_addresses() -> None:

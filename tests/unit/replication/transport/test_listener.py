@@ -19,6 +19,7 @@ from quorate_operations.pki.ca import Identity
 from quorate_replication.runtime import RESERVED_DESCRIPTORS
 from quorate_replication.transport.codec import encode, framed
 from quorate_replication.transport.connection import Timeouts
+from quorate_replication.transport.dialer import DIALER_DESCRIPTORS
 from quorate_replication.transport.listener import MAX_UNAUTHENTICATED
 from quorate_replication.transport.messages import MAX_FRAME_BYTES, Vote
 from support.transport_peers import (
@@ -274,9 +275,8 @@ async def test_running_out_of_file_descriptors_does_not_end_listening(
 ) -> None:
     one = await Member("n1", tmp_path, Directory()).start()
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
-    callers = [
-        socket.socket() for _ in range(RESERVED_DESCRIPTORS + 1)
-    ]  # one more than it has in reserve
+    reserved = RESERVED_DESCRIPTORS + 2 * DIALER_DESCRIPTORS  # the listener's, and each dialer's
+    callers = [socket.socket() for _ in range(reserved + 1)]
     fillers = [os.open(os.devnull, os.O_RDONLY)]
     try:
         resource.setrlimit(resource.RLIMIT_NOFILE, (max(fillers) + 8, limits[1]))

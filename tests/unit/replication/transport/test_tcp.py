@@ -14,7 +14,7 @@ import pytest
 
 from quorate_replication.errors import EngineStartError
 from quorate_replication.transport import connection
-from quorate_replication.transport.connection import ResolvedAddress, Timeouts
+from quorate_replication.transport.connection import Timeouts
 from quorate_replication.transport.dialer import (
     MAX_LOGGED_REASONS,
     MAX_QUEUED_BYTES,
@@ -28,6 +28,7 @@ from quorate_replication.transport.messages import (
     Vote,
     Welcome,
 )
+from quorate_replication.transport.resolver import ResolvedAddress
 from quorate_replication.transport.tls import server_context
 from support.transport_messages import ONE_OF_EACH
 from support.transport_peers import (

@@ -136,3 +136,46 @@ def test_a_member_that_is_silent_in_the_polls_is_asked_last(among_three, monkeyp
         assert asked == ["n3", "n2"]
 
     among_three(talk)
+
+
+def test_a_member_that_hangs_holds_up_no_blob_or_note_of_another(among_three, monkeypatch) -> None:
+    async def talk(first: Member, second: Member, third: Member) -> None:
+        is_asked = asyncio.Event()
+
+        async def hang(*_):
+            is_asked.set()
+            await asyncio.Event().wait()
+
+        second.line.reply = hang
+        monkeypatch.setattr(first.line, "silent_s", lambda peer: 60.0 * (peer == "n2"))
+        only_there = second.store.put([b"only on the member that hangs"]).sha256
+        stuck = asyncio.create_task(first.sharing.fetch(only_there))
+        await is_asked.wait()
+        first.sharing.want([only_there])
+
+        fetched = third.store.put([LONG])
+        assert await first.sharing.fetch(fetched.sha256) == fetched
+        replicated = third.store.put([b"fetched in the background"])
+        assert await third.sharing.replicate([replicated.sha256], 20)
+        note = "authority-" + 64 * "a"
+        third.store.write_note(note, b"look here")
+        assert await first.sharing.notes(note) == [b"look here"]
+        stuck.cancel()
+
+    among_three(talk)
+
+
+def test_a_blob_that_is_deleted_during_its_transfer_is_not_stored(among_three) -> None:
+    async def talk(first: Member, second: Member, _: Member) -> None:
+        digest = second.store.put([b"of a deleted election"]).sha256
+        reply = second.line.reply
+
+        async def delete_first(question, within_s):
+            await first.sharing.delete([digest])
+            return await reply(question, within_s)
+
+        second.line.reply = delete_first
+        assert await first.sharing.fetch(digest) is None
+        assert first.store.find(digest) is None
+
+    among_three(talk)

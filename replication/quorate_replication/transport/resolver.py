@@ -1,0 +1,112 @@
+"""Name resolution for peers. A name that gets no answer affects no other name.
+
+The system's resolver blocks and cannot be cancelled. A stopped container's name, for example, keeps
+it waiting for ten seconds or more.
+
+Rule 1: each lookup has a thread of its own. It waits behind no other, and shutdown does not wait.
+Rule 2: the unanswered lookups of one name are limited.
+Rule 3: an answer counts however late it comes, and is used while the name server gives no other.
+"""
+
+import asyncio
+import ipaddress
+import socket
+import threading
+from collections.abc import Awaitable, Callable
+
+from quorate_common.address import split_address
+from quorate_replication.runtime import post, set_exception, set_result
+
+SocketAddress = tuple[str, int] | tuple[str, int, int, int] | tuple[int, bytes]
+"""An address as `getaddrinfo` returns it."""
+ResolvedAddress = tuple[int, SocketAddress]
+"""An address family and an address of it."""
+Resolver = Callable[[str, int], Awaitable[list[ResolvedAddress]]]
+"""Resolves a host and port to their current addresses. Raises OSError."""
+
+MAX_LOOKUPS = 4
+MAX_URGENT_LOOKUPS = 2 * MAX_LOOKUPS
+"""The higher limit leaves room to look up a peer that returns while its old lookups still hang."""
+
+
+async def resolve(host: str, port: int) -> list[ResolvedAddress]:
+    """Ask the system's resolver, in a new thread unless the host is a number. See `Resolver`."""
+    try:
+        return _getaddrinfo(host, port, socket.AI_NUMERICHOST)
+    except OSError:
+        return await _getaddrinfo_in_thread(host, port)
+
+
+def _getaddrinfo(host: str, port: int, flags: int = 0) -> list[ResolvedAddress]:
+    records = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=flags)
+    return [(family, address) for family, _, _, _, address in records]
+
+
+async def _getaddrinfo_in_thread(host: str, port: int) -> list[ResolvedAddress]:
+    # Not `loop.getaddrinfo`: uvloop runs two lookups at a time for the whole process.
+    loop = asyncio.get_running_loop()
+    answer: asyncio.Future[list[ResolvedAddress]] = loop.create_future()
+
+    def look_up() -> None:
+        try:
+            addresses = _getaddrinfo(host, port)
+        except Exception as error:  # noqa: BLE001 - passed on to the caller
+            post(loop, set_exception, answer, error)
+        else:
+            post(loop, set_result, answer, addresses)
+
+    threading.Thread(target=look_up, name=f"resolve {host}", daemon=True).start()
+    return await answer
+
+
+class PeerName:
+    """The lookups of one `host:port`, and their latest answer."""
+
+    def __init__(self, address: str, resolver: Resolver) -> None:
+        self._address = address
+        self._resolver = resolver
+        self._lookups: set[asyncio.Task[None]] = set()
+        self.addresses: list[ResolvedAddress] = []
+        """The latest answer. It is empty before the first, and if the name does not exist."""
+        self.error: Exception | None = None
+        """Why the latest `refresh` brought no answer."""
+
+    @property
+    def needs_lookup(self) -> bool:
+        """Whether the host is a name. A number is resolved without a thread or a descriptor."""
+        host, _ = split_address(self._address)
+        try:
+            ipaddress.ip_address(host)
+        except ValueError:
+            return True
+        return False
+
+    async def refresh(self, timeout_s: float, *, is_urgent: bool) -> None:
+        """Look the name up, and wait until any of its lookups ends, for at most `timeout_s`."""
+        limit = MAX_URGENT_LOOKUPS if is_urgent else MAX_LOOKUPS
+        if len(self._lookups) < limit:
+            lookup = asyncio.create_task(self._look_up())
+            self._lookups.add(lookup)
+            lookup.add_done_callback(self._lookups.discard)
+        ended, _ = await asyncio.wait(
+            self._lookups, timeout=timeout_s, return_when=asyncio.FIRST_COMPLETED
+        )
+        if not ended:
+            self.error = TimeoutError()
+
+    async def close(self) -> None:
+        """Abandon the unanswered lookups."""
+        for lookup in self._lookups:
+            lookup.cancel()
+        await asyncio.gather(*self._lookups, return_exceptions=True)
+
+    async def _look_up(self) -> None:
+        try:
+            self.addresses = await self._resolver(*split_address(self._address))
+        except (OSError, ValueError, RuntimeError) as error:
+            # ValueError: no name that could be looked up; RuntimeError: no thread to do it in
+            self.error = error
+            if isinstance(error, socket.gaierror) and error.errno == socket.EAI_NONAME:
+                self.addresses = []
+        else:
+            self.error = None
