@@ -27,51 +27,50 @@ from typing import Any, TextIO
 
 NUMBER = struct.Struct("i")
 MAX_REQUEST_BYTES = 1 << 17
-_SYS_PIDFD_OPEN = 434
 _DESKS = ("quorate_web.desk", "quorate_web.desk.hosted")
 _ARG_START = 45  # proc_pid_stat(5) has it as field 48; the first two are cut off
 
 
 def serve(requests: socket.socket) -> dict[str, Any]:
     """Fork for each request. Only children return, each with its request."""
-    children: dict[int, tuple[int, int]] = {}  # pid and pipe, by pidfd
+    children: dict[int, int] = {}  # the pipe of each pid
+    exits, wakeup = socket.socketpair()
+    wakeup.setblocking(False)
+    signal.set_wakeup_fd(wakeup.fileno())
+    signal.signal(signal.SIGCHLD, lambda *_: None)  # only a handled signal writes to `wakeup`
     while True:
-        for ready in select.select([requests.fileno(), *children], [], [])[0]:
-            if ready in children:
-                pid, pipe = children.pop(ready)
-                _report_exit(pid, pipe)
-                os.close(ready)
-                continue
-            message, descriptors, _, _ = socket.recv_fds(requests, MAX_REQUEST_BYTES, 4)
-            if not message:
-                for pid, _ in children.values():
-                    os.kill(pid, signal.SIGKILL)
-                sys.exit()
-            pipe, *streams = descriptors
-            if (pid := os.fork()) == 0:
-                requests.close()
-                for pidfd, (_, other_pipe) in children.items():
-                    os.close(pidfd)
-                    os.close(other_pipe)
-                return _become(json.loads(message), pipe, streams)
-            children[pidfd_open(pid)] = (pid, pipe)
-            for stream in streams:
-                os.close(stream)
+        if exits in select.select([requests, exits], [], [])[0]:
+            exits.recv(4096)
+            _report_exits(children)
+            continue
+        message, descriptors, _, _ = socket.recv_fds(requests, MAX_REQUEST_BYTES, 4)
+        if not message:
+            for pid in children:
+                os.kill(pid, signal.SIGKILL)
+            sys.exit()
+        pipe, *streams = descriptors
+        if (pid := os.fork()) == 0:
+            signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+            signal.set_wakeup_fd(-1)
+            for inherited in (requests, exits, wakeup):
+                inherited.close()
+            for other_pipe in children.values():
+                os.close(other_pipe)
+            return _become(json.loads(message), pipe, streams)
+        children[pid] = pipe
+        for stream in streams:
+            os.close(stream)
 
 
-def pidfd_open(pid: int) -> int:
-    """Do as `os.pidfd_open`, which conda-forge's Pythons lack."""
-    pidfd = ctypes.CDLL(None, use_errno=True).syscall(_SYS_PIDFD_OPEN, pid, 0)
-    if pidfd < 0:
-        raise OSError(ctypes.get_errno(), "pidfd_open failed")
-    return pidfd
-
-
-def _report_exit(pid: int, pipe: int) -> None:
-    status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
-    with suppress(BrokenPipeError):  # nobody waits for it
-        os.write(pipe, NUMBER.pack(status))
-    os.close(pipe)
+def _report_exits(children: dict[int, int]) -> None:
+    """Write the exit status of each child that has ended to its pipe, and forget the child."""
+    for pid in list(children):
+        ended, status = os.waitpid(pid, os.WNOHANG)
+        if ended:
+            pipe = children.pop(pid)
+            with suppress(BrokenPipeError):  # nobody waits for it
+                os.write(pipe, NUMBER.pack(os.waitstatus_to_exitcode(status)))
+            os.close(pipe)
 
 
 def _become(request: dict[str, Any], pipe: int, streams: list[int]) -> dict[str, Any]:

@@ -10,6 +10,7 @@ benchmarks measure real starts.
 
 import atexit
 import json
+import math
 import os
 import select
 import signal
@@ -23,6 +24,7 @@ from functools import cache
 from pathlib import Path
 from typing import IO
 
+from quorate_operations.processes.process_table import ProcessHandle
 from support import cheap_hashing, fork_server
 from support.fork_server import NUMBER
 
@@ -108,19 +110,15 @@ def kill_group(process: Process) -> None:
 
     The leader may end first, while a child still holds its locks and ports.
     """
-    with ExitStack() as stack:
-        members = []
-        for entry in Path("/proc").glob("[0-9]*"):
-            with suppress(ProcessLookupError):
-                if os.getpgid(pid := int(entry.name)) == process.pid:
-                    members.append(fork_server.pidfd_open(pid))
-                    stack.callback(os.close, members[-1])
+    members = []
+    for entry in Path("/proc").glob("[0-9]*"):
         with suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
-        for member in members:
-            poller = select.poll()
-            poller.register(member, select.POLLIN)
-            poller.poll()
+            if os.getpgid(pid := int(entry.name)) == process.pid:
+                members.append(ProcessHandle(pid))
+    with suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+    for member in members:
+        member.wait(math.inf)
     process.wait()
 
 

@@ -2,7 +2,8 @@
 
 Rule 1: no pid file is trusted. It may be stale, and pids are reused, especially the low ones after
 each boot of a small board. A node is recognized by its command line, which every user can read.
-Rule 2: signals are sent through a pidfd, so they never reach a process that has reused the pid.
+Rule 2: a process is known by its pid and its start time, which is checked before each signal. So
+none goes to a process that has reused the pid. Many Pythons and kernels before 5.3 have no pidfd.
 
 `-P` keeps Python from importing modules from the current folder, where anybody could have put a
 `tomllib.py`. A node's settings are named by the real path of their folder, with links resolved.
@@ -10,14 +11,14 @@ Rule 2: signals are sent through a pidfd, so they never reach a process that has
 
 import contextlib
 import os
-import select
 import shlex
 import signal
 import sys
-from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Self
+from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_common.address import format_address, parse_address
@@ -218,6 +219,7 @@ def parse_web_address(arguments: Sequence[str], directory: Path) -> str | None:
 
 
 PROC = Path("/proc")
+_EXIT_POLL_S = 0.01
 
 
 def running_nodes(directory: Path) -> dict[str, int]:
@@ -263,57 +265,80 @@ def lock_holder(lock: Path) -> int | None:
     return None
 
 
+class _Stat(NamedTuple):
+    """Fields of /proc/PID/stat."""
+
+    state: str
+    threads: int
+    start_ticks: int
+
+
+def _read_stat(pid: int) -> _Stat | None:
+    try:
+        line = (PROC / str(pid) / "stat").read_bytes()
+    except OSError:  # it has ended
+        return None
+    fields = line.rpartition(b")")[2].split()  # from field 3 of proc(5); the name may contain ")"
+    return _Stat(state=fields[0].decode(), threads=int(fields[17]), start_ticks=int(fields[19]))
+
+
 class ProcessHandle:
-    """A pidfd, as a context manager. Raises ProcessLookupError if the process is gone."""
+    """One process, and no later one with its pid. Raises ProcessLookupError if it is gone."""
 
     def __init__(self, pid: int) -> None:
-        self._descriptor = os.pidfd_open(pid)
+        stat = _read_stat(pid)
+        if stat is None:
+            raise ProcessLookupError(pid)
+        self._pid = pid
+        self._start_ticks = stat.start_ticks
 
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        os.close(self._descriptor)
+    def has_exited(self) -> bool:
+        """Return whether all its threads have ended, so that its ports and locks are free."""
+        stat = _read_stat(self._pid)
+        if stat is None or stat.start_ticks != self._start_ticks:
+            return True
+        # The main thread is a zombie as soon as it ends, while others may still hold the files.
+        return stat.state in ("Z", "X") and stat.threads <= 1
 
     def signal(self, number: signal.Signals) -> None:
         """Send a signal, unless the process has exited. Raises PermissionError."""
-        with contextlib.suppress(ProcessLookupError):
-            signal.pidfd_send_signal(self._descriptor, number)
+        if not self.has_exited():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(self._pid, number)
 
     def wait(self, timeout_s: float) -> bool:
         """Wait for the process to exit, and return whether it did in time."""
-        poll = select.poll()
-        poll.register(self._descriptor, select.POLLIN)
-        return bool(poll.poll(timeout_s * 1000))
+        deadline = time.monotonic() + timeout_s
+        while not self.has_exited():
+            if time.monotonic() >= deadline:
+                return False
+            time.sleep(_EXIT_POLL_S)
+        return True
 
 
 Handles = dict[str, tuple[int, ProcessHandle]]
 
 
-def node_handles(directory: Path) -> contextlib.AbstractContextManager[Handles]:
-    """Open a handle of each running node, by name."""
+def node_handles(directory: Path) -> Handles:
+    """Return a handle of each running node, by name."""
     folders = _node_folders(directory)
-    return _open_handles(running_nodes(directory), lambda pid: _node_of(pid, folders))
+    return _handles(running_nodes(directory), lambda pid: _node_of(pid, folders))
 
 
-def web_server_handles(directory: Path) -> contextlib.AbstractContextManager[Handles]:
-    """Open a handle of each running web server, by listen address."""
+def web_server_handles(directory: Path) -> Handles:
+    """Return a handle of each running web server, by listen address."""
     running = running_web_servers(directory)
-    return _open_handles(running, lambda pid: _web_address_of(pid, directory))
+    return _handles(running, lambda pid: _web_address_of(pid, directory))
 
 
-@contextlib.contextmanager
-def _open_handles(
-    running: Mapping[str, int], name_of: Callable[[int], str | None]
-) -> Generator[Handles]:
-    with contextlib.ExitStack() as stack:
-        found: Handles = {}
-        for name, pid in running.items():
-            with contextlib.suppress(ProcessLookupError):
-                process = stack.enter_context(ProcessHandle(pid))
-                if name_of(pid) == name:  # check again, now that the handle pins the process
-                    found[name] = (pid, process)
-        yield found
+def _handles(running: Mapping[str, int], name_of: Callable[[int], str | None]) -> Handles:
+    handles: Handles = {}
+    for name, pid in running.items():
+        with contextlib.suppress(ProcessLookupError):
+            process = ProcessHandle(pid)
+            if name_of(pid) == name:  # check again, now that the handle pins the process
+                handles[name] = (pid, process)
+    return handles
 
 
 def _pids() -> Iterator[int]:
@@ -378,8 +403,5 @@ def _holds(pid: int, descriptor: str, wanted: os.stat_result) -> bool:
 
 def is_stopped(pid: int) -> bool:
     """Return whether a process is stopped, as by SIGSTOP."""
-    try:
-        stat = Path(f"/proc/{pid}/stat").read_text()
-    except OSError:
-        return False
-    return stat.rpartition(")")[2].split()[:1] == ["T"]  # proc(5): the name may contain ")"
+    stat = _read_stat(pid)
+    return stat is not None and stat.state == "T"

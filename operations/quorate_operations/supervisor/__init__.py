@@ -126,11 +126,9 @@ def shut_down(directory: Path, *, grace_s: float = GRACE_S) -> Shutdown:
 
 def stop_leftovers(directory: Path, *, grace_s: float = GRACE_S) -> Shutdown:
     """Stop the processes that no supervisor runs. Raises LocalError if an `up` is running."""
-    with (
-        _block_supervisor(directory),
-        node_handles(directory) as left,
-        web_server_handles(directory) as left_pages,
-    ):
+    with _block_supervisor(directory):
+        left = node_handles(directory)
+        left_pages = web_server_handles(directory)
         nodes = {name: pid for name, (pid, _) in left.items()}
         pages = {listen: pid for listen, (pid, _) in left_pages.items()}
         _check_may_signal(directory, nodes | pages)
@@ -156,7 +154,8 @@ def _stop_supervisor(lock: Path) -> int | None:
     pid = lock_holder(lock)
     if pid is None:
         return None
-    with contextlib.suppress(ProcessLookupError), ProcessHandle(pid) as up:
+    with contextlib.suppress(ProcessLookupError):
+        up = ProcessHandle(pid)
         if lock_holder(lock) != pid:  # check again, now that the handle pins the process
             return None
         for timeout_s in _UP_GRACE_S:

@@ -1,12 +1,16 @@
 """Finding a cluster's nodes in the process table, without pid files."""
 
+import signal
+import subprocess
 import sys
 from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
 
+from quorate_operations.processes import process_table
 from quorate_operations.processes.process_table import (
+    ProcessHandle,
     check_command,
     node_command,
     parse_node_config,
@@ -92,3 +96,34 @@ def test_suggested_commands_are_quoted_for_a_shell() -> None:
     assert quorate_command("up", Path("-c"), "--replace", "n1") == "quorate up ./-c --replace n1"
     as_root = quorate_command("down", Path("c"), user="root")
     assert as_root == 'sudo -u root "$(command -v quorate)" down c'
+
+
+MAIN_THREAD_ENDS = """
+import ctypes, sys, threading
+threading.Thread(target=sys.stdin.read).start()
+ctypes.CDLL(None).pthread_exit(0)
+"""
+
+
+def test_a_process_has_exited_once_its_last_thread_has_though_nobody_has_reaped_it():
+    with subprocess.Popen([sys.executable, "-c", MAIN_THREAD_ENDS], stdin=subprocess.PIPE) as child:
+        handle = ProcessHandle(child.pid)
+        status = Path(f"/proc/{child.pid}/status")
+        eventually(lambda: "zombie" in status.read_text(), "the main thread has ended")
+        assert not handle.wait(0)
+        handle.signal(signal.SIGKILL)
+        assert handle.wait(60)
+    with pytest.raises(ProcessLookupError):
+        ProcessHandle(child.pid)
+
+
+def test_a_process_that_has_reused_the_pid_gets_no_signal(tmp_path, monkeypatch):
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as child:
+        # Under this pid, the handle sees a process that started earlier.
+        (tmp_path / str(child.pid)).symlink_to("/proc/1")
+        with monkeypatch.context() as earlier:
+            earlier.setattr(process_table, "PROC", tmp_path)
+            handle = ProcessHandle(child.pid)
+        handle.signal(signal.SIGKILL)
+        assert handle.wait(0)
+    assert child.returncode == 0

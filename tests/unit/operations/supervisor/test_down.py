@@ -53,6 +53,14 @@ def test_leftover_nodes_are_stopped_and_reported(
     assert json.loads(capsys.readouterr().out) == {"up": None, "nodes": {}, "pages": {}}
 
 
+def test_nodes_are_stopped_by_a_python_that_has_no_pidfd(folder, monkeypatch):
+    monkeypatch.delattr(os, "pidfd_open", raising=False)
+    monkeypatch.delattr(signal, "pidfd_send_signal", raising=False)
+    with left_over(folder, "n1", "n2"):
+        assert main(["down", str(folder)]) == 0
+        assert running_nodes(folder) == {}
+
+
 def test_a_cluster_that_is_named_by_its_profile_is_the_same_cluster(folder: Path) -> None:
     with left_over(folder, "n1"):
         assert main(["down", str(folder / "cluster.toml")]) == 0
