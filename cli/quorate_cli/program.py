@@ -23,6 +23,7 @@ import typer
 from typer.core import TyperGroup
 
 from quorate_cli.app import Command, build
+from quorate_cli.flag_hints import with_flag_hint
 from quorate_cli.options.common import reword_usage_error
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
@@ -81,7 +82,7 @@ def _as_quorate_error(error: Exception) -> QuorateError:
 
 def _report(error: QuorateError, args: list[str]) -> int:
     """Print the error, as JSON if that was asked for, and return its exit code."""
-    message, document = _LINE_BREAK.sub(" ", str(error).strip()), dict[str, object]()
+    message, document = _LINE_BREAK.sub(" ", with_flag_hint(error)), dict[str, object]()
     match error:
         case Unknown():
             retry = (

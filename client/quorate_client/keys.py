@@ -171,7 +171,7 @@ def load_officer_key(profile: Profile, role: OfficerRole) -> OfficerKey:
         return _lab_key(role)
     officer = profile.officers.get(role)
     if officer is None:
-        raise LocalError(f"this needs the {role}'s certificate; use a --cluster folder that has it")
+        raise LocalError(f"this needs the {role}'s certificate; use a cluster folder that has it")
     try:
         certificate = x509.load_pem_x509_certificate(read_file(officer.certificate))
         key = load_pem_private_key(read_file(officer.key), password=None)

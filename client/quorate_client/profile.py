@@ -106,7 +106,7 @@ class Profile:
         ca_file = None if ca is None else path_of(ca, "ca")
         if plaintext == (ca_file is not None):
             raise UsageError(
-                "endpoints need either the CA's certificate (--ca) or --plaintext for a lab cluster"
+                "endpoints need either the CA's certificate (ca), or plaintext for a lab cluster"
             )
         names = [endpoint for endpoint in dict.fromkeys(given) if endpoint]
         if not names:

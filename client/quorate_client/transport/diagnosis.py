@@ -151,7 +151,7 @@ CERTIFICATE_REJECTED = Diagnosis(
     misconfigured=True,
 )
 _ENCRYPTED = Diagnosis(
-    "it speaks TLS; give its CA's certificate (--ca) instead of --plaintext",
+    "it speaks TLS; give its CA's certificate (ca) instead of plaintext",
     misconfigured=True,
 )
 _ENCRYPTED_NOT_GRPC = Diagnosis(
@@ -159,7 +159,7 @@ _ENCRYPTED_NOT_GRPC = Diagnosis(
     misconfigured=True,
 )
 _PLAINTEXT = Diagnosis(
-    "it does not speak TLS; is it a lab cluster (--plaintext)?", misconfigured=True
+    "it does not speak TLS; is it a lab cluster, which needs plaintext?", misconfigured=True
 )
 _NOT_A_NODE = Diagnosis("the server there is not a node; check the port", misconfigured=True)
 

@@ -145,7 +145,7 @@ class Routes:
                     self._officers[role] = self._new_route(endpoints, tls)
                 return self._officers[role]
         raise LocalError(
-            f"this needs the {roles[0]}'s certificate; use a --cluster folder that has it"
+            f"this needs the {roles[0]}'s certificate; use a cluster folder that has it"
         )
 
     def most_privileged(self, roles: Sequence[OfficerRole] = ("operator", "registrar")) -> Route:

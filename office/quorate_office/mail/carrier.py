@@ -197,8 +197,7 @@ class Carrier:
             return self.outbox(election.name)
         if not self.organisation.mail.is_set_up:
             raise local_error(
-                "no mail account is set up; give --smtp and --from, or store them with "
-                "`quorate organisation set`",
+                "no mail account is set up; store one with `quorate organisation set`",
                 code="mail-no-account",
             )
         transport = SmtpTransport(self.organisation.mail, self._login())

@@ -36,7 +36,7 @@ class Login:
         elif not (secret := self.password):
             raise local_error(
                 f"no password is stored for {self.user}; set it with `quorate organisation set "
-                "--ask-password`, or give --password-from",
+                "--ask-password`",
                 code="mail-no-password",
                 user=self.user,
             )

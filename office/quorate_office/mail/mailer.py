@@ -416,7 +416,7 @@ def _checked(client: Client, plan: Plan) -> Plan:
     if plan.renews_codes and plan.audience.election.codes:
         raise LocalError(
             f"{plan.audience.election.name} has its own list of voters, whose codes are replaced "
-            "one at a time; leave --fresh-codes out"
+            "one at a time; send this mail without fresh codes"
         )
     if plan.renews_codes:
         check_renewal(client, plan.audience.election.name, plan.audience.election.groups)

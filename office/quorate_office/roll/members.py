@@ -5,9 +5,10 @@ functions that change one raise `MemberError` for a wrong value and `RollRefused
 refuses. Nothing is changed then.
 """
 
+import logging
 import re
 from collections import Counter
-from collections.abc import Generator, Iterable, Mapping
+from collections.abc import Generator, Iterable, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cache, partial
 from typing import NamedTuple, TypedDict, Unpack
@@ -68,6 +69,7 @@ from quorate_proto.signing.folding import fold
 from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter
 
+log = logging.getLogger(__name__)
 _UNPIN = "DELETE FROM sign_in_pins WHERE login = ?"
 
 
@@ -117,6 +119,54 @@ class RollRefused(QuorateError):  # noqa: N818 - an outcome's name
         self.result = result
 
 
+class Reissued(Renewals):
+    """The result of `reissue_code`: what became of each code, and the member's new `letter`.
+
+    It has the letter's attributes too, since versions before 0.5 returned only the letter. Reading
+    one raises NotDone or RollRefused if only the codes of single elections could be replaced.
+    """
+
+    number: int
+    name: str
+    group: str
+    weight: int
+    code: str
+    salt: str
+    email: str
+    shown_as: str
+    member_number: str
+    display_name: str
+
+    def __init__(self, renewals: Renewals, letter: Letter | None) -> None:
+        super().__init__()
+        self.merge(renewals)
+        self.lasting = renewals.lasting
+        self._letter = letter
+
+    @property
+    def letter(self) -> Letter:
+        """The member's letter, with their new lasting code."""
+        if self.error:
+            raise self.error
+        _require_done(self.lasting)
+        if self._letter is None:
+            raise LocalError("this code list does not have the member's new code")
+        return self._letter
+
+    def __getattr__(self, name: str) -> object:
+        if name.startswith("__") or not hasattr(Letter, name):
+            raise AttributeError(name)
+        return getattr(self.letter, name)
+
+    def __eq__(self, other: object) -> bool:
+        return self.letter == other if isinstance(other, Letter) else super().__eq__(other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    __hash__ = None  # type: ignore[assignment]  # as for any list
+
+
 def list_members(client: Client, letters: CodeList | None) -> list[Member]:
     """Return everybody on the roll, by display name."""
     return Directory(client, letters).search().members
@@ -157,7 +207,7 @@ def read_weight(
     if not unit and re.fullmatch("([+-]?[0-9]{1,16})?", text):
         return int(text or 1)  # its range is checked with the member
     if not text:
-        problem = Message("the members have shares; give one with --weight", code="share-empty")
+        problem = Message("the members have shares, so this one needs a share", code="share-empty")
         raise MemberError(problem, "weight")
     directory = Directory(client, letters)
     known = directory.get(login) if login else None
@@ -179,13 +229,15 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
     email: str = "",
     member_number: str = "",
     namesake: bool = False,
+    strict: bool = False,
 ) -> Member:
     """Put a member on the roll, and save their code in the code list.
 
     Somebody with the name or the member number of a voter is refused with the code "namesake",
     unless `namesake` confirms that they are another person. While they could vote, so is a half
-    match with a removed member ("namesake-removed"). `group` may be left out while the roll
-    has only the default group. `weight` is whole; see `read_weight`.
+    match with a removed member ("namesake-removed"). A half match with a voter, such as a similar
+    name, is then logged as a warning, or refused too if `strict`. `group` may be left out while the
+    roll has only the default group. `weight` is whole; see `read_weight`.
     """
     settled_unit(letters)
     name, group, email, number = tidy(name), tidy(group), email.strip(), tidy(member_number)
@@ -194,7 +246,7 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
     with intents.changing(client, letters):
         directory = Directory(client, letters)
         if not group and directory.counts().by_group.keys() - {DEFAULT_GROUP, sample_members.GROUP}:
-            text = f"{quoted(name)} is new, and has no group; see --group"
+            text = f"{quoted(name)} is new, and has no group"
             raise MemberError(Message(text, code="group-missing", name=name), "group")
         entry = Entry(0, name, group or DEFAULT_GROUP, weight, member_number=number, email=email)
         people = directory.similar(name, email, number)
@@ -202,7 +254,11 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
         for other in [it.display_name for it in members] + [it.display_name for it in removed]:
             if look_alike(name, other):
                 people += (it for it in directory.similar(other) if it not in people)
-        former = _former_self(client, letters, entry, people, namesake=namesake)
+        people = [_with_group(person, letters) for person in people]
+        former = _former_self(entry, people)
+        if not namesake:
+            suspects = [person for person in people if person.voter or not former]
+            _check_is_another(client, entry, suspects, strict=strict)
         login = former.login_id if former else directory.unused_login_id(name)
         entry = entry.with_login_id(login)
         _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
@@ -382,7 +438,7 @@ def remove_members(client: Client, names: Iterable[str]) -> tuple[list[str], Rol
     return list(voters), RollUpdater(client, None).remove(list(voters.values()))
 
 
-def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int = 0) -> Renewals:
+def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int = 0) -> Reissued:
     """Replace every unused code of a member. Raises NotFound, and RollRefused if none could be.
 
     With `replaces`, the member's `key_pairs` as last seen, a repeated call makes no further codes.
@@ -399,7 +455,7 @@ def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int
         if done.error:
             raise done.error
         _require_done(done.lasting)
-    return done
+    return Reissued(done, letters.get(voter.name))
 
 
 def _member(voter: Voter, letters: CodeList | None) -> Member:
@@ -459,33 +515,43 @@ def _check_no_samples(*groups: str) -> None:
         raise MemberError(Message(text, code="practice-group"), "group")
 
 
-def _former_self(
-    client: Client, letters: CodeList, entry: Entry, similar: Iterable[Person], *, namesake: bool
-) -> Person | None:
-    """Return the removed member who returns. Raises MemberError if the entry may be another."""
-    people = [it._replace(group=(it.voter or letters[it.login_id]).group) for it in similar]
+def _with_group(person: Person, letters: CodeList) -> Person:
+    return person._replace(group=(person.voter or letters[person.login_id]).group)
+
+
+def _former_self(entry: Entry, people: Sequence[Person]) -> Person | None:
+    """Return the removed member who returns. Raises MemberError if the entry is a voter."""
     if any(each.voter and is_listed_as(entry, each) for each in people):
         text = (
             f"{quoted(entry.name)} is already a member; another member of that name needs another "
             "member number or e-mail address"
         )
         raise MemberError(Message(text, code="member-exists", name=entry.name), "name")
-    voters, removed = ([it for it in people if bool(it.voter) == on] for on in (True, False))
-    former = Matcher([entry], removed).found.get(0)
+    removed = [person for person in people if not person.voter]
+    return Matcher([entry], removed).found.get(0)
+
+
+def _check_is_another(
+    client: Client, entry: Entry, people: Sequence[Person], *, strict: bool
+) -> None:
+    """Raise MemberError if the entry may be one of these people; see `add_member`."""
     voting = cache(partial(voting_groups, client))
-    for person in () if namesake else voters if former else voters + removed:
-        if is_in_doubt(entry, person, voting):
+    doubtful = [person for person in people if is_in_doubt(entry, person, voting)]
+    for person in sorted(doubtful, key=lambda person: not person.voter):
+        is_doubtful_without_a_vote = is_in_doubt(entry, person, voting=frozenset)
+        if strict or is_doubtful_without_a_vote or not person.voter:
             raise MemberError(_namesake_question(person), "name")
-    return former
+    if doubtful:
+        log.warning("a new member resembles a voter, and gets a ballot of their own")
 
 
 def _namesake_question(person: Person) -> Message:
-    other, confirm = person.display_name, "if this is another person, confirm with --namesake"
+    other = person.display_name
     if person.voter:
-        text = f"{quoted(other)} is on the roll already, and may be the same person; {confirm}"
+        text = f"{quoted(other)} is on the roll already, and may be the same person"
         return Message(text, code="namesake", other=other)
     text = (
         f"{quoted(other)} was removed, and may be the same person, who would get a second ballot; "
-        f"if so, add them with their former name and number, and then correct those; {confirm}"
+        f"if so, add them with their former name and number, and then correct those"
     )
     return Message(text, code="namesake-removed", other=other)

@@ -67,8 +67,8 @@ def lease_lost() -> LeaseLostError:
 def refused(reason: object) -> LocalError:
     """Return the error for a certificate or a profile that does not work."""
     problem = (
-        "this folder is shared through the cluster, which needs a valid registrar's certificate; "
-        f"give its folder with --cluster ({reason})"
+        "this folder is shared through the cluster, which needs a valid registrar's certificate "
+        f"({reason})"
     )
     return local_error(problem, code="store-refused")
 
@@ -85,8 +85,8 @@ def diverged(folder: Path) -> LocalError:
 def foreign(folder: Path) -> LocalError:
     """Return the error for a store that is encrypted under another key."""
     problem = (
-        f"{folder}: its office key does not open this cluster's store; check --cluster, or run "
-        "`quorate desk join` in an empty folder with a new file from an officer"
+        f"{folder}: its office key does not open this cluster's store; if the cluster is right, "
+        "run `quorate desk join` in an empty folder with a new file from an officer"
     )
     return local_error(problem, code="store-foreign")
 

@@ -349,7 +349,7 @@ class Replica:
 
 def no_office() -> LocalError:
     """Return the error for a cluster that has no store."""
-    problem = "this cluster has no shared office; check --cluster, or run `quorate desk share`"
+    problem = "this cluster has no shared office; share one with `quorate desk share`"
     return local_error(problem, code="share-none")
 
 
