@@ -84,6 +84,45 @@ def test_commands_and_the_minutes_name_the_member_whose_proxy_is_excluded(hall):
     assert lost == [[{"member": "Dora", "holder": "Carl"}], []]
 
 
+def test_deleting_a_vote_keeps_its_lost_proxies_and_annulled_totals_in_the_minutes(hall):
+    for line in (
+        "add Contract? --exclude Carl",
+        "add Build?",
+        "add Paint?",
+        "open",
+        "close",
+        "proxy Emil --to Carl",  # too late for the first vote
+        "hands 2 --for 250 --against 850 --yes",
+        "annul 2 --reason Swapped --yes",
+        "hands 3 --for 1100 --yes",
+        "end --yes",
+    ):
+        hall.run(line)
+    before = hall.page("/minutes")
+    assert "because their proxy was excluded Dora (Carl) Entitled" in before
+    assert "The annulled totals by weight: Yes 250, No 850" in before
+    for number in (1, 2):
+        assert main(["election", "delete", f"{hall.name}-{number}", "--yes"]) == 0
+    assert hall.page("/minutes") == before
+    assert main(["election", "delete", f"{hall.name}-3", "--yes"]) == 0
+    assert "Dora" not in hall.page("/minutes")  # proxies go with the last vote
+
+
+def test_a_suspended_proxy_is_not_among_the_lost_ones(hall):
+    Path("plain.toml").write_text('name = "plain"\ngroups = ["members"]\nmax_proxies = 2\n')
+    assert main(["meeting", "create", "plain.toml"]) == 0
+    hall.name = "plain"
+    for line in ("begin", "check-in Alma Carl", "proxy Dora --to Carl", "proxy Fay --to Carl"):
+        hall.run(line)
+    move = ["roll", "edit", "Fay", "--codes", "letters.csv", "--group"]
+    assert main([*move, "friends"]) == 0
+    for line in ("add Contract? --exclude Carl", "open", "close", "end --yes"):
+        hall.run(line)
+    assert main([*move, "members"]) == 0
+    [vote] = hall.run("minutes --json")["votes"]
+    assert vote["lost_proxies"] == [{"member": "Dora", "holder": "Carl"}]
+
+
 def test_the_desk_opens_no_vote_before_it_has_named_them(hall):
     hall.run("add Contract? --exclude Carl")
     assert f"Dora {DORA}" in hall.page()

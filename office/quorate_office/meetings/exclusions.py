@@ -1,12 +1,16 @@
 """Members who lose their vote because the holder of their proxy is excluded from it."""
 
+import json
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
-from quorate_client import Client, Meeting
+from quorate_client import AuditLog, Client, Meeting, MeetingVote
 from quorate_common.messages import Message
+from quorate_office.meetings.attendance import attendees
 from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.participants import replay_weights
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
+from quorate_proto.signing.encoding import FieldReader, to_base64
 from quorate_record.meetings import Proxy
 
 Review = Callable[[Mapping[int, Message]], None]
@@ -16,6 +20,51 @@ Review = Callable[[Mapping[int, Message]], None]
 def lost_proxies(proxies: Iterable[Proxy], excluded: Collection[int]) -> list[Proxy]:
     """Return the proxies that excluded members hold for members who are not excluded."""
     return [each for each in proxies if each.holder in excluded and each.member not in excluded]
+
+
+def lost_in_vote(
+    client: Client, meeting: Meeting, vote: MeetingVote, log: AuditLog
+) -> list[tuple[int, int]]:
+    """Return each member who had no vote in an opened vote, with the holder of their proxy.
+
+    This replays the attendance, which stays when the vote's entitled set is deleted.
+    """
+    own = to_base64(meeting.terms.meeting_id), vote.name
+    openings = [
+        index
+        for index, row in enumerate(log.actions)
+        if row.what in ("meeting-open", "meeting-hands")
+        and (row.object["meeting"], row.object["vote"]) == own
+    ]
+    if not vote.draft.excluded or not openings:
+        return []
+    opening = openings[-1]  # a secret vote's entitled set can be fixed again until it is announced
+    revision = FieldReader(dict(log.actions[opening].object)).integer("revision")
+    attendance = attendees((), meeting.terms, client.list_attendance(meeting.name)[:revision])
+    present = {attendee.member.number for attendee in attendance if attendee.present}
+    standing = [
+        Proxy(attendee.member.number, attendee.holder.number, card=0)
+        for attendee in attendance
+        if attendee.holder and attendee.holder.number in present
+    ]
+    lost = lost_proxies(standing, vote.draft.excluded)
+    # A proxy does not count while its member or its holder is outside the meeting's groups.
+    members = _members_before(client, meeting, log, opening) if lost else ()
+    return [(member, holder) for member, holder, _ in lost if {member, holder}.issubset(members)]
+
+
+def _members_before(client: Client, meeting: Meeting, log: AuditLog, index: int) -> Collection[int]:
+    """Return the numbers of a meeting's members before a row of the audit log."""
+    electorate = meeting.terms.meeting_id if meeting.terms.has_electorate else b""
+    later = {
+        row.object["seq"]
+        for row in log.actions[index:]
+        if row.what == "roll" and row.object.get("electorate", "") == to_base64(electorate)
+    }
+    rows = map(json.loads, client.get_roll_log(electorate=electorate))
+    batches = (row for row in rows if "acts" in row and row["seq"] not in later)
+    weights, _ = replay_weights(meeting.terms, batches)
+    return weights.keys()
 
 
 def describe(members: MeetingMembers, lost: Sequence[Proxy]) -> dict[int, Message]:

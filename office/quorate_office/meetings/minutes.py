@@ -26,7 +26,7 @@ from quorate_counting.publishing.publication import Publication
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.meetings.attendance import Attendee, attendees, by_name, unnamed_member
-from quorate_office.meetings.exclusions import lost_proxies
+from quorate_office.meetings.exclusions import lost_in_vote
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.minutes_notes import earlier_field, read_notes, wording_of
 from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
@@ -250,14 +250,13 @@ def _with_history(  # noqa: PLR0913, PLR0917 - a vote, and the minutes' sources
     lines = [it for it in notes.get(earlier_field(vote.name), "").splitlines() if it]
     is_unchanged = lines[-1:] == [wording_of(vote.draft)]  # the last rewording was refused
     record = record._replace(earlier=lines[:-1] if is_unchanged else lines)
-    if vote.deleted or not (vote.presence and vote.opened_us):
+    if not (vote.presence and vote.opened_us):
         return record
-    if vote.draft.excluded:
-        lost = lost_proxies(
-            client.get_entitled(meeting.name, vote.name).proxies, vote.draft.excluded
-        )
-        pairs = [(names.get(a, str(a)), names.get(b, str(b))) for a, b, _ in lost]
-        record = record._replace(lost_proxies=sorted(pairs))
+    lost = [
+        (names.get(member, str(member)), names.get(holder, str(holder)))
+        for member, holder in lost_in_vote(client, meeting, vote, log)
+    ]
+    record = record._replace(lost_proxies=sorted(lost))
     for row in log.actions if vote.hands_us and vote.state == VoteState.ANNULLED else ():
         if row.what == "meeting-hands" and (row.object["meeting"], row.object["vote"]) == own:
             hands = FieldReader(dict(row.object)).inner("hands", Hands.read)
@@ -270,11 +269,11 @@ def _with_names(
 ) -> VoteRecord:
     """Add the tellers and the roll call of a published vote."""
     vote = record.vote
-    if record.publication is None or vote.deleted:
+    if record.publication is None:
         return record
     if vote.paper_ballots:
         record = record._replace(tellers=tellers_of(folder, client.get_election(vote.name)))
-    if not vote.draft.roll_call:
+    if not vote.draft.roll_call or vote.deleted:
         return record
     entitled = client.get_entitled(meeting.name, vote.name)
     holders = {each.member: names.get(each.holder, str(each.holder)) for each in entitled.proxies}
