@@ -20,6 +20,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 WEIGHTS = {"Ada": 4, "Bob": 4, "Cyd": 4, "Dan": 1, "Eve": 1, "Flo": 1}
 MOTION = '[[questions]]\ntext = "Repair the roof?"\nmethod = "motion"\n'
 BY_WEIGHT = "weighted = true\n"
+BY_HEADS = "weighted = false\n"
 YES, NO = 0, 1
 
 
@@ -119,12 +120,54 @@ def test_a_meeting_of_format_5_has_the_rule_of_its_votes(chair, monkeypatch):
     assert not chair.weighted("old")[-1]
 
 
-@pytest.mark.parametrize("rule", ["true", "false"])
-def test_a_released_file_gives_terms_that_its_release_reads(chair, rule):
-    chair.save(rule, f"weighted = {rule}\n{MOTION}")
-    chair(f"meeting add {rule} 'Only the gutter?'")
-    assert chair.weighted(rule) == [rule == "true"] * 2
-    assert b"weighted" not in chair.client.get_meeting(rule).terms.written
+def test_a_released_file_by_weight_gives_terms_that_its_release_reads(chair):
+    chair.save("true", BY_WEIGHT + MOTION)
+    chair("meeting add true 'Only the gutter?'")
+    assert chair.weighted("true") == [True, True]
+    assert b"weighted" not in chair.client.get_meeting("true").terms.written
+
+
+@pytest.mark.parametrize(
+    ("name", "votes"),
+    [("no-votes", ""), ("open-vote", MOTION), ("secret-vote", f"{MOTION}secret = true\n")],
+)
+def test_a_file_with_one_vote_each_keeps_that_rule_and_gets_no_advice(chair, desk, name, votes):
+    assert chair.save(name, BY_HEADS + votes).err == ""
+    assert "unchanged" in chair.save(name, BY_HEADS + votes).out
+    assert chair(f"meeting add {name} 'Only the gutter?'").err == ""
+    desk.open(f"/meeting/vote?name={name}")
+    assert "Choose how" not in desk.press("Save", {"q0.text": "Paint it?"})
+    assert chair.weighted(name) == [False] * (2 + bool(votes))
+
+
+def test_a_file_with_one_vote_each_gets_no_advice_before_format_6(chair, monkeypatch):
+    monkeypatch.setattr(weighting, "can_store_rule", lambda _: False)
+    assert chair.save("early-heads", BY_HEADS + MOTION).err == ""
+
+
+def test_a_meeting_that_lost_its_rule_of_one_vote_each_gets_it_from_the_same_file(chair):
+    chair.save("lost", MOTION)  # as 0.5 stored the file below
+    chair.save("lost", BY_HEADS + MOTION)
+    assert chair("meeting add lost 'Only the gutter?'").err == ""
+
+
+def test_a_secret_vote_by_heads_is_not_told_to_vote_by_heads(chair):
+    quorum = 'quorum = { at_least = "1/2", by = "weight", counts = "represented" }\n'
+    vote = f'{MOTION}secret = true\nexcluded = ["Ada"]\n'  # which makes the weight 4 rare
+    assert "by heads" in chair.save("rare-weight", BY_WEIGHT + quorum + vote).err
+    assert chair.save("rare-heads", BY_HEADS + quorum + vote).err == ""
+
+
+def test_a_file_that_chose_to_withhold_is_not_asked_to_choose(chair):
+    secret = f"{MOTION}secret = true\n"
+    assert 'small = "accept"' in chair.save("unchosen", BY_WEIGHT + secret).err
+    assert chair.save("chosen", f'{BY_WEIGHT}small = "withhold"\n{secret}').err == ""
+
+
+def test_a_rule_for_rare_weights_that_no_vote_can_keep_gets_a_warning(chair):
+    small = 'small = "withhold"\n'
+    assert "small applies to the secret" in chair.save("no-secret", BY_WEIGHT + small + MOTION).err
+    assert "open-small-1: small has no" in chair.save("open-small", BY_WEIGHT + MOTION + small).err
 
 
 @pytest.mark.parametrize(("verb", "option"), [("remove", ""), ("reword", "--one-vote-each")])

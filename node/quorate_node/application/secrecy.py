@@ -3,11 +3,12 @@
 import asyncio
 from collections import Counter, deque
 from collections.abc import Mapping
+from dataclasses import replace
 
 from quorate_common.messages import Message
 from quorate_record import anonymity
 from quorate_record.anonymity import AnonymitySet, Ballot
-from quorate_record.formats.definition import Definition
+from quorate_record.formats.definition import Definition, needs_weights
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
 from quorate_replication import Elections, Replica
@@ -28,7 +29,11 @@ async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[M
 
     def query(state: Elections) -> Message | None:
         meeting = state.meetings.get(name)
-        if meeting is None or not draft.definition(meeting.terms, 0).uses_weights:
+        if meeting is None:
+            return None
+        asked = draft.definition(meeting.terms, 0)
+        questions = [replace(q, weighted=asked.is_weighted(q)) for q in asked.questions]
+        if not needs_weights(questions):  # a quorum of those present needs no ballot's weight
             return None
         people = anonymity.people_by_weight(entitled_set(state, meeting, draft.excluded))
         if meeting.stage is not Stage.OPEN or sum(people.values()) < MIN_BALLOTS:

@@ -101,18 +101,23 @@ secret = true
 
 
 class WrittenVote(NamedTuple):
-    """A vote of the file. `excluded` has names, which the draft does not have as numbers yet."""
+    """A vote of the file. `excluded` has names, which the draft does not have as numbers yet.
+
+    `small` is what the file says of its rare weights, or "".
+    """
 
     draft: VoteDraft
     excluded: Sequence[str]
+    small: str = ""
 
 
 class WrittenMeeting(NamedTuple):
-    """A meeting's file. Its terms have a new id."""
+    """A meeting's file. Its terms have a new id. `warnings` name its rules that have no effect."""
 
     name: str
     terms: MeetingTerms
     votes: Sequence[WrittenVote]
+    warnings: Sequence[str] = ()
 
 
 class Saved(NamedTuple):
@@ -160,7 +165,17 @@ def _parse(table: Table) -> WrittenMeeting:
         _vote(shared, each, number, small, weighted=bool(terms.weighted))
         for number, each in enumerate(cast("list[Table]", questions))
     ]
-    return WrittenMeeting(rules.name, terms, votes)
+    warnings = [
+        f"{rules.name}-{number}: small has no effect without secret = true"
+        for number, (question, vote) in enumerate(zip(questions, votes, strict=True), 1)
+        if "small" in question and not vote.draft.secret
+    ]
+    if small and not any(vote.draft.secret for vote in votes):
+        warnings.append(
+            f"{rules.name}: small applies to the secret votes in this file, which has none; "
+            "choose again for each secret vote that you add"
+        )
+    return WrittenMeeting(rules.name, terms, votes, warnings)
 
 
 def _vote(shared: Table, table: Table, number: int, small: str, *, weighted: bool) -> WrittenVote:
@@ -196,7 +211,7 @@ def _vote(shared: Table, table: Table, number: int, small: str, *, weighted: boo
         raise ElectionFileError((*place, "roll_call"), problem_text)
     every_ballot = draft.secret and small == "accept"
     draft = replace(draft, count_every_ballot=every_ballot, roll_call=roll_call)
-    return WrittenVote(_as_stored(draft, place), [str(each) for each in excluded])
+    return WrittenVote(_as_stored(draft, place), [str(each) for each in excluded], small)
 
 
 def _item(table: Table, place: tuple[str | int, ...]) -> VoteDraft:
@@ -255,7 +270,7 @@ def save_meeting(
         known = None
     terms = replace(terms, weighted=_rule_to_store(client, known, written))
     terms = with_unit_of(letters, terms) if known is None else _as_change_of(known, terms)
-    if terms.weighted is False:
+    if written.terms.weighted is False:
         stored = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
         drafts |= {
             vote: weighting.with_weighting(draft, weighted=False)
@@ -272,6 +287,7 @@ def save_meeting(
     with creating(letters, terms) if known is None else nullcontext():
         changed = change_meeting(client, name, known, terms, drafts)
     warnings = [f"{each}: {warning}" for each, found in changed.items() for warning in found]
+    warnings += written.warnings if changed else ()
     if known is not None and written.terms.weighted:
         weighting.keep_rule(client, known)
     saved = client.get_meeting(name)
@@ -280,12 +296,15 @@ def save_meeting(
     if problem := follow_members(client, letters, saved):
         warnings.append(f"{name}: not all members are in it yet: {problem}")
     follow_meeting(client, folder, name)
+    without_small = {
+        f"{name}-{number}" for number, vote in enumerate(written.votes, 1) if not vote.small
+    }
     warnings += (
         f'{vote}: {weighting.WITHHOLDS}; small = "accept" counts every ballot'
         for vote, draft in drafts.items()
         if vote in changed
+        and vote in without_small
         and weighting.sorts_by_weight(saved, draft)
-        and not draft.count_every_ballot
         and not weighting.secrecy_risk(changed[vote])
     )
     if changed and written.terms.weighted and not weighting.rule_of(saved):
@@ -348,9 +367,9 @@ def _rule_to_store(client: Client, known: Meeting | None, written: WrittenMeetin
     if rule is None or (known is not None and known.terms.weighted is not None):
         return rule
     if known is None:
-        is_needed = rule and not weighting.implied_rule(vote.draft for vote in written.votes)
+        is_needed = rule != weighting.implied_rule(vote.draft for vote in written.votes)
     else:
-        is_needed = known.state != MeetingState.ENDED and rule != bool(weighting.rule_of(known))
+        is_needed = known.state != MeetingState.ENDED and rule != weighting.rule_of(known)
     return rule if is_needed and weighting.can_store_rule(client) else None
 
 
