@@ -11,6 +11,7 @@ from dataclasses import replace
 import pytest
 
 from quorate_client import ActionOutcome, AsyncClient, Client, NotDone, Profile
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import add_member
@@ -194,8 +195,10 @@ def test_new_rules_wait_for_the_last_released_node_and_say_so(tmp_path, programs
 
 
 @pytest.mark.extended
-def test_the_newest_release_is_upgraded_node_by_node_during_an_election(tmp_path, programs):
-    former, voters = programs[RELEASES[-1]], {"n1": "Ada", "n2": "Bea", "n3": "Cyn"}
+@pytest.mark.parametrize("commit", RELEASES[2:])
+def test_a_release_is_upgraded_node_by_node_during_an_election(tmp_path, programs, commit):
+    former = programs[commit]
+    voters = {"n1": "Ada", "n2": "Bea", "n3": "Cyn"}
     cluster = LocalCluster(tmp_path / "cluster", make=former.make_cluster)
     user = User(tmp_path, former)
     with ExitStack() as stack:
@@ -212,6 +215,7 @@ def test_the_newest_release_is_upgraded_node_by_node_during_an_election(tmp_path
             cluster.wait_ready()
             user.run("vote", "chair", "Ann", "--code-from", "-", typed=codes[voter])
             assert cluster.same_digest()
+        eventually(lambda: cluster.status("n1").format == LATEST_FORMAT, "the format is enabled")
         client.close_election("chair")
         assert counts(user, "chair") == [[3, 0]]
 

@@ -17,7 +17,7 @@ from release.make_office_data import (
     cast,
     codes,
 )
-from release.user import KEPT_PORT, NOT_PERMITTED, REJECTED, RELEASES, kept_ports
+from release.user import KEPT_PORT, NOT_PERMITTED, REJECTED, RELEASES, kept_ports, newest_in_gate
 from support.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -26,7 +26,7 @@ TELLERS = "--teller Ines --teller Jo --yes"
 FROM_SUBFOLDER = "--cluster=../cluster"
 
 
-@pytest.fixture(params=RELEASES[2:])
+@pytest.fixture(params=newest_in_gate(RELEASES[2:]))
 def user(request, tmp_path):
     return unpack(KEPT_OFFICES / f"{request.param}.tar.gz", tmp_path)
 

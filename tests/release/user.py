@@ -12,14 +12,16 @@ from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
 from support import programs
 from support.cluster import eventually
 from support.former_program import FormerProgram
+from support.pages.scriptless_officer import Officer, officer_at_desk
 
-RELEASES = ("bf226af", "dc8bcef", "18a21604")
+RELEASES = ("bf226af", "dc8bcef", "18a21604", "5f69ddb1")
 TIMEOUT_S = 120
 REJECTED, NOT_PERMITTED = 3, 7
 
@@ -39,6 +41,11 @@ def newest_in_gate(commits: Sequence[str], *values: object) -> list[Any]:
     """Return parameters for each commit, after `values`. All but the last are repetitions."""
     *earlier, newest = commits
     return [*(repetition(*values, each) for each in earlier), pytest.param(*values, newest)]
+
+
+def skipping_0_4_in_gate(commits: Sequence[str]) -> list[Any]:
+    """Return parameters for each commit. The data of 0.5 has the layout of 0.4's, and more."""
+    return [repetition(commit) if commit == "18a21604" else commit for commit in commits]
 
 
 class User:
@@ -87,6 +94,15 @@ class User:
         finally:
             up.terminate()
             up.wait(TIMEOUT_S)
+
+    @contextmanager
+    def desk(self) -> Generator[Officer]:
+        """Open the desk in this folder until the block ends."""
+        with (
+            patch.dict(os.environ, self._environment, clear=True),
+            officer_at_desk(self.folder) as officer,
+        ):
+            yield officer
 
     def table(self, name: str) -> list[dict[str, str]]:
         """Return the rows of a CSV file."""

@@ -4,8 +4,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from release.surface import commands, library, servers, snapshot
+from release.surface import commands, library, python_api, returns, servers, snapshot
 from support.cluster import LocalCluster
+from support.former_program import REPOSITORY
 
 
 def main() -> None:
@@ -14,7 +15,8 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as scratch, LocalCluster(Path(scratch, "nodes")) as cluster:
         today = {
             "commands": commands.describe(),
-            "python": library.describe({*released["python"], *library.public_paths()}),
+            "python": library.describe(released["python"]),
+            "returns": returns.describe(released["returns"]),
             "grpc": servers.grpc(),
             "settings": servers.settings(),
             "routes": servers.routes(),
@@ -22,6 +24,9 @@ def main() -> None:
         }
     if breaks := [line for name in today for line in snapshot.breaks(released[name], today[name])]:
         sys.exit("\n".join(["not written; these released items are broken:", *breaks]))
+    # Earlier releases recorded inner paths too. Those stay, and get no further members.
+    for name, offered in python_api.describe(REPOSITORY).items():
+        today[name] = released[name] | offered
     snapshot.save(today)
 
 
