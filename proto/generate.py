@@ -15,7 +15,8 @@ from grpc_tools import protoc
 
 ROOT = Path(__file__).parent
 PACKAGE = ROOT / "quorate_proto"
-BY_HAND = {PACKAGE / "signing", PACKAGE / "store_limits.py"}  # what .proto files cannot say
+# What .proto files cannot say.
+BY_HAND = {PACKAGE / "signing", PACKAGE / "clock_advice.py", PACKAGE / "store_limits.py"}
 # Python package below quorate_proto -> folder of .proto files below this one.
 SOURCES = {"": "", "v1": "quorate/v1", "internal": "quorate/internal/v1"}
 

@@ -137,6 +137,7 @@ ROLES = {
         "node": ("node", "app", "Add, list or remove nodes, or run and check one."),
         "certificate": ("certificate", "app", "List, renew, issue and revoke certificates."),
         "secret": ("certificate", "secret_app", "Rotate the secret that signs login tokens."),
+        "clock": ("clock", "app", "Set the cluster's clock back after a wrong time."),
         "backup": ("backup", "backup", "Back up a running cluster to a file."),
         "backups": ("backups", "app", "Make, list and check scheduled, encrypted backups."),
         "restore": ("backup", "restore", "Create a new cluster from a backup."),

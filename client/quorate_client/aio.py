@@ -1,6 +1,7 @@
 """The asynchronous client, composed of the method groups in `api/` and `sealed/`."""
 
 from quorate_client.api.attachments import AttachmentApi
+from quorate_client.api.clock import ClockApi
 from quorate_client.api.cluster import ClusterApi
 from quorate_client.api.deletion import DeletionApi
 from quorate_client.api.electorates import ElectorateApi
@@ -22,6 +23,7 @@ class AsyncClient(
     ElectorateApi,
     PaperApi,
     DeletionApi,
+    ClockApi,
     ErasureApi,
     MeetingsApi,
     ClusterApi,

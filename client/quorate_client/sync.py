@@ -210,6 +210,7 @@ class Client:
     set_attendance = _blocking(AsyncClient.set_attendance)
     set_creator_groups = _blocking(AsyncClient.set_creator_groups)
     set_creators = _blocking(AsyncClient.set_creators)
+    set_clock_back = _blocking(AsyncClient.set_clock_back)
     set_retention = _blocking(AsyncClient.set_retention)
     stream_backup = _blocking(AsyncClient.stream_backup)
     submit_action = _blocking(AsyncClient.submit_action)

@@ -11,7 +11,7 @@ import enum
 
 
 class DataFormat(enum.IntEnum):
-    """Each format is named after what it introduced."""
+    """The formats, oldest first."""
 
     INITIAL = 1
     QUOTAS = 2
@@ -40,6 +40,8 @@ class DataFormat(enum.IntEnum):
     Also the totals of paper marks that a deletion keeps, and no casting vote beside uncounted ones.
     An agenda can have items without a vote.
     """
+    V8 = 8
+    """An officer can set the cluster clock back."""
 
 
 LATEST_FORMAT = int(max(DataFormat))
@@ -58,6 +60,10 @@ NEEDS_FORMAT_7 = (
     "this needs data format 7, which the cluster enables once every node runs version 0.5 or "
     "newer; finish the upgrade and try again"
 )
+NEEDS_FORMAT_8 = (
+    "this needs data format 8, which the cluster enables once every node runs version 0.6 or "
+    "newer; finish the upgrade and try again"
+)
 STORE_NEEDS_FORMAT_6 = (
     "sharing a desk needs data format 6, which the cluster enables once every node runs version "
     "0.4 or newer; finish the upgrade and try again"
@@ -66,6 +72,8 @@ STORE_NEEDS_FORMAT_6 = (
 
 def upgrade_advice(needed: int) -> str:
     """Return why a cluster that has not enabled this format refuses an action."""
+    if needed >= DataFormat.V8:
+        return NEEDS_FORMAT_8
     if needed >= DataFormat.HANDS_AGAIN:
         return NEEDS_FORMAT_7
     return NEEDS_FORMAT_6 if needed >= DataFormat.SEALED_V4 else NEEDS_FORMAT_5

@@ -246,6 +246,16 @@ class NodeConfig(BaseSettings):
     limits: LimitsConfig = LimitsConfig()
     max_clock_offset_s: Annotated[float, Field(ge=0.1, le=3600)] = 2.0
     """The node accepts no ballots while its clock is more seconds than this from the median."""
+    clock_leap_wait_s: Annotated[float, Field(ge=0, le=86_400)] = 600.0
+    """How long the node waits before it believes a leap of its clock by more than an hour ahead.
+
+    0 believes it at once.
+    """
+    clock_start_wait_s: Annotated[float, Field(ge=0, le=86_400)] = 120.0
+    """How long after its start the node may wait for its clock to be synchronised.
+
+    It waits only if that clock would close an election. 0 never waits.
+    """
     log_level: Literal["debug", "info", "warning", "error"] = "info"
     """The least severe level that is logged."""
     log_format: Literal["text", "json"] = "text"

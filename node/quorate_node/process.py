@@ -18,6 +18,7 @@ from quorate_node.cluster.bootstrap import (
     own_member,
     publish_own_addresses,
 )
+from quorate_node.cluster.clock import NodeClock
 from quorate_node.cluster.peer_keys import PeerKeys
 from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.cluster.peers import PeerMonitor, log_format_upgrades
@@ -127,6 +128,9 @@ async def _run(
         keys=PeerKeys(config.data_dir / RECEIPTS, config.cluster_id),
         silent_s=inquiries.silent_s,
     )
+    clock = NodeClock(
+        peers, leap_wait_s=config.clock_leap_wait_s, start_wait_s=config.clock_start_wait_s
+    )
     metrics = Metrics()
 
     def on_cast(entry_ballots: CastBatch, later: int) -> Sequence[str]:
@@ -136,13 +140,18 @@ async def _run(
     replica = Replica(
         lambda applied: RaftEngine(options, machine, applied, rpc=inquiries, metrics=metrics),
         config.name,
-        peers.reading_us,
+        clock.batch_reading_us,
         metrics,
     )
-    own = StatusReporter(config, replica, peers, clock_us)
+    own = StatusReporter(config, replica, clock, clock_us)
     rpc = PeerRpc(inquiries, own.answer)
     record_store = RecordStore(
-        config.name, config.data_dir, replica, rpc, lambda: certificates.current.ca, clock_us
+        config.name,
+        config.data_dir,
+        replica,
+        rpc,
+        lambda: certificates.current.ca,
+        clock.reading_us,
     )
     node_info = NodeInfo(config.name, lambda: certificates.current.authorities)
     backups = ScheduledBackups(config.data_dir, config.backup_recipient)
@@ -154,13 +163,7 @@ async def _run(
     own.secret_fingerprint = lambda: tokens.fingerprint(clock_us())
     own.certificates, own.certificate_problem = certificates.report, certificates.problem
 
-    application = Application(
-        replica,
-        tokens,
-        clock_us,
-        peers.clock_is_sane,
-        course_login=config.course_login,
-    )
+    application = Application(replica, tokens, clock, course_login=config.course_login)
     application.on_outcome = metrics.rejected
     application.results.record_store = record_store
     servers = Servers(config, certificates, application, own, peers, sealed, metrics.call_observer)
@@ -187,11 +190,12 @@ async def _run(
                 init_creators(replica, voters_create=config.voters_create),
                 publish_own_addresses(replica, own_member(config)),
                 log_format_upgrades(replica, peers.last_statuses),
-                close_on_time(replica, config.name, peers),
+                close_on_time(replica, config.name, clock),
                 application.results.counter.run(),
-                RetentionTask(replica, config.name, peers, application.results).run(),
+                RetentionTask(replica, config.name, clock, application.results).run(),
                 sealed.run(),
                 peers.run(),
+                clock.run(replica),
                 reload_secrets(config.secret_file, secrets, tokens.set_secrets),
                 certificates.run(on_reload),
                 compare_secrets(peers.poll, lambda other: tokens.accepts(other, clock_us())),

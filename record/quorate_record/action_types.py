@@ -163,6 +163,10 @@ class SettleRestore(NamedTuple):
     at_us: int
 
 
+class SetClockBack(NamedTuple):
+    """Set the cluster clock back to the nodes' time. The officer cannot choose that time."""
+
+
 class SetRetention(NamedTuple):
     """Set how long a finished election's ballots are kept. 0 means for ever."""
 
@@ -302,7 +306,7 @@ MeetingAction = (
     ChangeStage | PutVote | OpenVote | GiveProxy | RevokeProxy | ShowVote | ShowCode | ShowOfHands
 )
 """The actions that change an existing meeting, whose `name` and id they have."""
-Setting = SetCreators | SetRetention | SettleRestore
+Setting = SetCreators | SetRetention | SettleRestore | SetClockBack
 """The actions that are about the whole cluster."""
 UnsealedAction = (
     PutDraft
@@ -540,6 +544,11 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         _("stated that the restore is dealt with"),
         lambda f: SettleRestore(f.integer("restored")),
         since=DataFormat.SEALED_V4,
+    ),
+    "clock-back": ActionType(
+        _("set the cluster's clock back to the right time"),
+        lambda _: SetClockBack(),
+        since=DataFormat.V8,
     ),
     "retention": ActionType(
         _word_retention,

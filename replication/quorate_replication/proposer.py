@@ -128,7 +128,7 @@ class Proposer:
     Args:
         engine: receives the batches.
         member: this member's name, recorded as the proposer.
-        clock_us: this member's clock, in microseconds since 1970 UTC.
+        clock_us: this member's clock, in microseconds since 1970 UTC. None holds batches back.
         metrics: notified of each committed batch.
     """
 
@@ -136,7 +136,7 @@ class Proposer:
         self,
         engine: Engine[Any],
         member: str,
-        clock_us: Callable[[], int],
+        clock_us: Callable[[], int | None],
         metrics: MetricsHooks | None = None,
     ) -> None:
         self._engine, self._metrics = engine, metrics or MetricsHooks()
@@ -233,11 +233,14 @@ class Proposer:
         status = self._engine.status
         if status.configuration.format < LATEST_FORMAT and not (status.votes or status.caught_up):
             return Dropped("a new disk does not know the cluster's data format yet")
+        reading_us = self._clock_us()
+        if reading_us is None:
+            return Dropped("a starting node has not checked its clock yet")
         began = asyncio.get_running_loop().time()
         entry = pb.Batch(
             version=min(LATEST_FORMAT, status.configuration.format),
             proposer=self._member,
-            clock_us=self._clock_us(),
+            clock_us=reading_us,
             commands=[command for waiting in batch for command in waiting.commands],
         )
         result = await await_result(

@@ -33,7 +33,7 @@ class Replica:
     Args:
         make_engine: builds the engine, given what it calls (in its thread) after applying.
         member: this member's name.
-        clock_us: this member's clock, microseconds since 1970 UTC.
+        clock_us: this member's clock, microseconds since 1970 UTC. None holds proposals back.
         metrics: notified of each committed batch.
     """
 
@@ -41,7 +41,7 @@ class Replica:
         self,
         make_engine: MakeEngine,
         member: str,
-        clock_us: Callable[[], int],
+        clock_us: Callable[[], int | None],
         metrics: MetricsHooks | None = None,
     ) -> None:
         self._loop = asyncio.get_running_loop()
@@ -73,6 +73,11 @@ class Replica:
     def status(self) -> EngineStatus:
         """This member's own view of the cluster."""
         return self._engine.status
+
+    @property
+    def cluster_us(self) -> int:
+        """The cluster clock in the local state. One number can be read while a batch is applied."""
+        return self._engine.state.clock.now_us
 
     async def propose(self, command: pb.Command, timeout_s: float) -> Outcome:
         """Commit a command and return its outcome. Raises ClusterError."""

@@ -54,7 +54,9 @@ def test_the_chair_is_told_the_deadline_and_missing_it_leaves_no_decision(cluste
         page = her.follow("Enter the paper ballots")
         assert f"{deadline.day} {deadline:%B %Y}" in page.partition("Finish before")[2]
     cluster.stop("n1")
-    cluster.start("n1", prefix=("faketime", "-f", "+25h"))
+    cluster.start(
+        "n1", prefix=("env", "QUORATE_NODE_CLOCK_START_WAIT_S=0", "faketime", "-f", "+25h")
+    )
     cluster.wait_ready()
     with Client(cluster.folder) as client, officer_at_desk(Path.cwd()) as her:
         eventually(lambda: client.get_undecided("agm-1") or None, "the deadline")

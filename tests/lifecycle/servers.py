@@ -22,6 +22,8 @@ from quorate_web.site.app import make_app
 
 _RAFT = {"heartbeat_s": 0.03, "election_timeout_min_s": 0.1, "election_timeout_max_s": 0.2}
 
+_BELIEVE_LEAPS = {"clock_leap_wait_s": 0, "clock_start_wait_s": 0}  # days pass by leaps
+
 
 class _Loop(uvloop.Loop):
     def add_signal_handler(self, number, callback, *_):
@@ -64,7 +66,8 @@ def _serving(loop, running, stoppers):
 
 @contextmanager
 def node(loop, settings, raft=_RAFT):
-    stoppers, config = SimpleQueue(), load_config(settings, {"raft": raft})
+    stoppers = SimpleQueue()
+    config = load_config(settings, {"raft": raft, **_BELIEVE_LEAPS})
     # A node tunes its process before it starts, and the collector once it listens.
     own = {"prepare_process": lambda: None, "freeze_gc": lambda: stoppers.put(loop.terminate)}
     with ExitStack() as stack:

@@ -175,6 +175,7 @@ orders = st.one_of(
     st.sampled_from(VOTERS).map(lambda to: act("take-over", name=ELECTIONS[0], to=to)),
     st.sampled_from(VOTERS).map(erase),
     st.sampled_from([0, NOON]).map(lambda at: act("restore-done", restored=at)),
+    st.builds(act, st.just("clock-back")),
     st.builds(
         pb.Command,
         note_restore=st.builds(pb.NoteRestore, to_us=int64s, at_us=int64s, open_until_us=int64s),

@@ -29,6 +29,7 @@ from quorate_client.transport.call import Call, Method
 from quorate_common.data_format import DataFormat, upgrade_advice
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
+from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 from quorate_proto.signing.actions import ID_BYTES, action_message, row_signer
 from quorate_proto.signing.confusables import spellings
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
@@ -108,7 +109,8 @@ class AdminApi(ClientBase):
         )
         outcome = parse_outcome(ActionOutcome, answer.outcome, call.request_id)
         warnings = _warnings_of(answer)
-        return ActionResult(outcome, answer.annulled_because, warnings, answer.refused_because)
+        reason = CLUSTER_CLOCK_AHEAD if answer.cluster_clock_ahead else answer.refused_because
+        return ActionResult(outcome, answer.annulled_because, warnings, reason)
 
     async def _signing_key(self, fields: Mapping[str, object]) -> OfficerKey:
         """Return the registrar's key, or the former one that a restored election needs."""

@@ -486,7 +486,9 @@ class MeetingsApi(RollApi, AdminApi):
             result = await self.submit_action(
                 what, fields, attachment=attachment, act_id=act_id, read_token=read_token
             )
-        return MeetingResult(result.outcome, warnings=result.warnings)
+        return MeetingResult(
+            result.outcome, warnings=result.warnings, refused_because=result.refused_because
+        )
 
 
 def _naming(name: str, meeting_id: bytes) -> dict[str, object]:

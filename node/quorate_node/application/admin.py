@@ -11,12 +11,14 @@ from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import MAX_TITLE_BYTES, MEMBERS, Definition, DefinitionError
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_node.application import secrecy, validation
+from quorate_node.application.clock import ClockChecks
 from quorate_node.application.erasure import erased_among
 from quorate_node.application.queries import ResultQueries, fit_page
 from quorate_node.application.signed_roll import check_officer_name, enter_signer
 from quorate_node.application.validation import ConfusableChecker, NewVoter, find_warnings
 from quorate_node.auth.officers import OfficerKey
 from quorate_node.auth.tokens import Bearer
+from quorate_node.cluster.clock import NodeClock
 from quorate_node.errors import invalid, invalid_field
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import action_message, row_signer
@@ -32,6 +34,7 @@ from quorate_record.action_types import (
     PutMeeting,
     PutVote,
     SealedAction,
+    SetClockBack,
     Setting,
     ShowOfHands,
     parse_action,
@@ -84,18 +87,16 @@ class AdminApplication:
     """Carries out officers' requests.
 
     Methods raise Refusal and ClusterError. Their `signer` is the calling officer, or None in lab
-    mode, and `officer` is the person for whom a shared certificate acts. `clock_is_sane` returns
-    whether this node's clock agrees with the other members'.
+    mode, and `officer` is the person for whom a shared certificate acts.
     """
 
-    def __init__(
-        self, replica: Replica, clock_is_sane: Callable[[], bool], results: ResultQueries
-    ) -> None:
+    def __init__(self, replica: Replica, clock: NodeClock, results: ResultQueries) -> None:
         self.results = results
         self.on_outcome: Callable[[Outcome], None] = lambda _: None
         """Receives the outcome of every write."""
         self._replica = replica
-        self._clock_is_sane = clock_is_sane
+        self._clock = clock
+        self.clock_checks = ClockChecks(replica, clock)
         self._confusables = ConfusableChecker(replica)
 
     # ------------------------------------------------------------------ signed actions
@@ -120,6 +121,8 @@ class AdminApplication:
             rejection = await self.results.check_sealed_tie(action.fields, timeout_s)
             if rejection is not None:
                 return rejection
+        if isinstance(action, SetClockBack):
+            await self.clock_checks.check_setting_back()
         if isinstance(action, Delete):
             kept = await self.results.to_keep(action.name, timeout_s)
             if isinstance(kept, Outcome):
@@ -390,7 +393,7 @@ class AdminApplication:
     # ------------------------------------------------------------------ proposing
 
     def _check_clock(self) -> None:
-        if not self._clock_is_sane():
+        if not self._clock.clock_is_sane():
             raise NotCommitted("this node cannot trust its clock: ask another node")
 
     def _supports_actions(self) -> bool:

@@ -120,6 +120,7 @@ class ElectionView:
     annulled_because: str
     """An officer's reason; empty unless it is annulled."""
     cluster_us: int
+    """The cluster clock, or the time that the election reached before that was set back."""
     voted: Headcount
     eligible: Headcount | None = None
     """The electorate. None in lists, where it would be too expensive to compute."""
@@ -238,7 +239,7 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         end_us=election.end_us,
         closed=state.is_closed(election),
         annulled_because=election.annulled_because,
-        cluster_us=state.clock.now_us,
+        cluster_us=max(state.clock.now_us, election.reached_us),
         voted=election.voted,
         opens_us=election.box.opens_us,
         meeting="" if meeting is None else meeting.name,

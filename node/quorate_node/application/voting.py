@@ -3,9 +3,11 @@
 The native API and the course API both translate to and from `Application`.
 """
 
-from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
+
+import grpc
 
 from quorate_common.messages import Message
 from quorate_counting.questions import Question
@@ -29,9 +31,12 @@ from quorate_node.auth import audience
 from quorate_node.auth.audience import INSIDER, Applicant, Reader
 from quorate_node.auth.login import Authenticator
 from quorate_node.auth.tokens import Bearer, TokenIssuer
-from quorate_node.errors import invalid_token
+from quorate_node.cluster.clock import NodeClock
+from quorate_node.errors import Refusal, invalid_token
+from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.internal.command_pb2 import Command
+from quorate_record.meetings import card_name
 from quorate_replication import Elections, NotCommitted, Outcome, OutcomeUnknown, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import VoteError, read_vote
@@ -40,6 +45,7 @@ from quorate_replication.state.collections import Page
 from quorate_replication.state.commands.erasure import has_erased_ballot
 from quorate_replication.state.commands.sealed import precheck_ballot
 from quorate_replication.state.commands.voters import rejection_after_deletion
+from quorate_replication.state.election import Election
 from quorate_replication.state.quotas import Creators
 from quorate_replication.state.roll.voters import Voter
 
@@ -144,6 +150,19 @@ def _outcome_if_erased(ballot: Ballot, state: Elections) -> Outcome:
     return Outcome.ACCEPTED if is_counted else Outcome.INVALID_TOKEN
 
 
+def _to_be_judged(
+    ballots: Sequence[Ballot], bearers: Sequence[Bearer | None], state: Elections
+) -> Iterator[Election]:
+    """Yield the election of each ballot whose answer may depend on the time: no repeat's does."""
+    for ballot, bearer in zip(ballots, bearers, strict=True):
+        election = state.elections.get(ballot.election)
+        if election is None or bearer is None:
+            continue
+        voter = card_name(ballot.card) if ballot.card else bearer.message.voter_name
+        if not election.has_counted(voter, ballot.request_id):
+            yield election
+
+
 def _as_seen(
     cast: Sequence[tuple[Ballot, Bearer | None, Outcome]], state: Elections
 ) -> list[Outcome]:
@@ -162,26 +181,21 @@ MINUTE_US = 60_000_000
 class Application(AdminApplication):
     """Carries out voters' requests, and officers' through its base class.
 
-    `clock_us` is this machine's clock. `course_login` lets clients of the course log in.
+    `course_login` lets clients of the course log in.
     """
 
     def __init__(
-        self,
-        replica: Replica,
-        tokens: TokenIssuer,
-        clock_us: Callable[[], int],
-        clock_is_sane: Callable[[], bool],
-        *,
-        course_login: bool,
+        self, replica: Replica, tokens: TokenIssuer, clock: NodeClock, *, course_login: bool
     ) -> None:
-        super().__init__(replica, clock_is_sane, ResultQueries(replica, clock_us))
+        clock_us = clock.reading_us
+        super().__init__(replica, clock, ResultQueries(replica, clock_us))
         self._tokens = tokens
         self._clock_us = clock_us
         self.logins = Authenticator(
             replica, tokens, clock_us, self._check_clock, course_login=course_login
         )
         self._forms = BallotFormCache(replica)
-        self.relay = RelayApplication(replica, clock_is_sane)
+        self.relay = RelayApplication(replica, clock.clock_is_sane)
         self.store = StoreApplication(replica, self._check_clock)
         self.meetings = MeetingApplication(replica, tokens, clock_us, self._check_clock)
         self.signed_roll = SignedRollApplication(replica, tokens, clock_us, self._check_clock)
@@ -236,7 +250,20 @@ class Application(AdminApplication):
         if problem is Outcome.BALLOT_PAPER_TOO_LARGE:
             # It cannot be truncated to the same effect, and must not be written to every disk.
             return problem
+        await self._check_end(cleaned)
         return await self._replica.propose(pb.Command(create_election=cleaned), timeout_s)
+
+    async def _check_end(self, command: pb.CreateElection) -> None:
+        """Refuse a new election that a wrong cluster clock would close at once."""
+        if not self.clock_checks.has_passed_early(command.end_us):
+            return
+        may_be_repeat = await self._replica.read(lambda state: command.name in state.elections)
+        if not may_be_repeat:
+            raise Refusal(
+                grpc.StatusCode.FAILED_PRECONDITION,
+                CLUSTER_CLOCK_AHEAD,
+                reason="CLUSTER_CLOCK_AHEAD",
+            )
 
     @reports_outcome
     async def extend(self, token: bytes, command: pb.ExtendElection, timeout_s: float) -> Outcome:
@@ -264,6 +291,7 @@ class Application(AdminApplication):
         now_us, forms = self._clock_us(), dict[str, BallotForm]()
         commands = list[pb.Command | Outcome]()
         bearers = [self._tokens.bearer(ballot.token, now_us) for ballot in ballots]
+        await self.clock_checks.check_ballots(partial(_to_be_judged, ballots, bearers), timeout_s)
         erased = await erased_among(self._replica, list(filter(None, bearers)), timeout_s)
         for ballot, bearer in zip(ballots, bearers, strict=True):
             if bearer is None:
@@ -306,6 +334,9 @@ class Application(AdminApplication):
             )
             if outcome is not None:
                 return outcome
+        await self.clock_checks.check_ballots(
+            lambda state: filter(None, [state.sealed(command.election)]), timeout_s
+        )
         return await self._replica.propose(pb.Command(cast_sealed=command), timeout_s)
 
     # ------------------------------------------------------------------ reading

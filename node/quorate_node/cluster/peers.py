@@ -14,11 +14,11 @@ import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass
-from time import monotonic_ns
 
 from google.protobuf.message import DecodeError
 
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
+from quorate_common.system_clock import uptime_us
 from quorate_node.cluster.peer_keys import PeerKeys
 from quorate_proto.v1 import cluster_pb2 as pb
 from quorate_replication import Replica
@@ -113,11 +113,11 @@ class PeerMonitor:
     @property
     def offset_us(self) -> int:
         """This clock's current offset from the members' median."""
-        return self._offset_of(self._clock_us() - _monotonic_us())
+        return self._offset_of(self._clock_us() - uptime_us())
 
     def clock_is_sane(self) -> bool:
         """Return whether this clock is known to be close enough to the members' median."""
-        return self._is_sane(self._clock_us() - _monotonic_us())
+        return self._is_sane(self._clock_us() - uptime_us())
 
     def reading_us(self) -> int:
         """Return the clock reading for the log, ignoring any jump of this clock.
@@ -126,13 +126,24 @@ class PeerMonitor:
         A wrong reading would stay in the log until replaced, and could form a majority with another
         member's later one.
         """
-        monotonic_us = _monotonic_us()
+        monotonic_us = uptime_us()
         own_us = self._clock_us() - monotonic_us  # read once: the clock may jump
         if self._is_sane(own_us):
             self._trusted_us = own_us
         if self._trusted_us is None:  # never sane so far: use the median, if known
             return monotonic_us + own_us - self._offset_of(own_us)
         return monotonic_us + self._trusted_us
+
+    async def majority_agrees(self) -> bool:
+        """Ask the members for the time, and return whether a majority reads what this one does."""
+        await self.statuses()
+        own_us = self._clock_us() - uptime_us()
+        voters = self._voters
+        agreeing = 1
+        for peer in voters:
+            if peer.status.reachable and peer.clock_delta_us is not None:
+                agreeing += abs(peer.clock_delta_us - own_us) <= self._limit_us
+        return 2 * agreeing > len(voters) + 1
 
     def _is_sane(self, own_us: int) -> bool:
         """Return the verdict, cached while no clock moves, since every ballot needs it."""
@@ -167,7 +178,7 @@ class PeerMonitor:
 
     async def poll(self, *, digest_within_s: float | None = None) -> list[pb.NodeStatus]:
         """Return every peer's current status, waiting up to `digest_within_s` for its digest."""
-        own_us = self._clock_us() - _monotonic_us()
+        own_us = self._clock_us() - uptime_us()
         statuses = await asyncio.gather(
             *(self._poll_one(peer, digest_within_s) for peer in self._peers)
         )
@@ -190,11 +201,11 @@ class PeerMonitor:
         return [peer.status for peer in self._peers]
 
     async def _poll_one(self, peer: _PeerState, digest_within_s: float | None) -> pb.NodeStatus:
-        before_us = _monotonic_us()
+        before_us = uptime_us()
         request = pb.GetNodeStatusRequest(include_digest=digest_within_s is not None)
         timeout_s = TIMEOUT_S if digest_within_s is None else digest_within_s
         answer = await self._ask_one(peer.status.name, request.SerializeToString(), timeout_s)
-        after_us = _monotonic_us()
+        after_us = uptime_us()
         reported = None if answer is None else _decoded(answer)
         peer.timed_out = answer is None and after_us - before_us > timeout_s / 2 * 1e6
         name = peer.status.name  # it may have moved or left since
@@ -232,15 +243,15 @@ class PeerMonitor:
 
         If two clocks disagree, a third may be about to settle it.
         """
-        own_us = self._clock_us() - _monotonic_us()
+        own_us = self._clock_us() - uptime_us()
         voters = self._voters
         reported = [peer.clock_delta_us for peer in voters if peer.clock_delta_us is not None]
         if 2 * (len(reported) + 1) <= len(voters) + 1:
             return False
         agreed = all(abs(theirs_us - own_us) <= self._limit_us for theirs_us in reported)
-        self._disputed_until_us = self._disputed_until_us or _monotonic_us() + DISPUTE_US
+        self._disputed_until_us = self._disputed_until_us or uptime_us() + DISPUTE_US
         all_reported = len(reported) == len(voters)
-        return agreed or all_reported or _monotonic_us() >= self._disputed_until_us
+        return agreed or all_reported or uptime_us() >= self._disputed_until_us
 
     def _check_clock(self) -> None:
         self.clock_is_known = self.clock_is_known or self._has_clock_quorum()
@@ -257,10 +268,6 @@ class PeerMonitor:
         elif self._logged_skew and not skewed:
             log.warning("this machine's clock agrees with the members' again")
         self._logged_skew = skewed
-
-
-def _monotonic_us() -> int:
-    return monotonic_ns() // 1000
 
 
 def _decoded(answer: bytes) -> pb.NodeStatus | None:

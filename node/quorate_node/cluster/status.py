@@ -10,7 +10,7 @@ from google.protobuf.timestamp_pb2 import Timestamp
 
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_node.cluster.bootstrap import own_member
-from quorate_node.cluster.peers import PeerMonitor
+from quorate_node.cluster.clock import NodeClock
 from quorate_node.cluster.state_export import StateCopy, StateDigest, current_state
 from quorate_node.config import NodeConfig
 from quorate_node.version import VERSION
@@ -36,11 +36,12 @@ class StatusReporter:
     """Reports this node's status from its local state."""
 
     def __init__(
-        self, config: NodeConfig, replica: Replica, peers: PeerMonitor, clock_us: Callable[[], int]
+        self, config: NodeConfig, replica: Replica, clock: NodeClock, clock_us: Callable[[], int]
     ) -> None:
         self._config = config
         self.replica = replica
-        self._peers = peers
+        self._clock = clock
+        self._peers = clock.peers
         self._clock_us = clock_us
         self._cached_for: ClusterConfig | None = None
         self._endpoints = {"client": "", "officer": ""}
@@ -120,6 +121,8 @@ class StatusReporter:
             return "it is catching up"
         if not self._peers.clock_is_known:
             return "it has not compared its clock with the other members' yet"
+        if not self._clock.start_checked.is_set():
+            return "it has not compared its clock with the log yet"
         if off:
             return f"its clock is {self._peers.offset_us / 1e6:+.1f} s off the members' median"
         return ""
@@ -182,7 +185,26 @@ class StatusReporter:
             digest=b"" if made is None else made[1],
             certificates=self.certificates(),
             disk=self._disk_space(),
+            clock_wait=self._clock_wait(),
+            cluster_clock_ahead=self._cluster_clock_ahead(),
         )
+
+    def _clock_wait(self) -> pb.ClockWait | None:
+        wait = self._clock.wait
+        if wait is None:
+            return None
+        message = pb.ClockWait(at_start=wait.at_start)
+        message.leap.FromMicroseconds(wait.leap_us)
+        message.time_left.FromMicroseconds(wait.left_us)
+        return message
+
+    def _cluster_clock_ahead(self) -> Duration | None:
+        ahead_us = self._clock.cluster_ahead_us(self.replica.cluster_us)
+        if not ahead_us:
+            return None
+        ahead = Duration()
+        ahead.FromMicroseconds(ahead_us)
+        return ahead
 
     def _disk_space(self) -> pb.DiskSpace | None:
         try:

@@ -21,6 +21,7 @@ from quorate_node.services.common import (
     page_token,
     unary_rpc,
 )
+from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
@@ -32,6 +33,7 @@ from quorate_replication.state.ballot_box.contest import parse_definition
 MAX_HELD_LISTED = 200
 MAX_MARKS_LISTED = 800  # one takes up to 75 bytes, and a page has 64 KiB
 _ACT = outcome_table(pb.ActOutcome, ACCEPTED="DONE", REQUEST_ID_REUSED="ID_TAKEN")
+_BY_THE_CLOCK = (Outcome.END_TIME_PASSED, Outcome.END_TIME_INVALID, Outcome.ELECTION_CLOSED)
 
 
 class OfficeService(office_pb2_grpc.OfficeServiceServicer):
@@ -73,6 +75,10 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
             await self._application.check_announcer(act)
         if outcome not in _ACT:
             check_well_formed(outcome)
+        return await self._reply_to(act, outcome)
+
+    async def _reply_to(self, act: commands.Act, outcome: Outcome) -> pb.ActResponse:
+        """Return an action's outcome, with its warnings or the reason for its rejection."""
         reply = pb.ActResponse(outcome=_ACT[outcome])
         if outcome is Outcome.ACCEPTED:
             add_warnings(reply, await self._application.warnings(act))
@@ -80,6 +86,9 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
             reply.annulled_because = await self._application.why_annulled_by(act)
         if outcome is Outcome.ACT_REFUSED:
             reply.refused_because = await self._application.why_refused(act)
+        if outcome in _BY_THE_CLOCK and self._application.clock_checks.cluster_is_ahead():
+            reply.cluster_clock_ahead = True
+            reply.refused_because = CLUSTER_CLOCK_AHEAD
         if outcome is Outcome.VOTE_INVALID:
             reply.refused_because = await self._application.why_invalid(act)
         return reply

@@ -18,6 +18,7 @@ NODE = "{node}"
 _FIND, _START, _RENEW = _("Find the cause:"), _("Start what has stopped:"), _("Renew it:")
 _RESTART, _LOST = _("Stop Quorate with Ctrl-C, and run:"), _("If that server is lost for good:")
 _NODES = (Kind.NO_VOTING, Kind.NODE_DOWN, Kind.NODE_NOT_READY)
+_CLOCKS = (Kind.CLOCK_LEAP, Kind.CLOCK_AHEAD)
 _BACKUPS = (Kind.BACKUPS, Kind.NO_BACKUP)
 _SITE = (Kind.SITE_DOWN, Kind.SITE_CERTIFICATE)
 _DISKS = (Kind.DESK_DISK, Kind.NODE_DISK, Kind.BACKUP_DISK)
@@ -33,7 +34,7 @@ def commands_for(installation: str, program: str = "quorate", cluster: Path = Pa
     folder = shlex.quote(str(cluster))
     rows: dict[str, list[tuple[Sequence[Kind], str, str]]] = {
         "server": [
-            (_NODES, _FIND, "sudo quorate doctor"),
+            (_NODES + _CLOCKS, _FIND, "sudo quorate doctor"),
             (_SITE, _FIND, "sudo journalctl -n 50 -u caddy -u quorate-web"),
             (_BACKUPS + _OFF_SITE, _FIND, "sudo journalctl -n 50 -u quorate-backup"),
             (_DISKS, _FIND, "sudo du -xh -t 200M /"),
@@ -43,7 +44,7 @@ def commands_for(installation: str, program: str = "quorate", cluster: Path = Pa
             (_CERTIFICATES, _RENEW, "sudo quorate server renew"),
         ],
         "compose": [
-            (_NODES, _FIND, "docker compose run --rm cli doctor"),
+            (_NODES + _CLOCKS, _FIND, "docker compose run --rm cli doctor"),
             (_SITE, _FIND, "docker compose logs caddy"),
             (_BACKUPS + _OFF_SITE, _FIND, "docker compose logs backups"),
             (_DISKS, _FIND, "docker system df"),

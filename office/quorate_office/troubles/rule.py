@@ -12,6 +12,7 @@ from enum import StrEnum, auto
 from typing import NamedTuple
 
 from quorate_office.troubles.backup_status import BackupStatus
+from quorate_office.troubles.clocks import ClockAhead, clock_waits
 from quorate_office.troubles.disk_space import FULL_DISK_BYTES, is_low
 from quorate_proto.v1.cluster_pb2 import DiskSpace, NodeStatus
 
@@ -28,6 +29,8 @@ class Kind(StrEnum):
     NO_VOTING = auto()
     DESK_DISK = auto()
     NODE_DISK = auto()
+    CLOCK_LEAP = auto()
+    CLOCK_AHEAD = auto()
     SITE_DOWN = auto()
     NODE_DOWN = auto()
     NODE_NOT_READY = auto()
@@ -122,6 +125,7 @@ def find_troubles(facts: Facts, ongoing: Collection[Key] = ()) -> list[Trouble]:
     """Return the troubles, the most urgent first. `ongoing` is for rule 3."""
     found = [
         *_of_nodes(facts),
+        *_of_clocks(facts),
         *_of_disks(facts, ongoing),
         *_of_backups(facts),
         *_of_certificates(facts),
@@ -137,7 +141,7 @@ def is_visible(key: Key, facts: Facts) -> bool:
     """Return whether `find_troubles` would find a trouble, if it were still there (rule 2)."""
     if key.kind is Kind.SITE_CERTIFICATE:
         return facts.site is not None
-    if key.kind in {*_OF_BACKUPS, Kind.SITE_DOWN}:
+    if key.kind in {*_OF_BACKUPS, Kind.SITE_DOWN, Kind.CLOCK_AHEAD}:
         return facts.has_majority
     if key.kind in _OF_ONE_NODE and facts.nodes is not None:
         return all(node.reachable for node in facts.nodes if node.name == key.subject)
@@ -155,6 +159,14 @@ def _of_nodes(facts: Facts) -> Iterator[Trouble]:
         elif facts.has_majority and not node.ready and not node.learner:
             key = Key(Kind.NODE_NOT_READY, node.name)
             yield Trouble(key, is_urgent=False, reason=node.not_ready_reason)
+
+
+def _of_clocks(facts: Facts) -> Iterator[Trouble]:
+    nodes = facts.nodes or ()
+    if clock_waits(nodes):
+        yield Trouble(Key(Kind.CLOCK_LEAP))
+    if ClockAhead.of(nodes) is not None:
+        yield Trouble(Key(Kind.CLOCK_AHEAD))
 
 
 def _of_disks(facts: Facts, ongoing: Collection[Key]) -> Iterator[Trouble]:

@@ -40,6 +40,24 @@ _NO_VOTING = _Words(
     ),
     _TELL,
 )
+_CLOCK_LEAP = _Words(
+    _("A server's clock has jumped ahead"),
+    _("The servers trust their clocks again"),
+    _(
+        "The server waits some minutes before it believes the new time. Then it closes every "
+        "election that is over by that time. Until then, their voters are asked to try again."
+    ),
+    _("If the server's date or time is wrong, have it corrected at once. Otherwise just wait."),
+)
+_CLOCK_AHEAD = _Words(
+    _("The election clock is ahead"),
+    _("The election clock is right again"),
+    _(
+        "The servers had a wrong time for a while. Elections may have ended too early, and new "
+        "elections and votes may not open."
+    ),
+    _("Set it back from the first page of the desk."),
+)
 _SITE_DOWN = _Words(
     _("The voting site does not answer"),
     _("The voting site answers again"),
@@ -122,6 +140,8 @@ _KINDS: Mapping[Kind, tuple[_Words, str]] = {
     Kind.NO_VOTING: (_NO_VOTING, ""),
     Kind.DESK_DISK: (_DISK, _("The desk's computer, %(name)s, has %(free)s MB free.")),
     Kind.NODE_DISK: (_DISK, _("Server %(name)s has %(free)s MB free.")),
+    Kind.CLOCK_LEAP: (_CLOCK_LEAP, ""),
+    Kind.CLOCK_AHEAD: (_CLOCK_AHEAD, ""),
     Kind.SITE_DOWN: (_SITE_DOWN, ""),
     Kind.NODE_DOWN: (_NODE, _("Server %(name)s does not answer.")),
     Kind.NODE_NOT_READY: (_NODE, _("Server %(name)s runs, but takes no ballots.")),

@@ -1,6 +1,5 @@
 """Checks of this machine: permissions, disks, file descriptors, clock, ports and node data."""
 
-import ctypes
 import errno
 import json
 import os
@@ -19,6 +18,7 @@ from typing import Any
 
 from quorate_common.address import parse_address
 from quorate_common.files.writing import LOST_AND_FOUND
+from quorate_common.system_clock import is_synchronised
 from quorate_office.troubles.disk_space import FULL_DISK_BYTES, LOW_DISK_BYTES
 from quorate_operations.cluster_folder import DATA, FORMER, NODES, SECRET
 from quorate_operations.doctor.model import (
@@ -139,8 +139,6 @@ _RAISE_LIMIT = (
     "raise the limit: LimitNOFILE= of its service, or `ulimit -Hn` where `quorate up` starts"
 )
 _SYNCS, _SYNCING_S, _RECORD = 100, 2.0, bytes(4096)
-_UNSYNCHRONISED = 5  # TIME_ERROR of adjtimex(2)
-_TIMEX_BYTES = 512  # more than the structure has on any machine
 
 
 def check_disks(target: Target) -> Iterator[Finding]:
@@ -245,24 +243,15 @@ def check_clock(target: Target) -> Iterator[Finding]:
         return
     if not target.distributed:
         yield not_applicable("clock", "all nodes share this machine's clock")
-    elif (state := _clock_state()) < 0:
+    elif (synchronised := is_synchronised()) is None:
         yield skipped("clock", "the kernel does not say whether it is synchronised")
-    elif state == _UNSYNCHRONISED:
+    elif not synchronised:
         yield warning(
             "clock-unkept",
             "this machine",
             "its clock is not synchronised; a node takes no ballots once it is 2 s off",
             "timedatectl set-ntp true",
         )
-
-
-def _clock_state() -> int:
-    """Return the result of adjtimex(2), or -1 if it is unavailable."""
-    buffer = ctypes.create_string_buffer(_TIMEX_BYTES)  # modes = 0 only queries
-    try:
-        return int(ctypes.CDLL(None).adjtimex(buffer))
-    except (OSError, AttributeError):
-        return -1
 
 
 def check_ports(target: Target) -> Iterator[Finding]:

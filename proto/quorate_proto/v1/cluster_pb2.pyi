@@ -76,6 +76,8 @@ class NodeStatus(_message.Message):
     BACKUP_RECIPIENT_FIELD_NUMBER: _builtins.int
     LAST_BACKUP_FIELD_NUMBER: _builtins.int
     DISK_FIELD_NUMBER: _builtins.int
+    CLOCK_WAIT_FIELD_NUMBER: _builtins.int
+    CLUSTER_CLOCK_AHEAD_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     client_endpoint: _builtins.str
     """host:port where voters reach it"""
@@ -143,6 +145,14 @@ class NodeStatus(_message.Message):
     def disk(self) -> Global___DiskSpace:
         """* of its data folder; unset: an older node"""
 
+    @_builtins.property
+    def clock_wait(self) -> Global___ClockWait:
+        """* unset: it believes its clock"""
+
+    @_builtins.property
+    def cluster_clock_ahead(self) -> _duration_pb2.Duration:
+        """* How far the cluster clock, by which elections end, is ahead of the members' clocks. Unset: it is not."""
+
     def __init__(
         self,
         *,
@@ -176,10 +186,12 @@ class NodeStatus(_message.Message):
         backup_recipient: _builtins.str = ...,
         last_backup: Global___LastBackup | None = ...,
         disk: Global___DiskSpace | None = ...,
+        clock_wait: Global___ClockWait | None = ...,
+        cluster_clock_ahead: _duration_pb2.Duration | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "certificates", b"certificates", "clock", b"clock", "clock_offset", b"clock_offset", "disk", b"disk", "forgotten", b"forgotten", "last_backup", b"last_backup", "receipt_key_exported", b"receipt_key_exported"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "certificates", b"certificates", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "disk", b"disk", "forgotten", b"forgotten", "last_backup", b"last_backup", "receipt_key_exported", b"receipt_key_exported"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "disk", b"disk", "forgotten", b"forgotten", "format", b"format", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "term", b"term", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten", "_receipt_key_exported", b"_receipt_key_exported", "applied_index", b"applied_index", "backup_recipient", b"backup_recipient", "certificates", b"certificates", "client_endpoint", b"client_endpoint", "clock", b"clock", "clock_offset", b"clock_offset", "clock_wait", b"clock_wait", "cluster_clock_ahead", b"cluster_clock_ahead", "commit_index", b"commit_index", "counts", b"counts", "digest", b"digest", "disk", b"disk", "forgotten", b"forgotten", "format", b"format", "last_backup", b"last_backup", "last_receipt_key", b"last_receipt_key", "leader_name", b"leader_name", "learner", b"learner", "name", b"name", "not_ready_reason", b"not_ready_reason", "officer_endpoint", b"officer_endpoint", "purge_pending", b"purge_pending", "purged", b"purged", "reachable", b"reachable", "reads_format", b"reads_format", "ready", b"ready", "receipt_key", b"receipt_key", "receipt_key_exported", b"receipt_key_exported", "role", b"role", "secret_fingerprint", b"secret_fingerprint", "term", b"term", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType__forgotten: _TypeAlias = _typing.Literal["forgotten"]  # noqa: Y015
     _WhichOneofArgType__forgotten: _TypeAlias = _typing.Literal["_forgotten", b"_forgotten"]  # noqa: Y015
@@ -191,6 +203,38 @@ class NodeStatus(_message.Message):
     def WhichOneof(self, oneof_group: _WhichOneofArgType__receipt_key_exported) -> _WhichOneofReturnType__receipt_key_exported | None: ...
 
 Global___NodeStatus: _TypeAlias = NodeStatus  # noqa: Y015
+
+@_typing.final
+class ClockWait(_message.Message):
+    """A node's clock has leapt ahead. Until the node believes that, its readings continue from the last trusted one."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    LEAP_FIELD_NUMBER: _builtins.int
+    TIME_LEFT_FIELD_NUMBER: _builtins.int
+    AT_START_FIELD_NUMBER: _builtins.int
+    at_start: _builtins.bool
+    """the node started with a clock that is not synchronised, and that would close an election"""
+    @_builtins.property
+    def leap(self) -> _duration_pb2.Duration: ...
+    @_builtins.property
+    def time_left(self) -> _duration_pb2.Duration:
+        """at most"""
+
+    def __init__(
+        self,
+        *,
+        leap: _duration_pb2.Duration | None = ...,
+        time_left: _duration_pb2.Duration | None = ...,
+        at_start: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["leap", b"leap", "time_left", b"time_left"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_start", b"at_start", "leap", b"leap", "time_left", b"time_left"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ClockWait: _TypeAlias = ClockWait  # noqa: Y015
 
 @_typing.final
 class DiskSpace(_message.Message):

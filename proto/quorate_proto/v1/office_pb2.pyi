@@ -320,11 +320,14 @@ class ActResponse(_message.Message):
     WARNINGS_FIELD_NUMBER: _builtins.int
     REFUSED_BECAUSE_FIELD_NUMBER: _builtins.int
     WARNING_CODES_FIELD_NUMBER: _builtins.int
+    CLUSTER_CLOCK_AHEAD_FIELD_NUMBER: _builtins.int
     outcome: Global___ActOutcome.ValueType
     annulled_because: _builtins.str
     """the reason that stands, if the election is annulled"""
     refused_because: _builtins.str
     """a message for users"""
+    cluster_clock_ahead: _builtins.bool
+    """With ELECTION_CLOSED, END_TIME_INVALID or END_TIME_PASSED: the cluster clock is ahead. See "clock-back"."""
     @_builtins.property
     def warnings(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """Warnings for users about an action that was applied, such as a group without voters."""
@@ -341,10 +344,11 @@ class ActResponse(_message.Message):
         warnings: _abc.Iterable[_builtins.str] | None = ...,
         refused_because: _builtins.str = ...,
         warning_codes: _abc.Iterable[Global___Draft.WarningCode] | None = ...,
+        cluster_clock_ahead: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "outcome", b"outcome", "refused_because", b"refused_because", "warning_codes", b"warning_codes", "warnings", b"warnings"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "cluster_clock_ahead", b"cluster_clock_ahead", "outcome", b"outcome", "refused_because", b"refused_because", "warning_codes", b"warning_codes", "warnings", b"warnings"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -92,6 +92,11 @@ class OfficeServiceStub:
     restore-done  {"restored": time}                              States that the restores up to the one with this
                                                                   `restore_time` are dealt with.
 
+    This one needs data format 8.
+    clock-back {}                                                 Sets the cluster clock back to what a majority of
+                                                                  the nodes reads now. Nothing reopens. ACT_REFUSED if
+                                                                  it is not ahead.
+
     These need data format 6 (docs/internals/electorates.md). For a sealed election, which must have an electorate,
     "election" takes the place of "name" in the first two.
     notice     {"name", "text": 1 to 500 bytes}                   Shows a text on the ballot, before the end. At most 20.
@@ -254,6 +259,11 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     This one needs data format 6 too.
     restore-done  {"restored": time}                              States that the restores up to the one with this
                                                                   `restore_time` are dealt with.
+
+    This one needs data format 8.
+    clock-back {}                                                 Sets the cluster clock back to what a majority of
+                                                                  the nodes reads now. Nothing reopens. ACT_REFUSED if
+                                                                  it is not ahead.
 
     These need data format 6 (docs/internals/electorates.md). For a sealed election, which must have an electorate,
     "election" takes the place of "name" in the first two.
@@ -420,6 +430,11 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         This one needs data format 6 too.
         restore-done  {"restored": time}                              States that the restores up to the one with this
                                                                       `restore_time` are dealt with.
+
+        This one needs data format 8.
+        clock-back {}                                                 Sets the cluster clock back to what a majority of
+                                                                      the nodes reads now. Nothing reopens. ACT_REFUSED if
+                                                                      it is not ahead.
 
         These need data format 6 (docs/internals/electorates.md). For a sealed election, which must have an electorate,
         "election" takes the place of "name" in the first two.

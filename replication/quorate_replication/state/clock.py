@@ -4,6 +4,9 @@ Every batch carries its proposer's clock reading. The cluster clock is the highe
 lower median of the members' latest readings has ever had. A member without a reading counts as
 infinitely slow. So the clock passes a time only when a majority has read it, and a minority of
 skewed clocks closes nothing early and keeps nothing open.
+
+If a majority has read a wrong time, only an officer's action sets the clock back. See
+`commands/clock.py`.
 """
 
 from dataclasses import dataclass, field, replace
@@ -12,11 +15,18 @@ from quorate_replication.state.limits import is_time
 
 NEVER_US = -(2**63)
 """Earlier than any clock reading."""
+AHEAD_US = 10_000_000
+"""The cluster clock counts as ahead of a reading beyond this. It is a rule of format 8."""
+
+
+def is_ahead(cluster_us: int, reading_us: int) -> bool:
+    """Return whether the cluster clock is past a reading by more than clocks usually differ."""
+    return cluster_us > reading_us + AHEAD_US
 
 
 @dataclass(slots=True)
 class ClusterClock:
-    """Microseconds since 1970 UTC; it never goes back."""
+    """Microseconds since 1970 UTC. No reading moves it back."""
 
     members: tuple[str, ...] = ()
     readings: dict[str, int] = field(default_factory=dict[str, int])
@@ -38,6 +48,12 @@ class ClusterClock:
             return
         self.readings[member] = reading_us
         self._advance()
+
+    def set_back(self, to_us: int) -> None:
+        """Go back to a time. Later readings are replaced, or they would move it forward again."""
+        self.now_us = to_us
+        for member, reading_us in self.readings.items():
+            self.readings[member] = min(reading_us, to_us)
 
     def _advance(self) -> None:
         in_order = sorted(self.readings.get(m, NEVER_US) for m in self.members)

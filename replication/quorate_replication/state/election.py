@@ -184,6 +184,8 @@ class Election(Generic[Box_co]):
     """The ballots that `participation` lacks: unsealed papers, or hands."""
     restore: Restore | None = None
     """The latest that may have lost some of its ballots."""
+    reached_us: int = 0
+    """The last of its times that the cluster clock had reached before it was set back, or 0."""
 
     def copy(self) -> Self:
         """Return an independent copy. Large maps are copied on write."""
@@ -287,7 +289,14 @@ class Election(Generic[Box_co]):
     def is_closed(self, cluster_us: int) -> bool:
         """Return whether online voting is over by the cluster clock. It never reopens."""
         over = self.born_closed or bool(self.annulled_because) or cluster_us >= self.end_us
-        return over or self.box.closed or self.awaits_paper
+        return over or self.box.closed or self.awaits_paper or self._had_reached(self.end_us)
+
+    def has_opened(self, now_us: int) -> bool:
+        """Return whether its opening has come by a clock, or came before that was set back."""
+        return now_us >= self.box.opens_us or self._had_reached(self.box.opens_us)
+
+    def _had_reached(self, time_us: int) -> bool:
+        return self.reached_us != 0 and self.reached_us >= time_us
 
     def is_over(self, cluster_us: int) -> bool:
         """Return whether it is closed, and awaits no paper either."""

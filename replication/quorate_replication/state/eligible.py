@@ -93,7 +93,7 @@ class EligibleTracker:
             if had == has:
                 continue
             election = self._elections[name]
-            if election.box.opens_us and self._now_us() < election.box.opens_us:
+            if election.box.opens_us and not election.has_opened(self._now_us()):
                 continue
             if (eligible := self._mutable(election).eligible) is not None:
                 eligible.change(after.name, had, has)

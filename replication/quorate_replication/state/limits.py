@@ -133,7 +133,7 @@ def is_time(time_us: int) -> bool:
     return EARLIEST_US <= time_us <= LATEST_US
 
 
-SNAPSHOT_VERSION = 7
+SNAPSHOT_VERSION = 8
 """The newest version that this code reads and writes."""
 PARTICIPANTS_PER_RECORD = 1000
 ANSWERED_PER_RECORD = 100

@@ -228,6 +228,13 @@ class OfficeStore:
         if self._uploads:
             self._uploads = {key: of for key, of in self._uploads.items() if of.end_us > now_us}
 
+    def shift_ends(self, by_us: int) -> None:
+        """Move the ends of leases and uploads with the clock, so that each keeps its time left."""
+        for name, lease in self.leases.items():
+            self.leases[name] = lease._replace(end_us=lease.end_us + by_us)
+        for request_id, upload in self._uploads.items():
+            self._uploads[request_id] = upload._replace(end_us=upload.end_us + by_us)
+
     def leave_cluster(self) -> None:
         """Drop the leases and uploads, whose desks belong to the former cluster."""
         self.leases, self._uploads = {}, {}

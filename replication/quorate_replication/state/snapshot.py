@@ -276,6 +276,7 @@ class SnapshotLoader:
             paper=Paper.load(record.paper) if record.HasField("paper") else None,
             entered=record.entered,
             restore=Restore.load(record.restore) if record.HasField("restore") else None,
+            reached_us=record.reached_us,
         )
         self.state.add_election(self._election)
 
@@ -596,7 +597,9 @@ def _version_for(config: ClusterConfig | None) -> int:
         return 4
     if config.format < DataFormat.ELECTORATES:
         return 5
-    return 6 if config.format < DataFormat.SEALED_V4 else SNAPSHOT_VERSION
+    if config.format < DataFormat.SEALED_V4:
+        return 6
+    return 7 if config.format < DataFormat.V8 else SNAPSHOT_VERSION
 
 
 def _clock_record(clock: ClusterClock) -> pb.ClockState:
@@ -628,6 +631,7 @@ def _election_record(election: Election) -> pb.ElectionState:
         paper=None if election.paper is None else election.paper.save(),
         entered=election.entered,
         restore=None if election.restore is None else election.restore.save(),
+        reached_us=election.reached_us,
     )
     election.box.save(record)
     if election.eligible is not None:

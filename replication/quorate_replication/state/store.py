@@ -400,13 +400,18 @@ class StateStore:
 
     def next_end_us(self) -> int | None:
         """Return when the next election opens, ends or reaches its deadline for paper, or None."""
-        times = (self._ends.first(self._is_due_at), self._openings.first(self._opens_at))
+        times = (self.next_close_us(), self._openings.first(self._opens_at))
         return min((time_us for time_us in times if time_us is not None), default=None)
+
+    def next_close_us(self) -> int | None:
+        """Return when the next election ends or reaches its deadline for paper, or None."""
+        return self._ends.first(self._is_due_at)
 
     def _opens_at(self, name: str, opens_us: int) -> bool:
         election = self.elections.get(name)
-        waits = election is not None and not self.is_closed(election)
-        return waits and opens_us > self.clock.now_us
+        if election is None or self.is_closed(election):
+            return False
+        return election.box.opens_us == opens_us and not election.has_opened(self.clock.now_us)
 
     def _is_due_at(self, name: str, due_us: int) -> bool:
         election = self.elections.get(name)

@@ -260,7 +260,7 @@ class SealedElection(Town):
 
     def _attested(self, kind: int, *what: str) -> bytes:
         rows = map(audit_log.read, self.state.audit_log.after(0, len(self.state.audit_log)))
-        act = next(row for row in rows if row.what in what)
+        act = next(row for row in rows if row.what in what and row.is_about(self.definition.e))
         return tally.Attestation(act, _signed(self.held.attested[kind])).written
 
 

@@ -105,6 +105,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "publish_results": (("lunch",), {}),
     "annul_election": (("lunch",), {"reason": "a slip"}),
     "delete_election": (("lunch",), {}),
+    "set_clock_back": ((), {}),
     "set_retention": ((None,), {}),
     "take_over_election": (("lunch",), {}),
     "withdraw_candidate": (("lunch", "1", "soup"), {}),

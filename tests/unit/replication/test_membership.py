@@ -101,4 +101,4 @@ def test_what_no_cluster_could_work_with_is_no_configuration(wrong: ClusterConfi
 def test_the_limits_and_the_formats_are_the_same_everywhere() -> None:
     assert limits.MAX_MEMBERS == MAX_MEMBERS
     assert limits.MAX_NAME_BYTES == MAX_NAME_BYTES
-    assert LATEST_FORMAT == 7
+    assert LATEST_FORMAT == 8

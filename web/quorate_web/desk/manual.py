@@ -32,6 +32,7 @@ _SCREENS = {
     "guides/sharing": "/settings/sharing /settings/shut-out /mail/saved",
     "guides/sign-in": "/settings/sign-in /roll/attempt /roll/attempts /roll/other-names",
     "operations/emergencies/lost-desk": "/settings/check",
+    "operations/emergencies/wrong-clock": "/clock",
     "operations/going-public": "/going-public",
     "operations/hall": "/hall",
     "operations/monitoring": "/settings/alerts",

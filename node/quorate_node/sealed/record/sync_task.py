@@ -58,6 +58,8 @@ class ElectionProgress:
     ends_us: int
     closed: bool
     restored: record_pb2.GetSealedElectionResponse.Restored | None = None
+    reached_us: int = 0
+    """See `Election.reached_us`."""
 
     @property
     def terms(self) -> Definition:
@@ -95,7 +97,7 @@ class ElectionProgress:
         if not sealed.is_announced:
             return record_pb2.SEALED_STAGE_ANNOUNCED
         if not self.closed:
-            is_open = now_us >= self.terms.opens_us
+            is_open = max(now_us, self.reached_us) >= self.terms.opens_us
             return record_pb2.SEALED_STAGE_OPEN if is_open else record_pb2.SEALED_STAGE_READY
         if not sealed.outcome:
             return record_pb2.SEALED_STAGE_OPENING
@@ -131,7 +133,8 @@ def progress_of(state: Elections, e: bytes) -> ElectionProgress | None:
         return None
     life = history_of(state, election.box).copy()
     restored = _restore_status(state, election.box)
-    return ElectionProgress(source, life, election.end_us, state.is_closed(election), restored)
+    closed = state.is_closed(election)
+    return ElectionProgress(source, life, election.end_us, closed, restored, election.reached_us)
 
 
 def _restore_status(
@@ -261,7 +264,14 @@ class RecordStore:
         """Return when this node received a step, or 0."""
         if not step:
             return 0
-        return int.from_bytes(await asyncio.to_thread(self.store.read_note, f"since-{step.hex()}"))
+        name = f"since-{step.hex()}"
+        since_us = int.from_bytes(await asyncio.to_thread(self.store.read_note, name))
+        now_us = self._clock_us()
+        if since_us <= now_us:
+            return since_us
+        # The clock was ahead then. Trustees would have to wait until that time has really come.
+        await asyncio.to_thread(self.store.write_note, name, u64(now_us))
+        return now_us
 
     async def _sync(self) -> None:
         collected_s, logged = monotonic(), ""

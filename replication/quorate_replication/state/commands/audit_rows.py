@@ -10,11 +10,19 @@ from hashlib import sha256
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES, MAX_OFFICER_BYTES, encode_row
-from quorate_proto.signing.encoding import MAX_JSON_INT, tag, text, to_base64, to_json
+from quorate_proto.signing.encoding import (
+    MAX_JSON_INT,
+    FieldReader,
+    from_json,
+    tag,
+    text,
+    to_base64,
+    to_json,
+)
 from quorate_replication.state.audit_log import SHARED, UNPUBLISHED
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.election import holds
+from quorate_replication.state.election import Election, holds
 from quorate_replication.state.store import StateStore
 
 UNSIGNED_COMMANDS = (
@@ -33,8 +41,9 @@ def action_row(state: StateStore, act: pb.Act, reading_us: int) -> bytes:
     The cluster clock does not advance while the cluster is idle. The proposer's clock does, and it
     agrees with the other members' clocks. The timestamp is clamped to the range of JSON integers.
     """
+    at_us = max(state.clock.now_us, reading_us, _earliest_row_us(state, act))
     return encode_row(
-        at_us=min(max(state.clock.now_us, reading_us, 0), MAX_JSON_INT),
+        at_us=min(at_us, MAX_JSON_INT),
         by=act.by,
         act_id=act.id,
         act_object=act.object,
@@ -42,6 +51,22 @@ def action_row(state: StateStore, act: pb.Act, reading_us: int) -> bytes:
         what=act.what,
         officer=act.officer,
     )
+
+
+def _earliest_row_us(state: StateStore, act: pb.Act) -> int:
+    """Return the time that an action's election reached before the clock was set back, or 0.
+
+    Audits judge a row by its date, so none may be dated before an opening or end that it follows.
+    """
+    try:
+        fields = FieldReader(from_json(act.object))
+        if fields.has("election"):
+            election: Election | None = state.sealed(fields.data("election"))
+        else:
+            election = state.elections.get(fields.text("name"))
+    except ValueError:  # it names no election
+        return 0
+    return 0 if election is None else election.reached_us
 
 
 def can_name_officer(officer: str, data_format: int) -> bool:

@@ -147,7 +147,7 @@ def _can_vote(state: StateStore, election: Election, name: str, now_us: int) -> 
     voter = state.roll_of(election.electorate_id).roll.get(name)
     if voter is None or (election.box.is_sealed and not voter.number):
         return False
-    has_begun = bool(election.electorate_id) or election.box.opens_us <= now_us
+    has_begun = bool(election.electorate_id) or election.has_opened(now_us)
     return has_begun and may_cast(election, voter.number, voter.group)
 
 

@@ -42,6 +42,7 @@ from quorate_replication.state.access import Access
 from quorate_replication.state.audit_log import SHARED, UNPUBLISHED
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
 from quorate_replication.state.commands import (
+    clock,
     corrections,
     decisions,
     deletion,
@@ -291,6 +292,8 @@ def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: p
         return Outcome.NOT_BY_HAND
     election = state.mutable(election)
     now_us = max(state.clock.now_us, batch.clock_us)
+    if election.reached_us:  # it does not end before it opened
+        now_us = max(now_us, election.reached_us)
     if limits.is_time(now_us):
         election.end_us = min(election.end_us, now_us)
     if not state.await_paper(election):
@@ -329,6 +332,7 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "erase": erasure.erase,
     "resume": restored.resume,
     "restore-done": restores.settle,
+    "clock-back": clock.set_back,
     "withdraw-candidate": _on_election(decisions.withdraw_candidate),
     "casting-vote": _on_election(decisions.give_casting_vote),
     "notice": _on_election(corrections.post_notice),

@@ -85,7 +85,8 @@ def _check_mark(state: StateStore, election: Election, number: int, reading_us: 
         return Outcome.NO_PAPER
     if not election.takes_paper_at(reading_us):
         return Outcome.ELECTION_CLOSED
-    is_early = election.box.opens_us and min(state.clock.now_us, reading_us) < election.box.opens_us
+    has_opened = election.has_opened(min(state.clock.now_us, reading_us))
+    is_early = election.box.opens_us and not has_opened
     if is_early or (holds(election, SealedBox) and not election.box.is_announced):
         return Outcome.ELECTION_NOT_OPEN
     if number in election.paper.marks:

@@ -27,7 +27,7 @@ def note(state: StateStore, command: pb.NoteRestore) -> Outcome:
     state.restores = (*state.restores, restore)[-MAX_RESTORES:]
     for found in [each for each in state.in_order() if _is_unfinished(state, each, restore)]:
         election = state.mutable(found)
-        if election.box.is_sealed or election.box.opens_us <= restore.at_us:
+        if election.box.is_sealed or election.has_opened(restore.at_us):
             election.restore = restore
         is_open = not state.is_closed(election) and election.end_us > restore.to_us
         if is_open and not (election.box.is_sealed or election.entitled):

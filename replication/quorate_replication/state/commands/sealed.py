@@ -271,6 +271,7 @@ def apply_sealed_action(
 
 _REFUSALS = {
     "resume": "the election is not on hold after a restore",
+    "clock-back": "the cluster's clock is not ahead of the nodes' clocks",
     "drop-electorate": "an election or a meeting is announced with this electorate",
     "paper-ballots": "the election is sealed, so its papers are cast as sealed ballots",
     "disclose": "it is a meeting's vote; make the whole meeting public instead",
@@ -725,7 +726,7 @@ def _check_timing(
     if not (election.takes_paper_at(batch.clock_us) if on_paper else is_in_time):
         return Outcome.ELECTION_CLOSED
     is_open = election.box.is_announced
-    if not is_open or min(state.clock.now_us, batch.clock_us) < election.box.opens_us:
+    if not is_open or not election.has_opened(min(state.clock.now_us, batch.clock_us)):
         return Outcome.ELECTION_NOT_OPEN
     return Outcome.ACCEPTED
 

@@ -165,7 +165,7 @@ def _check_timing(
         if not election.is_closed(cluster_us):
             state.mutable(election).late[name] = with_late(late, request_id, batch)
         return Outcome.ELECTION_CLOSED
-    if (opens_us := election.box.opens_us) and min(cluster_us, reading_us) < opens_us:
+    if election.box.opens_us and not election.has_opened(min(cluster_us, reading_us)):
         return Outcome.ELECTION_NOT_OPEN
     return None
 

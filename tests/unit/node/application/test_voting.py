@@ -13,6 +13,7 @@ from quorate_node.auth.tokens import TOKEN_LIFETIME_US, TokenIssuer
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, EngineStatus, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
+from support.node_clock import LoneMachine, believing
 
 NOON = 1_800_000_000_000_000
 LONG = "x" * (limits.MAX_NAME_BYTES + 1)
@@ -36,6 +37,10 @@ class LogOfOne:
 
     async def read(self, look: Callable[[Elections], T]) -> T:
         return look(self.state)
+
+    @property
+    def cluster_us(self) -> int:
+        return self.state.clock.now_us
 
     @property
     def status(self) -> EngineStatus:
@@ -64,8 +69,7 @@ class Node:
         self.application = Application(
             cast(Replica, cast(Any, self.log)),
             identity,
-            lambda: self.now_us,
-            lambda: self.sane,
+            believing(LoneMachine(lambda: self.now_us, lambda: self.sane)),
             course_login=False,
         )
         self.token, _ = identity.token("ann", 1, NOON)

@@ -253,3 +253,20 @@ async def test_a_clock_that_jumped_is_not_trusted_on_reports_from_before_the_jum
 
     assert not peers.clock_is_sane()
     assert abs(peers.reading_us() - time_ns() // 1000) < SPREAD_US
+
+
+@pytest.mark.parametrize(
+    ("n2_ahead_us", "agrees"), [(0, True), (120_000_000, False), (None, False)]
+)
+async def test_with_one_member_dead_a_majority_agrees_only_if_the_other_reads_the_same_time(
+    n2_ahead_us, agrees
+):
+    async def ask(name, _question, _within_s):
+        if name == "n3" or n2_ahead_us is None:
+            return None
+        status = pb.NodeStatus(name=name, reachable=True)
+        status.clock.FromMicroseconds(time_ns() // 1000 + n2_ahead_us)
+        return status.SerializeToString()
+
+    peers = PeerMonitor(lambda: OTHERS, ask, lambda: time_ns() // 1000, 2_000_000)
+    assert await peers.majority_agrees() is agrees

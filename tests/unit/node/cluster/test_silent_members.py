@@ -87,7 +87,7 @@ async def test_an_officer_does_not_wait_for_a_hung_member(monkeypatch, hangs, si
         now_us += int(timeout_s * 1e6) * hangs
         asked.append(peer)
 
-    monkeypatch.setattr(peers_module, "_monotonic_us", lambda: now_us)
+    monkeypatch.setattr(peers_module, "uptime_us", lambda: now_us)
     peers = PeerMonitor(lambda: [N2], ask, int, 1, silent_s=lambda _: silent_s)
     await peers.poll()
     assert [each.reachable for each in await peers.statuses()] == [False]

@@ -13,6 +13,7 @@ from quorate_node.cluster.state_export import StateDigest
 from quorate_node.cluster.status import StatusReporter
 from quorate_node.config import load_config
 from quorate_replication import EngineStatus, Replica
+from support.node_clock import believing
 
 CLIENT, PEER = "127.0.0.1:7401", "127.0.0.1:7601"
 SETTINGS: dict[str, Any] = {
@@ -35,6 +36,7 @@ class QuietReplica:
 
     def __init__(self, status: EngineStatus) -> None:
         self.status = status
+        self.cluster_us = 0
         self.made = 0
         self.may_finish = asyncio.Event()
         self.may_finish.set()
@@ -66,7 +68,7 @@ def own_of(tmp_path: Path) -> MakeOwn:
     def make(quiet: QuietReplica) -> StatusReporter:
         peers = PeerMonitor(list, no_answer, lambda: 0, limit_us=1)
         peers.clock_is_known = True
-        return StatusReporter(config, as_replica(quiet), peers, lambda: 0)
+        return StatusReporter(config, as_replica(quiet), believing(peers), lambda: 0)
 
     return make
 

@@ -16,6 +16,7 @@ from quorate_proto.v1 import sealed_pb2 as pb
 from quorate_record.formats import signed_messages
 from quorate_record.formats.ballots import Receipt
 from quorate_replication import Replica
+from support.node_clock import LoneMachine, believing
 from support.sealed import SealedElection
 from support.sealed.people import public, signing_key
 from support.signing_nodes import Node, among_three
@@ -46,9 +47,8 @@ def election() -> SealedElection:
 def _service(node: Node, election: SealedElection) -> SealedBallotService:
     replica = cast(Replica, node.replica)
     identity = TokenIssuer([ClusterSecret(bytes(32))], "c" * 32, None)
-    application = Application(
-        replica, identity, lambda: election.now_us, lambda: True, course_login=False
-    )
+    clock = believing(LoneMachine(lambda: election.now_us))
+    application = Application(replica, identity, clock, course_login=False)
     return SealedBallotService(application, node.gathering)
 
 

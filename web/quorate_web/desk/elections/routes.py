@@ -4,6 +4,7 @@ from starlette.routing import Route
 
 from quorate_web.desk.elections import (
     attachments,
+    clock,
     corrections,
     creators,
     decisions,
@@ -90,6 +91,8 @@ ROUTES = [
     Route("/restored", restored.resume, methods=_POST),
     Route("/restored/again", restored.hold_again, methods=_POST),
     Route("/restored/done", restored.settle, methods=_POST),
+    Route("/clock", clock.show),
+    Route("/clock", clock.set_back, methods=_POST),
     Route("/record", sealed.record),
     Route("/hand-in", sealed.upload_opening, methods=_POST),
     Route("/sealed/lengthen", sealed.extend_opening, methods=_POST),

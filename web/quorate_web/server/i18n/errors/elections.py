@@ -3,6 +3,10 @@
 from quorate_web.server.i18n import lazy
 
 TEXTS = {
+    "cluster-clock-ahead": lazy(
+        "The election clock is ahead, and takes that time for the past. Set it back from the first "
+        "page of the desk."
+    ),
     # An officer's actions
     "end-passed": lazy("The end has passed: nobody could vote."),
     "reason-invalid": lazy("Enter a reason in one or two sentences. Voters will see it."),

@@ -1,0 +1,9 @@
+"""The words in which nodes and clients explain a refusal that a wrong cluster clock has caused."""
+
+from quorate_common.messages import Message
+
+CLUSTER_CLOCK_AHEAD = Message(
+    "the cluster's clock is ahead of its nodes' clocks, and takes that time for the past; "
+    "set it back with `quorate clock set-back`",
+    code="cluster-clock-ahead",
+)
