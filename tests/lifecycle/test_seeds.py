@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from lifecycle import test_absence, test_restores, test_sign_in
+from lifecycle import test_absence, test_restores, test_sign_in, test_wrong_clock
 from lifecycle.machine import ABSENCE, explore, kind_of_story
 from lifecycle.steps import SCRIPTED
 from lifecycle.story import ELECTORATES, KINDS, OFFLINE_VOTES, OLD_ROLL, OUTAGES, parse_steps
@@ -72,6 +72,7 @@ def test_the_gate_takes_every_kind_of_step_and_mishap():
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     stories = [test_sign_in.STEPS, *(steps for steps, _ in test_restores.STORIES.values())]
     stories.append(test_absence.STEPS)
+    stories += test_wrong_clock.STORIES.values()
     assert scripted <= {step.name for each in stories for step in parse_steps(each)}
 
 

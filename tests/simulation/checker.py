@@ -153,10 +153,10 @@ class _Replay:
             if batch is None:
                 continue
             for command, outcome in zip(batch.commands, self.state.apply(batch), strict=True):
-                self.answers[_id_of(command)].append(outcome)
+                self.answers[request_id_of(command)].append(outcome)
 
 
-def _id_of(command: pb.Command) -> bytes:  # noqa: C901, PLR0911, PLR0912 - one for each kind
+def request_id_of(command: pb.Command) -> bytes:  # noqa: C901, PLR0911, PLR0912 - one for each kind
     """Return by what a client knows its request again: of signed ones it is the signature."""
     match command.WhichOneof("kind"):
         case None:

@@ -37,6 +37,7 @@ LOOK_S = 0.1
 MEETING_EVERY = 3  # seeds
 DESKS_EVERY = 7
 ELECTORATES_EVERY = 8  # from seed 2 on
+WRONG_CLOCK_EVERY = 11
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +89,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) ->
         with_meeting=with_meeting,
         with_desks=with_desks,
         with_electorates=seed % ELECTORATES_EVERY == 2,
+        with_wrong_clock=seed % WRONG_CLOCK_EVERY == 0,
     )
     nemesis = Nemesis(cluster, split(rng))
     violations, early = list[str](), list[str]()
@@ -120,7 +122,8 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) ->
         trace_digest=cluster.trace.digest,
         virtual_s=cluster.loop.now,
         real_s=time.perf_counter() - began,
-        counts=_counts(cluster, history) | {"store commits": commits},
+        counts=_counts(cluster, history)
+        | {"store commits": commits, "clocks set back": int(workload.wrong_clock.is_audited)},
         trace=cluster.trace.lines() if keep_trace or violations else [],
     )
 

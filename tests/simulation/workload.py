@@ -21,6 +21,7 @@ from simulation.meetings import SimMeeting
 from simulation.officer import SimOfficer
 from simulation.rpc import Lost, Server, ask
 from simulation.signed_roll import SignedRoll
+from simulation.wrong_clock import WrongClock
 from support.store_desks import Desks
 
 
@@ -35,6 +36,7 @@ class Workload:
         with_meeting: whether a meeting is held too.
         with_desks: whether desks use the officers' store.
         with_electorates: whether elections with their own electorates are held too.
+        with_wrong_clock: whether all machines have a wrong time for a while.
     """
 
     def __init__(  # noqa: PLR0913 - options by keyword
@@ -47,6 +49,7 @@ class Workload:
         with_meeting: bool = False,
         with_desks: bool = False,
         with_electorates: bool = False,
+        with_wrong_clock: bool = False,
     ) -> None:
         self._loop, self._servers = loop, servers
         self._history, self._rng = history, rng
@@ -55,6 +58,8 @@ class Workload:
         self._meeting = SimMeeting(self._requests, history, rng) if with_meeting else None
         self.desks = Desks(SimulatedStore(self._requests), rng)
         self._with_desks, self._with_electorates = with_desks, with_electorates
+        self.wrong_clock = WrongClock(self._requests, servers, history, rng)
+        self._with_wrong_clock = with_wrong_clock
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -74,6 +79,8 @@ class Workload:
         clients += [self.desks.work()] if self._with_desks else []
         if self._with_electorates:
             clients.append(SimElectorates(self._requests, self._history, self._rng).work())
+        if self._with_wrong_clock:
+            clients.append(self.wrong_clock.work())
         tasks = [self._loop.create_task(client) for client in clients]
         for task in tasks:
             await task

@@ -207,6 +207,9 @@ class CommandLine:
     def confirm(self, election):
         self._type("election", "confirm", election.name, "--yes")
 
+    def set_clock_back(self):
+        self._type("clock", "set-back", "--yes")
+
     def annul(self, election):
         self._type("election", "annul", election.name, "--reason=a mistake", "--yes")
 

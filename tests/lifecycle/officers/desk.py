@@ -216,6 +216,10 @@ class Desk(CommandLine):
         self._send("/restored/again", name=first.name)
         self._open_draft(repeat)
 
+    def set_clock_back(self):
+        self._open("/clock")
+        self._send("/clock")
+
     def settle_restore(self):
         self._open("/restored")
         self._send("/restored/done")

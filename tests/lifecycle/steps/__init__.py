@@ -6,6 +6,7 @@ changes the model to match. It raises NothingToDoError before it does anything, 
 
 from lifecycle.steps import (
     absence,
+    clocks,
     elections,
     mail,
     meetings,
@@ -51,6 +52,7 @@ SCRIPTED = (
     absence.call_for_proxies,
     absence.send_apologies,
     absence.follow_instructions,
+    clocks.wrong_clock,
     sign_in.offer_sign_in,
     recovery.back_up_off_site,
     recovery.restore_with_more_time,
