@@ -5,7 +5,7 @@ Import from this package: `__all__` is the public API. `AsyncClient` implements 
 
 It imports `quorate_common`, `quorate_proto`, `quorate_counting` and `quorate_record`. Officers'
 tools that go beyond calling the cluster are in `quorate_office`. Quorate's other packages also use
-`files` (local files), `keys`, `validation`, `event_loop` and `status_check`.
+`files` (local files), `keys`, `validation`, `event_loop` and `survey`.
 """
 
 import os
@@ -90,6 +90,7 @@ from quorate_client.read_tokens import reading_with
 from quorate_client.sealed.files import Envelope
 from quorate_client.sealed.quorum import SealedCast
 from quorate_client.sealed.verify_election import SealedElection
+from quorate_client.survey import NodeCondition, Survey
 from quorate_client.sync import Client
 from quorate_client.tokens import Credential, VoterKey
 from quorate_client.validation import new_request_id
@@ -154,6 +155,7 @@ __all__ = [
     "MyBallot",
     "MyMeeting",
     "Node",
+    "NodeCondition",
     "NotDone",
     "NotFound",
     "Officer",
@@ -183,6 +185,7 @@ __all__ = [
     "SealedStage",
     "SealedTerms",
     "SetCreatorsOutcome",
+    "Survey",
     "Unauthenticated",
     "Unknown",
     "UnregisterVoterOutcome",

@@ -215,6 +215,7 @@ class Client:
     stream_backup = _blocking(AsyncClient.stream_backup)
     submit_action = _blocking(AsyncClient.submit_action)
     submit_action_once = _blocking(AsyncClient.submit_action_once)
+    survey_nodes = _blocking(AsyncClient.survey_nodes)
     take_over_election = _blocking(AsyncClient.take_over_election)
     list_freezes = _blocking(AsyncClient.list_freezes)
     list_held_elections = _blocking(AsyncClient.list_held_elections)

@@ -2,7 +2,8 @@
 
 Rule 1: events come from pure functions, which see only two successive observations.
 Rule 2: watching goes on whatever the nodes do. Only a wrong profile ends it, at the first poll.
-Rule 3: a node that is cut off reports all others as down, so those are asked before it is believed.
+Rule 3: a snapshot is a survey of all nodes, so it does not change with the node that is asked
+first. A node looks cut off for a moment as it starts or stops, so that is checked twice.
 Rule 4: indices and turnout are what the nodes give this caller, and nothing is estimated.
 """
 
@@ -10,14 +11,22 @@ import asyncio
 import math
 import time
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Literal
 
-from quorate_client import AsyncClient, LocalError, Node, NotDone, NotFound, Profile, QuorateError
-from quorate_operations.processes.spawn import running, wait_first
+from quorate_client import (
+    AsyncClient,
+    LocalError,
+    NodeCondition,
+    NotDone,
+    NotFound,
+    Profile,
+    QuorateError,
+)
+from quorate_operations.processes.spawn import wait_first
 from quorate_proto.v1.cluster_pb2 import NodeStatus, Role
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_OPEN, Election
 
@@ -27,11 +36,21 @@ _ROLES = {
     Role.ROLE_FOLLOWER: "follower",
     Role.ROLE_CANDIDATE: "candidate",
 }
+_NO_ROLE = {
+    NodeCondition.STARTING: "starting",
+    NodeCondition.CUT_OFF: "cut off",
+    NodeCondition.DOWN: "no answer",
+}
 
 
 def role_name(node: NodeStatus) -> str:
     """Return the role of a reachable node."""
     return "learner" if node.learner else _ROLES.get(node.role, "unknown")
+
+
+def describe_role(node: NodeStatus, condition: NodeCondition) -> str:
+    """Return a node's role for a table, or what keeps it from having one."""
+    return _NO_ROLE.get(condition) or role_name(node)
 
 
 def has_officer_details(node: NodeStatus) -> bool:
@@ -44,9 +63,19 @@ def has_officer_details(node: NodeStatus) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The members at one poll."""
+    """The members at one poll, as a node of the majority sees them, and their conditions."""
 
     nodes: Sequence[NodeStatus]
+    conditions: Mapping[str, NodeCondition] = field(default_factory=dict[str, NodeCondition])
+
+    def condition(self, node: NodeStatus) -> NodeCondition:
+        """Return whether a member is up, starting, cut off or down."""
+        seen = NodeCondition.UP if node.reachable else NodeCondition.DOWN
+        return self.conditions.get(node.name, seen)
+
+    def names_in(self, condition: NodeCondition) -> set[str]:
+        """Return the names of the members in a condition."""
+        return {node.name for node in self.nodes if self.condition(node) is condition}
 
     @property
     def voters(self) -> list[NodeStatus]:
@@ -86,6 +115,8 @@ class Snapshot:
     def summary(self) -> str:
         """The state in words."""
         of = f"of {len(self.voters)} nodes"
+        if self.state == "no_majority" and self.names_in(NodeCondition.CUT_OFF):
+            return "no majority: nodes are cut off from one another, so voting has stopped"
         if self.state == "no_majority":
             return f"no majority: {self.answering} {of} answering, so voting has stopped"
         if self.state == "serving":
@@ -122,17 +153,24 @@ def events_between(before: Snapshot | None, after: Snapshot, at: datetime) -> li
 
 
 def _node_changes(before: Snapshot | None, after: Snapshot) -> Iterator[tuple[str, str, str]]:
-    known = {node.name: node for node in before.nodes} if before else {}
+    known = {node.name: before.condition(node) for node in before.nodes} if before else {}
     for node in after.nodes:
-        name, old = node.name, known.pop(node.name, None)
+        name = node.name
+        old = known.pop(name, None)
+        new = after.condition(node)
         if before and not old:
             yield "joined", f"{name} joined the cluster", name
-        if old and old.reachable and not node.reachable:
-            yield "down", f"{name} stopped answering", name
-        elif not old and not node.reachable:
-            yield "down", f"{name} does not answer", name
-        elif old and node.reachable and not old.reachable:
+        if new is old:
+            continue
+        if new is NodeCondition.DOWN:
+            yield "down", f"{name} stopped answering" if old else f"{name} does not answer", name
+        elif new is NodeCondition.CUT_OFF:
+            yield "cut_off", f"{name} runs, but is cut off from the other nodes", name
+        elif old is NodeCondition.DOWN:
             yield "up", f"{name} answers again", name
+        elif old is NodeCondition.CUT_OFF:
+            change = "is connected again" if new is NodeCondition.UP else "is starting again"
+            yield "up", f"{name} {change}", name
     for name in known:
         yield "left", f"{name} left the cluster", name
 
@@ -156,7 +194,7 @@ POLL_S = 0.25
 TURNOUT_POLL_S = 1.0
 LIST_POLL_S = 5.0
 TIMEOUT_S = 3.0
-CROSS_CHECK_S = 1.5  # a node waits 0.8 s for a silent member
+RECHECK_S = 1.5  # longer than a node takes to connect, and to poll its peers
 MAX_ELECTIONS = 3
 MAX_EVENTS = 200
 
@@ -203,7 +241,7 @@ class Watcher:
         """Take one snapshot, and add its events. Raises QuorateError by rule 2."""
         before = self.snapshot
         try:
-            after = await self._cross_check(Snapshot((await client.cluster_status()).nodes))
+            after = await self._confirmed_snapshot(client)
         except QuorateError as error:
             if before is None and not isinstance(error, NotDone):
                 raise
@@ -217,24 +255,14 @@ class Watcher:
         for event in events_between(before, after, datetime.now(UTC)):
             self._add(event)
 
-    async def _cross_check(self, first: Snapshot) -> Snapshot:
-        """Return `first`, unless it lacks a majority that another node reaches (rule 3)."""
-        if first.has_majority:
-            return first
-
-        async def ask(node: Node) -> Snapshot:
-            alone = replace(self._profile, nodes=(node,))
-            with suppress(QuorateError):
-                async with AsyncClient(alone, timeout_s=CROSS_CHECK_S) as client:
-                    return Snapshot((await client.cluster_status()).nodes)
-            return first
-
-        reached = {node.name for node in first.nodes if node.reachable}
-        async with running(ask(n) for n in self._profile.nodes if n.name not in reached) as asked:
-            for answer in asyncio.as_completed(asked):
-                if (other := await answer).has_majority:
-                    return other
-        return first
+    async def _confirmed_snapshot(self, client: AsyncClient) -> Snapshot:
+        """Take a snapshot, and a second one if a node is newly cut off or no longer (rule 3)."""
+        before = self.snapshot or Snapshot(())
+        after = await _take_snapshot(client, before)
+        if after.names_in(NodeCondition.CUT_OFF) == before.names_in(NodeCondition.CUT_OFF):
+            return after
+        await asyncio.sleep(RECHECK_S)
+        return await _take_snapshot(client, before)
 
     async def _follow_turnout(self, client: AsyncClient) -> None:
         current: list[Election] = []
@@ -256,6 +284,12 @@ class Watcher:
                 for event in election_events(before, seen, datetime.now(UTC)):
                     self._add(event)
             await asyncio.sleep(TURNOUT_POLL_S)
+
+
+async def _take_snapshot(client: AsyncClient, before: Snapshot) -> Snapshot:
+    status = await client.cluster_status()
+    survey = await client.survey_nodes(status, expected_down=before.names_in(NodeCondition.DOWN))
+    return Snapshot(survey.status.nodes, survey.conditions)
 
 
 async def _get(client: AsyncClient, name: str) -> Election:

@@ -13,8 +13,10 @@ from pathlib import Path
 import pytest
 
 from quorate_cli.main import main
-from quorate_client import Client, LocalError, Profile
-from quorate_client.status_check import cross_check
+from quorate_client import Client, LocalError, Profile, event_loop
+from quorate_client.transport.trace import Trace, tracing
+from quorate_operations.backups.schedule import Schedule
+from quorate_operations.backups.scheduler import Scheduler
 from quorate_operations.members.change import Membership
 from quorate_operations.pki.revoke import revoke
 from quorate_operations.recovery.inspect import survey
@@ -146,12 +148,23 @@ def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_pat
         assert first.nodes[0].certificates.warning.endswith("renew DIR n1")
 
         def second() -> list[bool]:
-            best = cross_check(profile, first, Client.cluster_status, lambda told: told.nodes)
-            return [node.reachable for node in best.nodes]
+            with Client(profile) as client, tracing(Trace(first=(profile.nodes[0].officer,))):
+                return [node.reachable for node in client.cluster_status().nodes]
 
         eventually(lambda: second() == [False, True, True], "one of the majority is asked")
         cluster.wait_ready("n2", "n3")
         with Client(replace(profile, nodes=profile.nodes[:1])) as client:
+            assert "revoked" in client.survey_nodes(first).nodes[0].not_ready_reason
+            assert [member.reachable for member in client.list_members()] == [False, True, True]
             members = Membership(cluster.folder, profile, client)
             with pytest.raises(LocalError, match="is in use"):
                 members.put("replace", "n1", None)
+
+        with Client(profile) as client:
+            with tracing(Trace(first=(profile.nodes[0].officer,))):
+                charter = client.make_charter(bytes(16), bytes(32), [])
+            assert [node.name for node in charter.nodes] == ["n1", "n2", "n3"]
+        recipient = cluster.folder / "backup.pub"
+        scheduler = Scheduler(cluster.folder, tmp_path / "backups", recipient, Schedule())
+        made = event_loop.run(scheduler.once())
+        assert (made.receipt_keys, made.warnings) == (("n1", "n2", "n3"), ())

@@ -123,6 +123,7 @@ class FakeNode(
         self.challenge = bytes(range(32))  # what it asks voters to sign for
         self.seen: list[object] = []
         self.false_entry: auth_pb2.GetMyEntryResponse | None = None  # told instead of the true one
+        self.view: cluster_pb2.GetClusterStatusResponse | None = None  # else by `state.ready`
         self.takes_s = 0.0  # for each answer
         self.given_s: list[float] = []  # the time that each request in `seen` had
         self._thaw = threading.Event()
@@ -261,6 +262,8 @@ class FakeNode(
         self, request: cluster_pb2.GetClusterStatusRequest, context: grpc.ServicerContext
     ) -> cluster_pb2.GetClusterStatusResponse:
         def do() -> cluster_pb2.GetClusterStatusResponse:
+            if self.view is not None:
+                return self.view
             nodes = [
                 cluster_pb2.NodeStatus(
                     name=name,

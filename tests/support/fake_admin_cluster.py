@@ -24,6 +24,7 @@ from quorate_client import (
     RollChanged,
     SealedElection,
 )
+from quorate_client.survey import Survey, merge_views
 from quorate_counting.definition import Definition
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import digest, to_json
@@ -107,6 +108,9 @@ class OfficeStandIn:
 
     async def cluster_status(self) -> GetClusterStatusResponse:
         return GetClusterStatusResponse(nodes=self.nodes)
+
+    async def survey_nodes(self, status: GetClusterStatusResponse, **_: object) -> Survey:
+        return merge_views([status], {})
 
     async def cluster_clock(self) -> datetime:
         """See `AsyncClient`, as for all others."""

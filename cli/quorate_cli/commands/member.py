@@ -18,8 +18,7 @@ from quorate_cli.options.common import Settings, folder_of, name_argument, non_e
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, RetryableError
-from quorate_client import Client, Purpose, PutMemberOutcome, Unknown
-from quorate_client.status_check import cross_check
+from quorate_client import Purpose, PutMemberOutcome, Unknown
 from quorate_operations.members.change import (
     Membership,
     MembershipChange,
@@ -151,8 +150,7 @@ def list_(settings: Settings) -> None:
     Example: quorate member list
     """
     with settings.client() as client:
-        first = client.list_members()
-    members = cross_check(settings.profile(), first, Client.list_members, tuple, settings.timeout_s)
+        members = client.list_members()
     if settings.json:
         console.print_json(_members_json(members))
         return

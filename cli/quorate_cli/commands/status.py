@@ -14,8 +14,16 @@ from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.on_server import uses_server
 from quorate_cli.output import console, live
 from quorate_cli.output.times import format_iso
-from quorate_client import Client, LocalError, NotDone, Profile, QuorateError, event_loop
-from quorate_client.status_check import cross_check
+from quorate_client import (
+    Client,
+    LocalError,
+    NodeCondition,
+    NotDone,
+    Profile,
+    QuorateError,
+    Survey,
+    event_loop,
+)
 from quorate_client.validation import format_duration
 from quorate_common.system import WINDOWS
 from quorate_office.sealed.signers import SigningNodes
@@ -26,7 +34,7 @@ from quorate_operations.members.change import signing_nodes
 from quorate_operations.pki.inventory import RENEWAL_WINDOW
 from quorate_operations.pki.store import read_certificates
 from quorate_operations.processes.spawn import wait_first
-from quorate_operations.watch import Watcher, has_officer_details, role_name
+from quorate_operations.watch import Watcher, describe_role, has_officer_details, role_name
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 
@@ -59,8 +67,9 @@ def status(
 ) -> None:
     """Show each node's role and whether it is ready.
 
-    The answer comes from a node that is not cut off. For each running sealed election, it also
-    shows how many nodes can still sign. On a server, `sudo quorate status` works in any folder.
+    A node without a role is "starting", is "cut off" from the other nodes although it runs, or
+    gives "no answer". For each running sealed election, it also shows how many nodes can still
+    sign. On a server, `sudo quorate status` works in any folder.
 
     Exits with 0 if a majority is ready, otherwise with 4.
 
@@ -90,16 +99,8 @@ async def _watch(watcher: Watcher, *, as_json: bool) -> None:
 def _status(settings: Settings, *, digest: bool, wait: bool) -> None:
     deadline = time.monotonic() + settings.timeout_s
 
-    def ask(client: Client) -> GetClusterStatusResponse:
-        return client.cluster_status(include_digest=digest)
-
-    def query(client: Client) -> GetClusterStatusResponse:
-        first = ask(client)
-        left_s = max(deadline - time.monotonic(), POLL_INTERVAL_S)
-        return cross_check(settings.profile(), first, ask, _voters, left_s)
-
     with settings.client() as client:
-        cluster = query(client)
+        cluster = client.cluster_status(include_digest=digest)
         majority_since = math.inf
         while wait:
             now = time.monotonic()
@@ -108,7 +109,9 @@ def _status(settings: Settings, *, digest: bool, wait: bool) -> None:
             if settled or now >= min(deadline, majority_since + STRAGGLERS_S):
                 break
             time.sleep(POLL_INTERVAL_S)
-            cluster = query(client)
+            cluster = client.cluster_status(include_digest=digest)
+        survey = client.survey_nodes(cluster)
+        cluster = survey.status
         majority = _majority_ready(cluster)
         sealed, unchecked = _sealed(client, cluster, settings.profile().ca)
     leader = next((n.name for n in cluster.nodes if n.reachable and n.role == Role.ROLE_LEADER), "")
@@ -122,7 +125,10 @@ def _status(settings: Settings, *, digest: bool, wait: bool) -> None:
                 "answered_by": cluster.answered_by,
                 "leader": leader or None,
                 "majority_ready": majority,
-                "nodes": [_document(node) for node in cluster.nodes],
+                "nodes": [
+                    _document(node) | _condition_document(survey, node.name)
+                    for node in cluster.nodes
+                ],
                 "last_backup_time": backups.last and format_iso(backups.last),
                 "backup_overdue": backups.is_overdue,
                 "backup_problem": backups.problem or None,
@@ -133,7 +139,7 @@ def _status(settings: Settings, *, digest: bool, wait: bool) -> None:
             }
         )
     else:
-        _show(cluster, leader, digest)
+        _show(survey, leader, digest)
         _show_sealed(sealed, unchecked)
     if not majority:
         if settings.json:
@@ -220,15 +226,18 @@ def _all_ready(cluster: GetClusterStatusResponse) -> bool:
     return all(node.ready for node in cluster.nodes if node.reachable)
 
 
-def _show(cluster: GetClusterStatusResponse, leader: str, digest: bool) -> None:
+def _show(survey: Survey, leader: str, digest: bool) -> None:
+    cluster = survey.status
     has_details = any(map(has_officer_details, cluster.nodes))
     columns = ["node", "address", "role", "ready"]
     columns += ["term", "commit", "applied", "clock"] if has_details else []
     columns += ["digest"] if digest and has_details else []
-    rows = [_row(node, digest=digest) for node in cluster.nodes]
+    rows = [_row(node, survey.conditions[node.name], digest=digest) for node in survey.nodes]
     rows = [(row + [""] * len(columns))[: len(columns)] for row in rows]
     console.print_table(columns, rows, numbers=("term", "commit", "applied", "clock"))
-    for node in cluster.nodes:
+    for node in survey.nodes:
+        if failure := survey.failures.get(node.name):
+            console.print_line(f"{node.name} is down: {failure}")
         if node.reachable and node.not_ready_reason:
             console.print_line(f"{node.name} is not ready: {node.not_ready_reason}")
         if node.purge_pending:
@@ -244,15 +253,19 @@ def _show(cluster: GetClusterStatusResponse, leader: str, digest: bool) -> None:
     console.print_line(f"leader: {leader}" if leader else "no leader")
 
 
-def _row(node: NodeStatus, *, digest: bool) -> list[str]:
+def _row(node: NodeStatus, condition: NodeCondition, *, digest: bool) -> list[str]:
     row = [node.name, node.client_endpoint]
     if not node.reachable:
         return [*row, "learner, no answer" if node.learner else "no answer"]
-    row += [role_name(node), "yes" if node.ready else "no"]
+    row += [describe_role(node, condition), "yes" if node.ready else "no"]
     if has_officer_details(node):
         row += [str(node.term), str(node.commit_index), str(node.applied_index), _offset(node)]
         row += [node.digest.hex()[:DIGEST_DIGITS]] if digest else []
     return row
+
+
+def _condition_document(survey: Survey, name: str) -> dict[str, object]:
+    return {"condition": survey.conditions[name], "failure": survey.failures.get(name)}
 
 
 def _document(node: NodeStatus) -> dict[str, object]:

@@ -20,7 +20,14 @@ from quorate_cli.output import console
 from quorate_cli.output.console import TolerantConsole, escape_for_output, format_table
 from quorate_cli.output.elections import format_turnout, turnout_json
 from quorate_cli.output.times import format_iso
-from quorate_operations.watch import Event, Snapshot, Watcher, has_officer_details, role_name
+from quorate_operations.watch import (
+    Event,
+    Snapshot,
+    Watcher,
+    describe_role,
+    has_officer_details,
+    role_name,
+)
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 TICK_S = 0.1
@@ -32,6 +39,7 @@ _STYLES = {  # by an event's kind, or the cluster's state
     "waiting": "yellow",
     "no_majority": "red",
     "down": "red",
+    "cut_off": "red",
     "leads": "cyan",
     "action": "bold",
 }
@@ -78,7 +86,7 @@ def _node_lines(snapshot: Snapshot, notes: Mapping[str, str]) -> Iterator[tuple[
     for node in snapshot.nodes:
         facts = _node_json(snapshot, node)
         numbers = [facts[name] for name in ("term", "applied_index", "lag")]
-        row = [node.name, role_name(node) if node.reachable else "no answer"]
+        row = [node.name, describe_role(node, snapshot.condition(node))]
         row += ["yes" if node.ready else "no", *("-" if n is None else str(n) for n in numbers)]
         rows.append([*row, notes.get(node.name) or node.not_ready_reason])
         style = "cyan" if node == snapshot.leader else "" if node.ready else "yellow"
@@ -111,6 +119,7 @@ def _node_json(snapshot: Snapshot, node: NodeStatus) -> dict[str, object]:
     return {
         "name": node.name,
         "reachable": node.reachable,
+        "condition": snapshot.condition(node),
         "role": role_name(node) if node.reachable else None,
         "ready": node.ready,
         "term": node.term if has_details else None,

@@ -1,4 +1,4 @@
-"""Officers' calls: signed actions on elections, voter registration and cluster status."""
+"""Officers' calls: signed actions on elections, and voter registration."""
 
 import secrets
 from collections.abc import AsyncGenerator, Iterable, Mapping, Sequence
@@ -11,7 +11,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
 from quorate_client import validation
 from quorate_client.acting import acting_officer
-from quorate_client.api.base import A, ClientBase, Listing, O
+from quorate_client.api.base import A, Listing, O
+from quorate_client.api.status import StatusApi
 from quorate_client.errors import InvalidRequest, NotDone, NotFound
 from quorate_client.keys import OfficerKey, load_former_key, load_officer_key
 from quorate_client.models import (
@@ -35,9 +36,7 @@ from quorate_proto.signing.confusables import spellings
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64, to_json
 from quorate_proto.signing.roll import signer_of
-from quorate_proto.v1 import cluster_pb2, election_pb2, office_pb2, record_pb2, roll_pb2
-from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
-from quorate_proto.v1.cluster_pb2_grpc import ClusterServiceStub
+from quorate_proto.v1 import election_pb2, office_pb2, record_pb2, roll_pb2
 from quorate_proto.v1.election_pb2_grpc import ElectionServiceStub
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
@@ -56,7 +55,7 @@ class _RegistrarRequest(Protocol):
 D = TypeVar("D", bound=_RegistrarRequest)
 
 
-class AdminApi(ClientBase):
+class AdminApi(StatusApi):
     """Signed actions, and calls that an officer's TLS certificate authorises without a signature.
 
     After Unknown, repeat an action with the same `act_id`.
@@ -419,22 +418,6 @@ class AdminApi(ClientBase):
             if not page.next_page_token:
                 return frozenset(names)
             request.page_token = page.next_page_token
-
-    async def cluster_status(self, *, include_digest: bool = False) -> GetClusterStatusResponse:
-        """Return the status of every member, as seen by the node that answers.
-
-        Without an officer's certificate it has only addresses, leadership and readiness. A state
-        digest is omitted if computing it takes longer than the timeout.
-        """
-        # Hashing a large state takes seconds; The retry policy still leaves time for others.
-        attempt_timeout_s = self._timeout_s if include_digest else self._attempt_timeout_s
-        return await self._new_call(attempt_timeout_s=attempt_timeout_s).run(
-            self._routes.most_privileged(),
-            lambda channel: ClusterServiceStub(channel).GetClusterStatus,
-            cluster_pb2.GetClusterStatusRequest(include_digest=include_digest),
-            mutates=False,
-            hedge_delay_s=attempt_timeout_s if include_digest else None,
-        )
 
     @asynccontextmanager
     async def _needing_format_5(self, *, needs: bool = True) -> AsyncGenerator[None]:

@@ -1,16 +1,12 @@
 """Operators' calls: membership changes and backups."""
 
-import asyncio
 import os
 from collections.abc import Callable, Sequence
 from datetime import timedelta
-from itertools import chain
 from typing import Literal, TypeVar
 
-from grpc import aio
-
 from quorate_client import validation
-from quorate_client.api.base import ClientBase
+from quorate_client.api.status import StatusApi
 from quorate_client.files.backup import Backup, BackupEncoder, BackupWriter
 from quorate_client.models import (
     PutMember,
@@ -19,8 +15,9 @@ from quorate_client.models import (
     RemoveMemberOutcome,
     parse_outcome,
 )
-from quorate_client.transport.call import Method, classify_error, trailing_metadata
-from quorate_client.transport.channels import NotConnected
+from quorate_client.survey import reaches_majority
+from quorate_client.transport.call import Method
+from quorate_client.transport.fan_out import ask_each
 from quorate_client.transport.streams import InvalidResponse, download
 from quorate_proto.v1 import members_pb2 as pb
 from quorate_proto.v1.backup_pb2 import (
@@ -48,11 +45,21 @@ ATTEMPT_TIMEOUT_S, HEDGE_DELAY_S = 10.0, 4.0
 """A node first probes every member and any new address, so hedging early would waste work."""
 
 
-class ClusterApi(ClientBase):
+class ClusterApi(StatusApi):
     """Cluster membership and backups."""
 
     async def list_members(self) -> Sequence[Member]:
-        """Return the members in name order, and which of them are voting members (operator)."""
+        """Return the members in name order, and which of them are voting members (operator).
+
+        The list comes from a node that reaches a majority, if there is one.
+        """
+        members = await self._list_members()
+        if reaches_majority(members):
+            return members
+        view = await self._majority_view()  # the next call goes to that view's node
+        return await self._list_members() if reaches_majority(view.nodes) else members
+
+    async def _list_members(self) -> Sequence[Member]:
         answer = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
             self._routes.officers("operator"),
             lambda channel: MemberServiceStub(channel).ListMembers,
@@ -199,15 +206,5 @@ class ClusterApi(ClientBase):
         """Send a request once to every known endpoint, and return the responses that arrive."""
         self._check_open()
         route = self._routes.officers("operator")
-
-        async def ask(endpoint: str) -> list[A]:
-            try:
-                async with route.channels.ready(endpoint) as lease:
-                    return [await method(lease.channel)(request, timeout=ATTEMPT_TIMEOUT_S)]
-            except NotConnected:
-                return []
-            except aio.AioRpcError as error:
-                classify_error(error, trailing_metadata(error))  # raises a rejection
-                return []
-
-        return list(chain(*await asyncio.gather(*map(ask, route.health.endpoints))))
+        replies = await ask_each(route, method, request, timeout_s=ATTEMPT_TIMEOUT_S)
+        return list(replies.answers.values())

@@ -12,6 +12,7 @@ from statistics import median_low
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import ClientBase, Listing
+from quorate_client.api.status import StatusApi
 from quorate_client.errors import LocalError, NotDone, NotFound, Unauthenticated, Unknown
 from quorate_client.models import ActionOutcome, CreateElectionOutcome, ElectionDetails
 from quorate_client.tokens import Credential
@@ -19,8 +20,7 @@ from quorate_client.transport.streams import watch
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import from_json, to_json
-from quorate_proto.v1 import cluster_pb2, election_pb2
-from quorate_proto.v1.cluster_pb2_grpc import ClusterServiceStub
+from quorate_proto.v1 import election_pb2
 from quorate_proto.v1.election_pb2 import (
     AnswerCount,
     CreateElectionRequest,
@@ -32,7 +32,7 @@ from quorate_proto.v1.election_pb2 import (
 from quorate_proto.v1.election_pb2_grpc import ElectionServiceStub
 
 
-class ElectionQueries(ClientBase):
+class ElectionQueries(StatusApi):
     """Read-only calls about elections."""
 
     async def get_election_details(self, name: str, *, as_officer: bool = False) -> ElectionDetails:
@@ -61,12 +61,7 @@ class ElectionQueries(ClientBase):
 
     async def cluster_clock(self) -> datetime:
         """Return the cluster's time, by which elections open and end: the members' median."""
-        answer = await self._new_call().run(
-            self._routes.most_privileged(),
-            lambda channel: ClusterServiceStub(channel).GetClusterStatus,
-            cluster_pb2.GetClusterStatusRequest(),
-            mutates=False,
-        )
+        answer = await self._majority_view()
         clocks = [node.clock.ToDatetime(UTC) for node in answer.nodes if node.HasField("clock")]
         return median_low(clocks) if clocks else datetime.now(UTC)
 

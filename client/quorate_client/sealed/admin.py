@@ -33,7 +33,6 @@ from quorate_client.sealed.definition import (
     build_secret_vote,
     names_authority,
 )
-from quorate_client.sealed.quorum import QuorumCall
 from quorate_client.transport.call import Call, Failure, classify_error, trailing_metadata
 from quorate_client.transport.channels import NotConnected
 from quorate_client.transport.routes import Route
@@ -47,11 +46,8 @@ from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 from quorate_proto.v1 import office_pb2, record_pb2
 from quorate_proto.v1.cluster_pb2 import (
-    GetClusterStatusRequest,
-    GetClusterStatusResponse,
     NodeStatus,
 )
-from quorate_proto.v1.cluster_pb2_grpc import ClusterServiceStub
 from quorate_proto.v1.election_pb2 import Restore
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
@@ -316,38 +312,20 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         An unreachable member is named by its last known key. The others must be a majority, so
         that the election can end even if that key is lost.
         """
-        members = [node for node in (await self.cluster_status()).nodes if not node.learner]
-        silent = [node.name for node in members if not node.receipt_key]
-        keys = await self._receipt_keys(members) if 2 * len(silent) < len(members) else {}
-        if not keys or not all(keys.values()):
+        status = await self.cluster_status()
+        members = [node for node in status.nodes if not node.learner]
+        if not _can_name_signers(members):  # what one node has never heard, another may know
+            survey = await self.survey_nodes(status, timeout_s=min(self._timeout_s, ASK_OTHERS_S))
+            members = [node for node in survey.nodes if not node.learner]
+        if not _can_name_signers(members):
+            silent = ", ".join(node.name for node in members if not node.receipt_key)
             raise local_error(
-                f"cannot get the receipt key of {', '.join(silent)}; start each of these nodes, "
+                f"cannot get the receipt key of {silent}; start each of these nodes, "
                 "or replace one that is lost, and try again",
                 code="nodes-unreachable",
-                nodes=", ".join(silent),
+                nodes=silent,
             )
-        return tuple(Signer(name, key) for name, key in keys.items())
-
-    async def _receipt_keys(self, members: Sequence[NodeStatus]) -> dict[str, bytes]:
-        """Return each member's key, or b"". What one node has never heard, another may know."""
-        keys = {node.name: node.receipt_key or node.last_receipt_key for node in members}
-        unasked = {node.name for node in members if node.reachable}
-
-        def on_response(_: str, status: GetClusterStatusResponse) -> bool:
-            for node in status.nodes:
-                if keys.get(node.name) == b"":
-                    keys[node.name] = node.receipt_key or node.last_receipt_key
-            unasked.discard(status.answered_by)
-            return all(keys.values()) or not unasked
-
-        if not all(keys.values()):
-            await QuorumCall(
-                self._routes.most_privileged(),
-                lambda channel: ClusterServiceStub(channel).GetClusterStatus,
-                GetClusterStatusRequest(),
-                on_response,
-            ).run((), min(self._timeout_s, ASK_OTHERS_S), at_once=True)
-        return keys
+        return tuple(Signer(node.name, _receipt_key(node)) for node in members)
 
     async def _check_audit_log(self, cluster: bytes) -> None:
         """Refuse an election that would fail its audit: its record includes the whole log."""
@@ -469,3 +447,13 @@ def _upload_messages(
             yield PutOpeningRequest(file=file)
             for at in range(0, len(content), CHUNK_BYTES):
                 yield PutOpeningRequest(data=content[at : at + CHUNK_BYTES])
+
+
+def _receipt_key(node: NodeStatus) -> bytes:
+    return node.receipt_key or node.last_receipt_key
+
+
+def _can_name_signers(members: Sequence[NodeStatus]) -> bool:
+    """Return whether every member's key is known, and a majority has just reported its own."""
+    reporting = [node for node in members if node.receipt_key]
+    return 2 * len(reporting) > len(members) and all(map(_receipt_key, members))

@@ -68,9 +68,13 @@ class Discovery:
 
     def suggest(self, leader: str) -> None:
         """Like `hint`, but never prefer an endpoint that has failed since it last responded."""
-        endpoint = self._configured.get(leader) or self._advertised.get(leader)
+        endpoint = self.endpoint_of(leader)
         if endpoint is not None and not self._health.has_failed(endpoint):
             self._health.hint(endpoint)
+
+    def endpoint_of(self, name: str) -> str | None:
+        """Return a member's endpoint: the profile's, or else the advertised one."""
+        return self._configured.get(name) or self._advertised.get(name)
 
     def follow(self, other: "Discovery") -> None:
         """Prefer the member that another route prefers, if there is one."""

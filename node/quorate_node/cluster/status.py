@@ -19,6 +19,7 @@ from quorate_replication import Replica, Role
 from quorate_replication.membership import ClusterConfig, ClusterMember
 
 STUCK_S = 1.0  # a lagging node that applies nothing for this long is not ready
+CONNECT_S = 10.0  # a node that has found no leader by then is no longer just starting
 
 _NEW_DISK = "its disk is new: it is catching up before it votes"
 _WITHOUT_VOTE = {
@@ -48,6 +49,8 @@ class StatusReporter:
         self._digest = StateDigest(replica)
         self._current = False  # whether it has caught up with the current leader
         self._applied, self._applied_at = 0, 0.0
+        self._started_at = monotonic()
+        self._has_been_ready = False
         self.stopping = False
         self.receipt_key = b""
         """The public key for this node's receipts."""
@@ -125,7 +128,16 @@ class StatusReporter:
             return "it has not compared its clock with the log yet"
         if off:
             return f"its clock is {self._peers.offset_us / 1e6:+.1f} s off the members' median"
+        self._has_been_ready = True
         return ""
+
+    def _is_starting(self) -> bool:
+        """Return whether the node has never been ready, and only needs time to be."""
+        if self._has_been_ready or self.stopping or self.certificate_problem():
+            return False
+        status = self.replica.status
+        is_catching_up = bool(status.leader) and not status.caught_up
+        return is_catching_up or monotonic() - self._started_at < CONNECT_S
 
     def _is_behind(self) -> bool:
         """Return whether the node has not caught up yet, or is stuck behind the leader.
@@ -170,6 +182,7 @@ class StatusReporter:
             applied_index=now.applied_index if made is None else made[0],
             ready=not reason,
             not_ready_reason=reason,
+            starting=self._is_starting(),
             clock=clock,
             clock_offset=offset,
             version=VERSION,

@@ -114,6 +114,7 @@ def _public_status(node: cluster_pb2.NodeStatus) -> cluster_pb2.NodeStatus:
         role=node.role,
         leader_name=node.leader_name,
         ready=node.ready,
+        starting=node.starting,
         clock=node.clock if node.HasField("clock") else None,
     )
 

@@ -20,9 +20,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from threading import Lock
 
-from quorate_client import Client, LocalError, Profile, QuorateError
+from quorate_client import LocalError, Profile, QuorateError
 from quorate_client.pool import POOL
-from quorate_client.status_check import cross_check
 from quorate_common.messages import Message, message_of
 from quorate_office import sharing
 from quorate_office.jobs.runner import Runner
@@ -174,8 +173,7 @@ class Watch:
         try:
             profile = Profile.load(self._of.cluster)  # again, for renewed certificates
             with POOL.client(profile, timeout_s=STATUS_TIMEOUT_S) as client:
-                first = client.cluster_status()
-            return cross_check(profile, first, Client.cluster_status, lambda it: it.nodes).nodes
+                return client.survey_nodes(client.cluster_status()).nodes
         except QuorateError:
             return None
 

@@ -77,6 +77,10 @@ class Connection:
         """The ids of the clusters from whose backups it descends."""
         return tuple(each for each in self.profile.restored_from if each not in self.own_ids)
 
+    async def members(self) -> Sequence[NodeStatus]:
+        """Return each member's own report. One that is cut off still hands out its key."""
+        return (await self.client.survey_nodes(self.status)).nodes
+
     async def is_restore_settled(self) -> bool:
         """Return whether it was restored, and no restore is known to wait for the officers."""
         with suppress(QuorateError, TimeoutError):
@@ -106,9 +110,10 @@ class BackupMaker:
         self.prepare()
         recipient, folder = load_recipient(self.recipient_file), self.folder
         is_settled = await cluster.is_restore_settled()
+        nodes = await cluster.members()
         with lock_folder(folder):
             remove_unfinished(folder)
-            keys = await self._gather_keys(cluster, recipient)
+            keys = await self._gather_keys(cluster, nodes, recipient)
             with ArchiveWriter(folder / INCOMING, recipient) as writer:
                 sha256 = await self._fill(writer, cluster, keys)
             new = accept_incoming(folder, writer.header, sha256, datetime.now(UTC))
@@ -117,7 +122,7 @@ class BackupMaker:
         usable = [key for key in keys if key.recipient == str(recipient)]
         await cluster.client.record_backup(self.schedule.every, [key.public_key for key in usable])
         names = tuple(sorted({key.node for key in usable}))
-        lacking = _missing_keys(cluster.status.nodes, usable)
+        lacking = _missing_keys(nodes, usable)
         return BackupMade(
             new, names, deleted, (*lacking, *self._missing_registrar(cluster.profile))
         )
@@ -125,8 +130,9 @@ class BackupMaker:
     async def make_interim(self, cluster: Connection) -> tuple[StoredBackup, bytes]:
         """Return a backup and its content, without writing to a disk. Raises QuorateError."""
         recipient, now = load_recipient(self.recipient_file), datetime.now(UTC)
+        keys = await self._gather_keys(cluster, await cluster.members(), recipient)
         with ArchiveEncoder(recipient) as encoder:
-            sha256 = await self._fill(encoder, cluster, await self._gather_keys(cluster, recipient))
+            sha256 = await self._fill(encoder, cluster, keys)
         backup = StoredBackup.named(LABEL, encoder.header, sha256, now, interim=True)
         return backup, bytes(encoder.content)
 
@@ -142,11 +148,11 @@ class BackupMaker:
         return encoder.finish(ids, keys, self._officers_files(cluster.profile))
 
     async def _gather_keys(
-        self, cluster: Connection, recipient: age.Recipient
+        self, cluster: Connection, nodes: Sequence[NodeStatus], recipient: age.Recipient
     ) -> list[EncryptedKey]:
         """Return the keys for a backup, by the rules in `receipt_keys`."""
         cluster_id = cluster.status.cluster_id
-        in_use = {node.name: node.receipt_key for node in cluster.status.nodes}
+        in_use = {node.name: node.receipt_key for node in nodes}
         earlier = [it for it in load_schedule(self.folder)[1] if it.cluster_id in cluster.own_ids]
         fetched = (
             EncryptedKey(cluster_id, it.node_name, it.receipt_key, it.recipient, it.encrypted)
@@ -198,7 +204,8 @@ def _keys_of_unfinished_elections(profile: Profile) -> set[bytes]:
 def _missing_keys(nodes: Sequence[NodeStatus], keys: Sequence[EncryptedKey]) -> Iterator[str]:
     for node in nodes:
         held = {key.public_key for key in keys if key.node == node.name}
-        if node.receipt_key in held or (held and not node.reachable):
+        known_key = node.receipt_key or node.last_receipt_key
+        if known_key in held or (held and not known_key):
             continue
         if not node.reachable:
             why = "it does not answer"

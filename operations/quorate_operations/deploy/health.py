@@ -12,7 +12,6 @@ from datetime import datetime
 from pathlib import Path
 
 from quorate_client import Client, NotDone, Profile
-from quorate_client.status_check import cross_check
 from quorate_office.troubles.backup_status import BackupStatus
 from quorate_operations.pki.inventory import POLL_INTERVAL_S, STATUS_TIMEOUT_S, officer_profile
 from quorate_operations.pki.store import CertificateStore
@@ -60,9 +59,7 @@ def _wait(directory: Path, blockers: Blockers, timeout_s: float) -> list[NodeSta
     with Client(profile, timeout_s=min(timeout_s, STATUS_TIMEOUT_S)) as client:
         while True:
             try:
-                first = client.cluster_status()
-                best = cross_check(profile, first, Client.cluster_status, lambda it: it.nodes)
-                nodes = list(best.nodes)
+                nodes = list(client.survey_nodes(client.cluster_status()).nodes)
             except NotDone:
                 nodes = [NodeStatus(name=node.name) for node in profile.nodes]
             waiting = blockers([node for node in nodes if not _is_ready(node)])

@@ -28,6 +28,7 @@ from quorate_client import (
     event_loop,
 )
 from quorate_client.files.io import read_file
+from quorate_client.survey import rank_view
 from quorate_client.transport.diagnosis import (
     CERTIFICATE_REJECTED,
     PEER_PORT,
@@ -262,8 +263,7 @@ _REVOKED = "was revoked"  # part of a node's certificate warning
 class ClusterView:
     """The nodes' answers, merged.
 
-    `members` is the list of the most up-to-date node, with each node's own status where it
-    answered.
+    `members` is the list in the best view, with each node's own status where it answered.
     """
 
     target: Target
@@ -274,10 +274,11 @@ class ClusterView:
     @classmethod
     def of(cls, target: Target, responses: Responses) -> "ClusterView":
         """Merge the answers, of which there must be at least one."""
-        newest = max(responses.views.values(), key=lambda view: _own(view).applied_index)
-        members = {node.name: node for node in newest.nodes}
+        views = responses.views.values()
+        best = max(views, key=lambda view: (rank_view(view), _own(view).applied_index))
+        members = {node.name: node for node in best.nodes}
         members |= {name: _own(view) for name, view in responses.views.items() if name in members}
-        return cls(target, responses, newest, members)
+        return cls(target, responses, best, members)
 
 
 def _own(view: GetClusterStatusResponse) -> NodeStatus:
@@ -308,6 +309,8 @@ def _facts(cluster: ClusterView) -> Iterator[Finding]:
     for name, node in cluster.members.items():
         if node.reachable:
             role = "leads" if node.role == Role.ROLE_LEADER else "follows"
+            if not node.leader_name:
+                role = "runs without a leader"
             is_known = node.version and node.ready
             clock = f", its clock {round(1000 * _offset_s(node))} ms off" if is_known else ""
             yield fact("member", name, f"it {role}{clock}")

@@ -24,7 +24,6 @@ from quorate_client import (
 )
 from quorate_client.api.audit_log import load_authorities
 from quorate_client.files.io import read_toml
-from quorate_client.status_check import cross_check
 from quorate_common.files.staging import NewContent
 from quorate_office.sealed.signers import SigningNodes
 from quorate_operations.cluster_folder import (
@@ -115,16 +114,12 @@ def signing_nodes(
     return [SigningNodes.of(definition, members, authorities) for definition in elections]
 
 
-def check_removable(
-    name: str, elections: Sequence[Definition], profile: Profile, client: Client
-) -> None:
+def check_removable(name: str, elections: Sequence[Definition], client: Client) -> None:
     """Raise LocalError if removing a member leaves an election with too few signing nodes."""
     affected = [each for each in elections if any(node.name == name for node in each.nodes)]
     if not affected:
         return
-    status = cross_check(
-        profile, client.cluster_status(), Client.cluster_status, lambda it: it.nodes
-    )
+    status = client.cluster_status()
     keys = {node.name: node.receipt_key for node in status.nodes}
     for each in affected:
         signing = {node.name for node in each.nodes if keys.get(node.name) == node.key}
@@ -265,7 +260,7 @@ class Membership:
         node = self._plan_node(before, name, address, recreate=recreate)
         settings = local_settings(self._directory, name) if purpose == "move" else None
         self._check_writable(name, recreate=recreate)
-        if recreate and not self._is_reachable(before, name):  # else the cluster refuses it
+        if recreate and name not in _reachable(before):  # else the cluster refuses it
             _check_unused(self._directory / "nodes" / name)
         sealed = self._unfinished_elections(before) if recreate else []
         answer = self._client.put_member(
@@ -307,7 +302,7 @@ class Membership:
         check_writable(self._directory)
         sealed = self._unfinished_elections(before)
         if not even_if_needed:
-            check_removable(name, sealed, self._profile, self._client)
+            check_removable(name, sealed, self._client)
         answer = self._client.remove_member(name, even_without_majority=even_without_majority)
         members, outcome = answer.members, answer.outcome
         if outcome == RemoveMemberOutcome.MEMBER_NOT_FOUND:  # removed by an earlier attempt
@@ -330,14 +325,8 @@ class Membership:
 
     def _unfinished_elections(self, members: Sequence[Member]) -> list[Definition]:
         """Return the unfinished sealed elections, or none if there is no majority to ask."""
-        best = cross_check(self._profile, members, Client.list_members, tuple)
-        return unfinished_sealed_elections(self._client) if fault_tolerance(best).now >= 0 else []
-
-    def _is_reachable(self, members: Sequence[Member], name: str) -> bool:
-        """Return whether a member is reachable. A partitioned node's own claim is cross-checked."""
-        if name not in _reachable(members):
-            return False
-        return name in _reachable(cross_check(self._profile, members, Client.list_members, tuple))
+        has_majority = fault_tolerance(members).now >= 0
+        return unfinished_sealed_elections(self._client) if has_majority else []
 
     def _check_writable(self, name: str, *, recreate: bool) -> None:
         """Raise LocalError if a folder that the change will write to is not writable."""

@@ -188,7 +188,8 @@ def _node_statuses(store: CertificateStore) -> Mapping[str, NodeStatus]:
         suppress(QuorateError),
         Client(officer_profile(store), timeout_s=STATUS_TIMEOUT_S) as client,
     ):
-        return {node.name: node for node in client.cluster_status().nodes}
+        survey = client.survey_nodes(client.cluster_status())
+        return {node.name: node for node in survey.nodes}
     return {node.name: NodeStatus(name=node.name) for node in store.profile.nodes}
 
 

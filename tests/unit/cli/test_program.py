@@ -41,6 +41,7 @@ from quorate_proto.v1.roll_pb2 import (
 from support.client_fakes import Fault
 from support.outcome_names import Outcomes, outcome_name
 from support.terminal import AS_ALICE, Terminal
+from support.views import cut_off_first, report_everywhere
 
 NASTY = '[bold]it\'s "é" :smile: 100%[/bold]'
 
@@ -317,16 +318,19 @@ def look_by_look(monkeypatch: pytest.MonkeyPatch, ready: Callable[[], int]) -> l
     return looks
 
 
-def test_a_learner_is_shown_and_makes_no_majority(
-    terminal: Terminal, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_status_tells_a_node_that_is_cut_off_from_a_dead_one(terminal: Terminal) -> None:
+    cut_off_first(terminal.cluster)
+    assert re.search(r"^n1 +cut off +no$", terminal.ask("status")[0], re.MULTILINE)
+    [first, *_] = json.loads(terminal.ask("status", "--json")[0])["nodes"]
+    assert (first["condition"], first["reachable"]) == ("cut_off", False)
+    terminal.cluster.nodes[0].die()
+    assert re.search(r"^n1 +no answer$", terminal.ask("status")[0], re.MULTILINE)
+
+
+def test_a_learner_is_shown_and_makes_no_majority(terminal: Terminal) -> None:
     nodes = [NodeStatus(name="n1", reachable=True, ready=True)]
     nodes += [NodeStatus(name=name, learner=True) for name in ("n2", "n3")]
-
-    def cluster_status(_client: Client, *, include_digest: bool) -> GetClusterStatusResponse:
-        return GetClusterStatusResponse(nodes=[] if include_digest else nodes)
-
-    monkeypatch.setattr(Client, "cluster_status", cluster_status)
+    report_everywhere(terminal.cluster, nodes)
     assert terminal.ask("status")[0].count("learner, no answer") == len(nodes) - 1
 
 
@@ -386,17 +390,13 @@ def test_an_offset_of_nothing_has_no_sign(
     ],
 )
 def test_the_status_says_who_keeps_a_newer_format_waiting(
-    terminal: Terminal, monkeypatch: pytest.MonkeyPatch, third: NodeStatus, said: str
+    terminal: Terminal, third: NodeStatus, said: str
 ) -> None:
     updated = NodeStatus(reachable=True, ready=True, version="0.2.0", reads_format=3, format=2)
     updated.clock_offset.CopyFrom(Duration())
     nodes = [updated, updated]
     updated.name = "n1"
-
-    def cluster_status(_client: Client, *, include_digest: bool) -> GetClusterStatusResponse:
-        return GetClusterStatusResponse(nodes=[] if include_digest else [*nodes, third])
-
-    monkeypatch.setattr(Client, "cluster_status", cluster_status)
+    report_everywhere(terminal.cluster, [*nodes, third])
     out, _ = terminal.ask("status")
     assert said in out
     assert ("switched on" in out) == bool(said)

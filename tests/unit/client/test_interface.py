@@ -134,6 +134,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "record_backup": ((timedelta(hours=1), ()), {}),
     "report_scheduler": ((ReportSchedulerRequest(),), {}),
     "stream_backup": ((None,), {}),
+    "survey_nodes": ((None,), {}),
     "put_note": (("here", {}), {}),
     "change_electorate": ((bytes(16), ()), {}),
     "disclose": (("lunch",), {}),

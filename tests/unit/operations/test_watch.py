@@ -2,15 +2,18 @@
 
 from datetime import UTC, datetime
 from itertools import pairwise
-from types import SimpleNamespace
 
 import pytest
 
-from quorate_client import LocalError, Node, NotDone, Profile
+from quorate_client import AsyncClient, LocalError, Node, NotDone, Profile
+from quorate_client.survey import merge_views
+from quorate_client.transport.trace import Trace, tracing
 from quorate_operations import watch
 from quorate_operations.watch import Snapshot, Watcher, election_events, events_between
-from quorate_proto.v1.cluster_pb2 import NodeStatus, Role
+from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 from quorate_proto.v1.election_pb2 import Election, Turnout
+from support.client_fakes import FakeCluster
+from support.views import cut_off_first, view
 
 AT = datetime(2030, 1, 31, 20, 0, tzinfo=UTC)
 
@@ -103,16 +106,13 @@ class Answering:
     def __init__(self, answer):
         self._answer = answer
 
-    async def __aenter__(self):
-        return self
-
-    async def __aexit__(self, *_):
-        pass
-
     async def cluster_status(self):
         if isinstance(self._answer, Exception):
             raise self._answer
-        return SimpleNamespace(nodes=self._answer.nodes)
+        return GetClusterStatusResponse(nodes=self._answer.nodes)
+
+    async def survey_nodes(self, status, **_):
+        return merge_views([status], {})
 
 
 async def polled(*answers) -> Watcher:
@@ -122,9 +122,27 @@ async def polled(*answers) -> Watcher:
     return watcher
 
 
-async def test_a_node_that_is_cut_off_is_not_believed(monkeypatch):
-    monkeypatch.setattr(watch, "AsyncClient", lambda *_, **__: Answering(cluster("-fL")))
-    assert (await polled(cluster("?--"))).snapshot.state == "serving"
+async def test_a_node_that_is_cut_off_is_one_event_whichever_node_is_asked(monkeypatch):
+    monkeypatch.setattr(watch, "RECHECK_S", 0)
+    with FakeCluster() as fake:
+        cut_off_first(fake)
+        watcher = Watcher(fake.profile)
+        async with AsyncClient(fake.profile) as client:
+
+            async def new_events():
+                watcher.events.clear()
+                for node in fake.nodes * 2:
+                    with tracing(Trace(first=(node.endpoint,))):
+                        await watcher.poll(client)
+                return [f"{event.kind} {event.node}".strip() for event in watcher.events]
+
+            assert await new_events() == ["cut_off n1", "leads n3", "serving"]
+            fake.nodes[1].view = view("n2", "-?-")
+            fake.nodes[2].view = view("n3", "--?")
+            assert await new_events() == ["cut_off n2", "cut_off n3", "no_majority"]
+            for node in fake.nodes:
+                node.view = view(node.name, "rrr")
+            assert await new_events() == ["up n1", "up n2", "up n3", "leads n3", "serving"]
 
 
 async def test_watching_begins_and_goes_on_while_no_node_answers():

@@ -18,7 +18,8 @@ from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
 
-STATUS_TIMEOUT_S = 2.0
+STATUS_TIMEOUT_S = 4.0  # enough to ask the others after a node that is cut off
+SURVEY_TIMEOUT_S = 0.5  # a server that is switched off delays the page by this much
 
 
 class _Watching:
@@ -52,7 +53,8 @@ async def current_troubles(ctx: DeskContext) -> list[Trouble]:
     nodes = None
     with suppress(QuorateError, TimeoutError):
         async with asyncio.timeout(STATUS_TIMEOUT_S):
-            nodes = (await ctx.client.cluster_status()).nodes
+            status = await ctx.client.cluster_status()
+        nodes = (await ctx.client.survey_nodes(status, timeout_s=SURVEY_TIMEOUT_S)).nodes
     return await asyncio.to_thread(watch_of(ctx.desk).troubles, nodes)
 
 

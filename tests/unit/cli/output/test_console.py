@@ -8,6 +8,7 @@ from quorate_cli.output.console import MAX_PADDING, format_table
 from quorate_client import Client
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 from support.terminal import AS_ALICE, Terminal
+from support.views import report_everywhere
 
 COLUMNS = 80
 
@@ -56,6 +57,7 @@ def test_the_status_fits_a_terminal_and_says_below_it_why_a_node_is_not_ready(
         return GetClusterStatusResponse(nodes=nodes if include_digest else [])
 
     monkeypatch.setattr(Client, "cluster_status", cluster_status)
+    report_everywhere(terminal.cluster, nodes)
     out, _ = terminal.ask("status", "--digest", exit_code=4)
     lines = out.splitlines()
     assert f"n1 is not ready: {reason}" in lines

@@ -73,6 +73,24 @@ def own_of(tmp_path: Path) -> MakeOwn:
     return make
 
 
+async def test_a_node_is_starting_until_it_has_been_ready(own_of: MakeOwn) -> None:
+    replica = QuietReplica(EngineStatus())
+    own = own_of(replica)
+    assert (await own.report()).starting
+    replica.status = SERVING
+    assert not (await own.report()).starting
+    replica.status = EngineStatus()
+    assert not (await own.report()).starting
+
+
+async def test_a_node_that_finds_no_leader_is_not_starting_for_ever(
+    own_of: MakeOwn, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("quorate_node.cluster.status.CONNECT_S", 0)
+    assert not (await own_of(QuietReplica(EngineStatus())).report()).starting
+    assert (await own_of(QuietReplica(EngineStatus(leader="n2"))).report()).starting
+
+
 async def test_a_node_that_leads_and_votes_is_ready(own_of: MakeOwn) -> None:
     assert own_of(QuietReplica(SERVING)).not_ready_reason() == ""
 
