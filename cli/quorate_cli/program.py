@@ -35,7 +35,7 @@ from quorate_office.meetings.refusals import MeetingRefused
 
 DEBUG_VARIABLE = "QUORATE_DEBUG"
 _REQUEST_ID = "--request-id"
-_LINE_BREAK = re.compile(r"\s*\n\s*")  # spaces within a line may be part of a name
+_LINE_BREAK = re.compile(r"(?<!\s)\s*\n\s*")  # spaces within a line may be part of a name
 
 
 def run(args: list[str]) -> int:

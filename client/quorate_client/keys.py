@@ -144,7 +144,7 @@ def _read(path: Path) -> bytes:
     return read_file(path, missing="no such key file; `quorate key new` makes one")
 
 
-_PEM_BLOCK = re.compile(rb"-----BEGIN .*?-----END [A-Z ]+-----", re.DOTALL)
+_PEM_BLOCK = re.compile(rb"-----BEGIN (?:(?!-----BEGIN ).)*?-----END [A-Z ]+-----", re.DOTALL)
 ROLE_URI = "urn:quorate:officer:"
 
 

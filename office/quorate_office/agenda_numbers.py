@@ -16,7 +16,7 @@ from string import ascii_lowercase
 from quorate_client import Meeting
 
 _INSERTED = re.compile(r"-[0-9a-f]{6}-([0-9]+[a-z]+)")
-_FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands))+$")
+_FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands)){1,100}$")
 
 
 def vote_numbers(meeting: Meeting) -> dict[str, str]:

@@ -291,7 +291,7 @@ _REWORDINGS = (  # typer's and pydantic's messages, and ours
     (r"Missing (?:option|argument) '(.*)'", r"\1 is missing"),
     (r"Missing command", r"the command is missing"),
     (r"No such command ('.*?')", r"there is no command \1"),
-    (r"No such command ('.*?')\. Did you mean (.*)\?", r"there is no command \1 (perhaps \2)"),
+    (r"No such command ('.{0,99}?')\. Did you mean (.*)\?", r"there is no command \1 (perhaps \2)"),
     (r"No such option: (\S+)", r"there is no option \1"),
     (r"No such option: (\S+) \(Possible options: (.*)\)", r"there is no option \1 (perhaps \2)"),
     (r"Got unexpected extra arguments? \((.*)\)", r"too many arguments: \1"),

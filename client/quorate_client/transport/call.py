@@ -57,8 +57,8 @@ _REASONS = {
 _NO_SUCH_METHOD = "this node has no such method"  # the nodes' wording since version 0.1
 _FOR_OLD_CLIENTS = ", and Quorate 0.4 or newer"  # advice in NOT_FOUND that this client has met
 # gRPC has no status code for an oversized message, so its text is matched.
-_REQUEST_TOO_LARGE = re.compile("SERVER: .* larger than max")
-_ANSWER_TOO_LARGE = re.compile("CLIENT: .* larger than max")
+_REQUEST_TOO_LARGE = re.compile("SERVER: .{1,99} larger than max")
+_ANSWER_TOO_LARGE = re.compile("CLIENT: .{1,99} larger than max")
 
 
 @dataclass(frozen=True, slots=True)

@@ -39,7 +39,7 @@ from quorate_counting.registry import Kind
 _NAME_REPLACEMENTS = str.maketrans({"[": "(", "]": ")", "#": "no. ", '"': "'"})
 
 _CANDIDATE = r"""\[[^\]]*\]|"[^"]*"|[^\s\[\]"/>=,:#]+"""
-_METADATA = re.compile(r"""\{\s*"?(\w+)"?\s*:\s*(.*?)\s*\}\s*(?:#.*)?""")
+_METADATA = re.compile(r"""\{\s*"?(\w+)"?\s*:(.*?)\}\s*(?:#.*)?""")
 _DECLARATION = re.compile(rf"=\s*({_CANDIDATE})\s*:\s*({_CANDIDATE})\s*(?:#.*)?")
 _VOTES = re.compile(r"([0-9.]+)\s*:(.*)")
 _PREFERENCE = re.compile(rf"\s*({_CANDIDATE})\s*(?:/\s*([0-9]{{1,9}})\s*)?([>=,]|#.*|$)")
@@ -107,9 +107,10 @@ class _Reader:
             self._numbers[token] = self._add_candidate(name)
             self._declared += 1
         elif found := _METADATA.fullmatch(line):
-            self._metadata[found[1]] = found[2].strip('"')
+            value = found[2].strip()
+            self._metadata[found[1]] = value.strip('"')
             with suppress(ValueError):
-                self._metadata[found[1]] = json.loads(found[2] if found[2][:1] == '"' else "")
+                self._metadata[found[1]] = json.loads(value if value[:1] == '"' else "")
         elif line and not line.startswith("#"):
             raise ValueError("a line of ABIF is `=token:[Name]`, `3:a>b`, `{...}` or a # comment")
 

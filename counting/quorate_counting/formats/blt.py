@@ -49,7 +49,7 @@ from quorate_counting.formats.model import (
 )
 from quorate_counting.formats.rank_rules import RankRules
 
-_EQUAL = re.compile(r"\s*=\s*")
+_EQUAL = re.compile(r"(?:(?<!\s)\s+)?=\s*")
 _ID = re.compile(r"\([^()]*\)")
 _TOKEN = re.compile(r"[()]|[^\s()]+")
 

@@ -14,7 +14,7 @@ _TAGGED = re.compile(f"{_PERCENT_TAG}({_VALUE})")
 _LITERAL = re.compile(r'"[^"]*"|&quot;.*?&quot;|[\\_*].')
 _ZEROS = re.compile(r"(?:\[[^\]]*\])*(0{2,30})(?:_.)?(?:;.*)?")
 _ATTRIBUTE = re.compile(rb'\s(\w+)="([^"]*)"')
-_FORMAT = re.compile(rb"[<:]numFmt\s[^<>]*>")
+_FORMAT = re.compile(rb"<(?:\w+:)?numFmt\s[^<>]*>")
 _STYLE = re.compile(rb"<(?:\w+:)?xf\b[^<>]*>")
 _BUILT_IN = {b"9": PERCENT, b"10": PERCENT}
 _XLSX_NUMBER = re.compile(
@@ -22,7 +22,7 @@ _XLSX_NUMBER = re.compile(
     rb"<\1v>(([0-9]{1,15})(?:\.0)?|%s)(?=<)" % _VALUE.encode()
 )
 _ODS_INTEGER = re.compile(
-    rb'office:value-type="float" office:value="([0-9]{1,15})"(?=[^<>/]*>\s*<text:p>(0+\1)<)'
+    rb'office:value-type="float" office:value="([0-9]{1,15})"(?=[^<>/]{0,300}>\s*<text:p>(0+\1)<)'
 )
 _ODS_PERCENT = re.compile(rb'office:value-type="percentage" office:value="(%s)"' % _VALUE.encode())
 

@@ -93,7 +93,8 @@ _COMMENT = re.compile(r"comments?|remarks?|notes?|bemerkung(?:en)?|kommentar")
 _NUMBERED_BALLOT = re.compile(r"(?:ballot|paper|voter?|stimmzettel|wähler)(?:no)?[0-9]+")
 _NUMBERED_HEADING = re.compile(r"([0-9]{1,3})(?:[a-zè]{1,3}|\.)? (.+)|([pr]) ?([0-9]{1,3})")
 _QUIZ = re.compile(r"(?:Points|Feedback) - ")  # Microsoft Forms adds both for each question
-_GROUPED = re.compile(r"(.*?)\s*\[(.+)\]|(.+)!!(.+)", re.DOTALL)  # Google Forms, BetterVoting
+# Google Forms, BetterVoting
+_GROUPED = re.compile(r"([^\[]*[^\[\s]|)\s*\[(.+)\]|(.+)!!(.+)", re.DOTALL)
 _NUMERIC = re.compile(r"[-+]?[0-9][0-9.,]*(?:[eE][-+][0-9]+)?")
 _MAX_SIGN_CHARS = 2
 _SAMPLE_ROWS = 1000

@@ -38,7 +38,7 @@ _TEXT_FORMATS = {
     rb"(?i)(?:.*\n)?#/ ?candidates ?:": "in the Condorcet Election Format",
     rb"\s*META\s+key;value": "in Pabulib's format",
     rb"(?:.*\n)?\.(?:CANDIDATE|BALLOT-FORMAT)": "in ChoicePlus Pro's format",
-    rb"\s*[0-9]+\s*\n1,[^\n]*[^\W\d_][^\n]*\n2,": "in PrefLib's format of before 2022",
+    rb"\s*[0-9]+\s*\n1,[^\nA-Za-z]*[A-Za-z][^\n]*\n2,": "in PrefLib's format of before 2022",
 }
 
 

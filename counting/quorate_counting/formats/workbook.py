@@ -42,8 +42,10 @@ _ZIP, _COMPOUND_FILE = b"PK\3\4", b"\xd0\xcf\x11\xe0"
 _ROW_END = re.compile(rb"</(?:\w+:)?(?:table-)?row>")
 _XLSX_ROW = re.compile(rb"""<(?:\w+:)?row\b(?:[^<>]*?\sr=["']([0-9]{1,12}))?""")
 _UNPLACED_CELL = re.compile(rb"c(?! r=)(?<=[<:]c)(?=[\s>/])(?![^<>]*?\br=)")
-_FILLED_CELL = re.compile(rb"""r=["']([A-Za-z]{1,9})([0-9]{1,12})["'][^<>/]*>""")
-_SHARED_TEXT = re.compile(rb"""t=["']s["'][^<>]*>\s*<(?:\w+:)?v>([0-9]{1,9})<""")
+# The last group of these two is empty for a cell without a value. A pattern that failed there would
+# read the rest of the tag again from each further attribute.
+_PLACED_CELL = re.compile(rb"""r=["']([A-Za-z]{1,9})([0-9]{1,12})["'][^<>/]*(>?)""")
+_SHARED_TEXT = re.compile(rb"""t=["']s["'][^<>]*(?:>\s*<(?:\w+:)?v>([0-9]{1,9})<)?""")
 _SHARED_END = re.compile(rb"</(?:\w+:)?si>")
 _UNCALCULATED = re.compile(
     rb'<c (r="\w+")(?![^<>]*t="str")[^<>]*><f\b[^<>]*(?:/>|>[^<>]*</f>)(?:<v ?/>|<v></v>)?</c>'
@@ -51,9 +53,11 @@ _UNCALCULATED = re.compile(
 _ODS_ERROR = re.compile(rb'<table:table-cell [^<>]*calcext:value-type="error"[^<>]*>')
 _ODS_VALUE = re.compile(rb' (?:office|calcext):(?:value-type|value|string-value)="[^"]*"')
 _ODS_ROWS = re.compile(rb'rows-repeated="([0-9]{1,12})"')
-_ODS_COLUMNS = re.compile(rb'columns-repeated="([0-9]{1,12})"[^<>]*>')
+_ODS_COLUMNS = re.compile(rb'columns-repeated="([0-9]{1,12})"[^<>]*>?')
 _ODS_SPACES = re.compile(rb'text:c="([0-9]{1,12})"')
-_HIDDEN_ROW = re.compile(rb'row [^<>]*(?:hidden="(?:1|true)"|visibility="(?:filter|collapse)")')
+_HIDDEN_ROW = re.compile(
+    rb'row (?:(?!row )[^<>])*(?:hidden="(?:1|true)"|visibility="(?:filter|collapse)")'
+)
 
 
 class Worksheet(NamedTuple):
@@ -224,11 +228,12 @@ def _measure_xlsx(sheet: bytes, shared: dict[int, int], budget: WorkbookBudget) 
     """Add a sheet to the budget. `shared` has the sizes of the long shared texts, by index."""
     height = width = 0
     for chunk in _split(sheet, _ROW_END, _CHUNK_BYTES):
-        if cells := _FILLED_CELL.findall(chunk):
+        if cells := [cell for cell in _PLACED_CELL.findall(chunk) if cell[2]]:
             columns, rows = {cell[0] for cell in cells}, {cell[1] for cell in cells}
             height, width = max(height, *map(int, rows)), max(width, *map(_column_number, columns))
         if shared:
-            budget.add_text(sum(shared.get(int(at), 0) for at in _SHARED_TEXT.findall(chunk)))
+            indexes = filter(None, _SHARED_TEXT.findall(chunk))
+            budget.add_text(sum(shared.get(int(index), 0) for index in indexes))
     if _UNPLACED_CELL.search(sheet):  # each follows the cell before it
         line = 0
         for row in _XLSX_ROW.finditer(sheet):

@@ -47,7 +47,7 @@ from quorate_proto.signing import x509 as signing_x509
 from quorate_proto.signing.x509 import has_issued
 from quorate_proto.v1.cluster_pb2 import NodeCertificates
 
-_CRL = re.compile(rb"-----BEGIN X509 CRL-----.*?-----END X509 CRL-----", re.DOTALL)
+_CRL = re.compile(rb"-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----")
 
 
 @dataclass(frozen=True)

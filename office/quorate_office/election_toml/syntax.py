@@ -20,14 +20,14 @@ _HINTS = {
 """The most likely cause of each `tomllib` error, if `_line_hint` finds no better one."""
 _TIME_EXAMPLE = "2030-01-31T20:00:00+01:00"
 _PUNCTUATION = {
-    r"~\w.*'": 'a text with an apostrophe stands in double quotation marks: "O\'Neil"',
+    r"~\w[^~]*'": 'a text with an apostrophe stands in double quotation marks: "O\'Neil"',
     r"[,\[]\s*,": "remove the extra comma",
     r"//|;\s*\w": "a comment begins with #",
-    r"~\s*;?\s*~": "put a comma between the entries of a list",
+    r"~\s*(?:;\s*)?~": "put a comma between the entries of a list",
 }
 """Hints for a line in which each text is a `~`."""
 _SETTING = re.compile(r"\s*([\w-]+)\s*=\s*(.*)")
-_TEXT_OR_COMMENT = re.compile(r""""(?:[^"\\]|\\.)*"|'[^']*'|#.*""")
+_TEXT_OR_COMMENT = re.compile(r"""(?<!\\)"(?:[^"\\]|\\.)*"|'[^']*'|#.*""")
 _TIME_WITHOUT_SECONDS = re.compile(r"([0-9-]{10}[T ][0-9]{2}:[0-9]{2})(Z|[+-][0-9]{2}:[0-9]{2})?")
 _FLAGS = (
     *("close_by_hand", "publish_by_hand", "revote", "weighted", "export", "sealed", "blank"),
@@ -100,7 +100,7 @@ def _table_hint(bare: str) -> str:
         return "a table in braces ends with } on the same line"
     if re.match(r"\[questions\.details\.[^~]", bare):
         return f"the name stands in quotation marks: {DETAILS_HEADING}"
-    if re.search(r"\{.*[~0-9]\s+\w+\s*=", bare):
+    if re.search(r"[~0-9]\s+\w+\s*=", bare.partition("{")[2]):
         return "put a comma between the settings in braces"
     return ""
 

@@ -16,8 +16,8 @@ from babel import Locale
 from babel.numbers import get_decimal_symbol
 
 PLURAL = re.compile(r"\{(\w+), plural,((?: \w+ \{[^{}]*\})+)\}")
-_FORM = re.compile(r"(\w+) \{([^{}]*)\}")
-_ISOLATION = re.compile(r"</?bdi[^>]*>|[\u2068\u2069]")
+_FORM = re.compile(r"\b(\w+) \{([^{}]*)\}")
+_ISOLATION = re.compile(r"</?bdi[^<>]*>|[\u2068\u2069]")
 
 
 class PluralText(str):

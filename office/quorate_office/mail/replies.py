@@ -32,7 +32,8 @@ _MAY_PASS = re.compile(
     r"(?i)\b(spam|polic(y|ies)|block|(black|deny)list|reputation|dmarc|spf\b|virus|too (large|big)"
     r"|expired|time(d |)out|retry time|try again later|temporar)|\bsmtp; *4\d\d\b"
 )
-_ADDRESS = re.compile(r"""[^\s<>()\[\]"=:;,]+@[\w.-]*\w""")
+_LOCAL_CHARACTER = r"""[^\s<>()\[\]"=:;,]"""
+_ADDRESS = re.compile(rf"(?<!{_LOCAL_CHARACTER}){_LOCAL_CHARACTER}+@[\w.-]*\w")
 _SMTP_AUTH_OFF = re.compile(r"(?i)SmtpClientAuthentication is disabled")
 _SEND_AS_DENIED = re.compile(r"(?i)SendAsDenied|[ #]5\.7\.60\b")
 _CODE = re.compile(r"(?i)(code(=|%3D))[\w-]+")

@@ -32,10 +32,11 @@ HEADINGS = (
 )
 _MAYBE_BANK = frozenset({"account", "konto"})
 _BANK_ACCOUNT = re.compile("[0-9]{6,}|[A-Z]{2}[0-9]{2}[0-9A-Z]{11,}")
-_HANDLE = re.compile(r"@(.*)|(?:https?://)?(?:www\.)?github\.com/@?([^?#]*?)/*(?:[?#].*)?")
+_HANDLE = re.compile(r"@(.*)|(?:https?://)?(?:www\.)?github\.com/@?([^?#]*[^?#/]|)/*(?:[?#].*)?")
 _NO_ACCOUNT = re.compile(
-    r"[\W_]*+(?:none|null|nil|n[./ ]*a|0|no|yes|true|false|unknown|tb[acd]|no account|not \w+"
-    r"|kein(?:e[rs]?)?(?: account| konto)?|k\. ?a|nein|ja|unbekannt|nicht \w+|entfällt)?[\W_]*"
+    r"[\W_]*+(?:none|null|nil|n[./ ]*a|0|no|yes|true|false|unknown|tb[acd]|no account"
+    r"|(?:not|nicht) \w*[^\W_]|kein(?:e[rs]?)?(?: account| konto)?|k\. ?a|nein|ja|unbekannt"
+    r"|entfällt)?[\W_]*"
 )
 _SAMPLE_ROWS = 200
 

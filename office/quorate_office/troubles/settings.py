@@ -29,7 +29,8 @@ from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ALERTS, MAIL_PASSWORD
 
 MAX_RECIPIENTS = 5
-_ADDRESS_IN_TEXT = re.compile(r"""[^\s<>()\[\]",;:]+@[\w.-]*\w""")
+_LOCAL_CHARACTER = r"""[^\s<>()\[\]",;:]"""
+_ADDRESS_IN_TEXT = re.compile(rf"(?<!{_LOCAL_CHARACTER}){_LOCAL_CHARACTER}+@[\w.-]*\w")
 
 
 @dataclass(frozen=True, slots=True)

@@ -43,7 +43,8 @@ _FLAGS = (
 _INHERITED = re.compile(r"PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY", re.IGNORECASE)
 _REGION = re.compile(r"s3[.-]([a-z]+(?:-[a-z]+)+-\d+)\.")
 _NOISE = re.compile(
-    r"(?i)Attempt 1/1 failed with \d+ errors and:|(request|host) ?id: [^\s,]*,?|\S+\.upload\b\S*"
+    r"(?i)Attempt 1/1 failed with \d+ errors and:|(request|host) ?id: [^\s,]*,?"
+    r"|(?<!\S)\S+\.upload\b\S*"
 )
 """Parts of rclone's messages that say nothing, or differ at each attempt."""
 _NOT_FOUND = (3, 4)  # rclone's exit statuses for a folder and a file
@@ -58,7 +59,7 @@ _REASONS = {
     "unable to authenticate|SignatureDoesNotMatch|InvalidAccessKeyId|StatusCode: 403|401 Unauth": (
         "it refuses the user, password or key"
     ),
-    "(?i:mkdir|put|update|create).*permission denied": (
+    "(?m)^(?=.*(?i:mkdir|put|update|create)).*permission denied": (
         "the user may not write there; for SFTP, a folder in the user's home begins with /~/"
     ),
     "connection refused": "it refuses connections; check the host and port, and that it runs",

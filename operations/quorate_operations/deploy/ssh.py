@@ -146,7 +146,7 @@ def login_error(login: Login, errors: str) -> LocalError | NotDone:
     """Explain what `ssh` has printed."""
     if "HOST IDENTIFICATION HAS CHANGED" in errors:
         known = f"[{login.host}]:{login.port}" if login.port not in {None, 22} else login.host
-        advised = re.search(r"^\s*(ssh-keygen -f .+)$", errors, re.MULTILINE)
+        advised = re.search(r"^[ \t]*(ssh-keygen -f .+)$", errors, re.MULTILINE)
         forget = advised[1].strip() if advised else shlex.join(["ssh-keygen", "-R", known])
         return LocalError(
             f"{login.host} has another SSH key than this computer remembers. That is expected only"

@@ -322,7 +322,7 @@ class FileChanges:
 
 
 REVOKED = "revoked.pem"
-_CRL_PEM = re.compile(rb"-----BEGIN X509 CRL-----.*?-----END X509 CRL-----", re.DOTALL)
+_CRL_PEM = re.compile(rb"-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----")
 
 
 def revoked_serials(store: CertificateStore) -> set[int]:

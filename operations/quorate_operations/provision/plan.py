@@ -225,7 +225,7 @@ EVERY_ADDRESS = "0.0.0.0"  # noqa: S104 - inside the container; the port is not 
 SYNTAX = "NAME=HOST[:PORT][,officer=HOST[:PORT]][,peer=HOST[:PORT]]"
 _EXAMPLE = "n1=vote1.example.org or n1=203.0.113.1,peer=10.0.0.1"
 _ADDRESS = re.compile(
-    r"(\[(?P<v6>[^]]*:[^]]*)\]|(?P<host>[^]:[]*))(:(?P<port>[0-9]{1,5}))?", re.ASCII
+    r"(\[(?P<v6>[^]:]*:[^]]*)\]|(?P<host>[^]:[]*))(:(?P<port>[0-9]{1,5}))?", re.ASCII
 )
 _KINDS = ("officer", "peer")
 
