@@ -68,6 +68,8 @@ class EngineStatus:
     """The value of that counter up to which the disk is purged; see `raft.purge`."""
     purge_pending: bool = False
     """Whether the disk may still hold something that the state has forgotten."""
+    slow_sync_s: float = 0.0
+    """How long the log's last few syncs took at least, or one that hangs; 0 if they were quick."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,6 +131,10 @@ class Engine(Protocol[S_co]):
 
         `ready(False)` means that no leader could confirm this.
         """
+        ...
+
+    def hand_over(self) -> None:
+        """If this member leads, ask another to take over. It may fail without notice."""
         ...
 
     def inspect(self, job: Callable[[S_co], None]) -> None:

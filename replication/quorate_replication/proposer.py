@@ -94,7 +94,9 @@ FULL_BATCH_BYTES = 32 * 1024  # at this size the per-batch overhead is negligibl
 MAX_WAITING = 20_000
 MAX_IN_FLIGHT = 4  # batches: enough to keep every disk busy, few enough to gather
 BATCH_TIMEOUT_S = 2.0  # a message may be lost on its way: after this the outcome is unknown
+MAX_BATCH_TIMEOUT_S = 32.0  # slow disks need longer, or every try would be given up
 RETRY_S = 0.03  # between tries: short, a leader election is all there is to wait for
+NO_ANSWER = Indeterminate("no answer")
 
 
 @dataclass(eq=False, slots=True)
@@ -146,6 +148,7 @@ class Proposer:
         self._waiting_bytes = 0
         self._wake = asyncio.Event()
         self._in_flight = 0
+        self._timeout_s = BATCH_TIMEOUT_S
         self._window = BatchWindow(self._wake.set)
 
     async def propose(self, commands: Sequence[pb.Command], timeout_s: float) -> Sequence[Outcome]:
@@ -243,12 +246,16 @@ class Proposer:
             clock_us=reading_us,
             commands=[command for waiting in batch for command in waiting.commands],
         )
-        result = await await_result(
-            partial(self._engine.submit, entry.SerializeToString()), BATCH_TIMEOUT_S
-        )
+        timeout_s = self._timeout_s
+        submit = partial(self._engine.submit, entry.SerializeToString())
+        result = await await_result(submit, timeout_s)
+        took_s = asyncio.get_running_loop().time() - began
         if isinstance(result, Committed):
-            self._window.last_round_s = asyncio.get_running_loop().time() - began
-            self._metrics.committed(self._window.last_round_s, len(entry.commands))
+            self._window.last_round_s = took_s
+            self._metrics.committed(took_s, len(entry.commands))
+            self._timeout_s = min(max(2 * took_s, BATCH_TIMEOUT_S), MAX_BATCH_TIMEOUT_S)
+        elif result is NO_ANSWER:
+            self._timeout_s = min(2 * timeout_s, MAX_BATCH_TIMEOUT_S)
         return result
 
 
@@ -263,4 +270,4 @@ async def await_result(
         async with asyncio.timeout(timeout_s):
             return await outcome
     except TimeoutError:
-        return Indeterminate("no answer")
+        return NO_ANSWER

@@ -146,6 +146,10 @@ class Replica:
         """Commit this member's clock reading. Raises ClusterError."""
         await self._proposer.propose((), timeout_s)
 
+    def hand_over(self) -> None:
+        """If this member leads, ask another to take over. `status` shows whether one did."""
+        self._engine.hand_over()
+
     async def digest(self) -> tuple[int, bytes]:
         """Return the SHA-256 of the whole state, and the index that it was at.
 

@@ -16,6 +16,7 @@ from quorate_replication.raft.proposals import Proposals
 from quorate_replication.raft.pysyncobj.core import RaftCore, has_entry
 from quorate_replication.raft.pysyncobj.fixes import LogFixes
 from quorate_replication.raft.read_index import ReadIndexTracker
+from quorate_replication.raft.votes import Candidacy
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.transport.messages import AppendEntries, SnapshotChunk, Standing, Vote
 from simulation.mutation import always, mutation
@@ -95,12 +96,25 @@ def vote_counts_twice() -> Generator[None]:
         yield
 
 
+@mutation("a late vote counts only once its voter has confirmed it")
+def late_vote_unconfirmed() -> Generator[None]:
+    start = Candidacy.__init__
+
+    def never_late(self: Any, raft: RaftCore, term: int, _prompt_until: float) -> None:
+        start(self, raft, term, float("inf"))
+
+    with patch.object(Candidacy, "__init__", never_late):
+        yield
+
+
 @mutation("pre-vote and stickiness")
 def no_pre_vote() -> Generator[None]:
     def before_tick(self: Any) -> None:
         raft = self._raft
         due = raft.election_deadline < raft.now() and not raft.is_leader
-        raft.may_campaign = due and self._counts()
+        raft.may_campaign = False
+        if due and self._counts():
+            self._campaign()
         if due and not self._counts():
             raft.election_deadline = raft.now() + raft.next_timeout()
 

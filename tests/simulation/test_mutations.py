@@ -86,6 +86,10 @@ UNIT_TESTED = {
         test_leader_election.test_in_five_one_vote_repeated_is_one,
         "not member.member.raft.is_leader",
     ),
+    "late-vote-unconfirmed": (
+        test_leader_election.test_a_vote_that_comes_when_its_candidacy_is_long_over_does_not_count,
+        "not member.member.raft.is_leader",
+    ),
     "no-pre-vote": (
         test_leader_election.test_a_member_that_was_cut_off_asks_before_it_disturbs,
         "term == 1",

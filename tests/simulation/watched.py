@@ -152,6 +152,10 @@ class Engine:
         """Ask to be told when the state is recent enough for a read."""
         self._loop.call_soon(self._driver.read_index, ready)
 
+    def hand_over(self) -> None:
+        """Ask another member to lead."""
+        self._loop.call_soon(self._driver.hand_over)
+
     def inspect(self, job: Callable[[Elections], None]) -> None:
         """Have the state shown to `job`."""
         self._loop.call_soon(self._driver.inspect, job)

@@ -95,6 +95,8 @@ class Driver(Generic[S]):
         self.status = EngineStatus()
         self.last_step_at = 0.0
         """The loop time of the last step."""
+        self.disk_allowance_s = 0.0
+        """How much longer than usual the next step may take, because the disk is slow."""
 
     # ------------------------------------------------------------------ starting and stopping
 
@@ -181,6 +183,9 @@ class Driver(Generic[S]):
 
     def read_index(self, ready: Callable[[bool], None]) -> None:
         self._enter(self._node.reads.read_index, ready)
+
+    def hand_over(self) -> None:
+        self._enter(self._node.handover.request)
 
     @property
     def state(self) -> S:
@@ -303,6 +308,7 @@ class Driver(Generic[S]):
         if addresses is not None:
             self._network.set_peers(addresses)
         self.last_step_at = self._loop.time()
+        self.disk_allowance_s = self._node.timeouts.disk_allowance_s
         self._publish()
         if more:
             self._schedule_step()

@@ -4,10 +4,14 @@ Rule 1 (pre-vote, dissertation 9.6): a member campaigns only after a majority sa
 vote for it. Asking changes no term, so a partitioned member disrupts nobody when it returns.
 Rule 2 (stickiness, 4.2.3): a member that hears from its leader grants no vote and adopts no
 candidate's term, unless the leader requested the transfer.
-Rule 3: a vote counts once.
+Rule 3: `votes` has the rules for counting votes.
 Rule 4: a member that does not count (`storage.identity`) neither campaigns nor votes. A learner
 does not campaign but does vote, because the candidate may already know of its promotion.
 Rule 5: only voters in this member's configuration are asked and counted.
+Rule 6: waiting for a leader, for votes and for a majority's replies is extended (`timeouts`).
+Pre-votes are not: they disturb nobody, and they end an outage.
+Rule 7: a leader sends nothing while it waits for a majority beyond the configured time. Otherwise
+its heartbeats would keep those that still hear it from joining a healthy majority.
 
 Check-quorum, the other half of rule 2, is SyncObj's `leaderFallbackTimeout`.
 """
@@ -15,8 +19,11 @@ Check-quorum, the other half of rule 2, is SyncObj's `leaderFallbackTimeout`.
 from collections.abc import Callable
 
 from quorate_replication.raft.pysyncobj.core import RaftCore
+from quorate_replication.raft.timeouts import AdaptiveTimeouts
+from quorate_replication.raft.votes import Candidacy
 from quorate_replication.transport.messages import (
     AppendReply,
+    LeaderConfirmed,
     PreVote,
     RequestPreVote,
     RequestVote,
@@ -24,21 +31,103 @@ from quorate_replication.transport.messages import (
     Vote,
 )
 
+TERMS_BEFORE_BACKOFF = 2  # so that a split vote does not slow a failover down
+
 
 class LeaderElection:
-    """One member's part in elections. A leader is trusted for `lease_s` after each message."""
+    """One member's part in elections. `timeout_s` is the configured range of election timeouts."""
 
-    def __init__(self, raft: RaftCore, counts: Callable[[], bool], lease_s: float) -> None:
+    def __init__(
+        self,
+        raft: RaftCore,
+        counts: Callable[[], bool],
+        timeouts: AdaptiveTimeouts,
+        timeout_s: tuple[float, float],
+    ) -> None:
         self._raft = raft
         self._counts = counts
-        self._lease_s = lease_s
-        self._lease_until = 0.0
+        self._timeouts = timeouts
+        self._shortest_s, self._longest_s = timeout_s
+        self._quorum_timeout_s = max(self._longest_s, 2 * self._shortest_s)
+        self._leader_heard_at = float("-inf")
+        self._leader_heard_in = 0  # the term
+        self._led_term = 0
+        self._quorum_heard_at = 0.0
+        self._unanswered_s = 0.0
+        self._counted_at = 0.0
+        self._term = raft.term
+        self._leaderless_at = 0.0
+        self._terms_without_leader = 0
         self._pre_vote_term = 0  # of the round of pre-votes under way; 0: none is
         self._granted: set[str] = set()
         self._won_pre_vote = False
-        self._voters: tuple[int, set[str]] = (0, set())
+        self._campaigned_at = 0.0
+        self._candidacy = Candidacy(raft, 0, 0.0)
         self.is_transfer = False
         """Whether this member campaigns because the leader asked it to."""
+
+    # ------------------------------------------------------------------ timeouts
+
+    @property
+    def deadline(self) -> float:
+        """When this member has waited long enough for a leader (rule 6)."""
+        raft = self._raft
+        if not raft.awaits_leader:
+            return raft.election_deadline
+        spread = raft.last_timeout_s / self._shortest_s  # longer waits must differ by more
+        return raft.election_deadline + spread * self._timeouts.extra_s
+
+    def _set_deadline(self, deadline: float) -> None:
+        """Set a deadline that is not extended."""
+        self._raft.election_deadline = deadline
+        self._raft.awaits_leader = False
+
+    def adapt_timeouts(self) -> None:
+        """Back off if term follows term without a lasting leader, and extend check-quorum."""
+        raft = self._raft
+        quorum_timeout_s = self._quorum_timeout_s + self._timeouts.extra_s
+        raft.set_quorum_timeout(quorum_timeout_s)
+        if raft.is_leader:
+            self._led_term = raft.term
+            self._count_unanswered()
+        if raft.term != self._term:
+            self._term = raft.term
+            self._leaderless_at = raft.now()
+            self._terms_without_leader += 1
+            if self._terms_without_leader > TERMS_BEFORE_BACKOFF:
+                self._timeouts.round_failed()
+        elif not raft.leader:
+            self._leaderless_at = raft.now()
+        elif raft.now() > self._leaderless_at + quorum_timeout_s:
+            self._terms_without_leader = 0
+
+    def _count_unanswered(self) -> None:
+        """Add up for how long this leader has sent heartbeats that no majority has answered."""
+        now = self._raft.now()
+        heard_at = self._raft.quorum_heard_at()
+        if heard_at == self._quorum_heard_at:
+            # It sends none while a sync blocks it.
+            self._unanswered_s += min(now - self._counted_at, self._raft.conf.appendEntriesPeriod)
+        else:
+            self._unanswered_s = 0.0
+        self._quorum_heard_at = heard_at
+        self._counted_at = now
+
+    @property
+    def is_quiet(self) -> bool:
+        """Whether this leader must send nothing for now (rule 7)."""
+        if self._unanswered_s <= self._quorum_timeout_s:
+            return False
+        return self._raft.quorum_heard_at() == self._quorum_heard_at
+
+    def on_append_reply(self, message: AppendReply) -> None:
+        """Note how long a majority took to reply, even if this member has stepped down for it."""
+        raft = self._raft
+        if not message.counts or not message.term == self._led_term == raft.term:
+            return
+        self._timeouts.answered(raft.now() - raft.quorum_heard_at(), self._quorum_timeout_s)
+        if not raft.is_leader:
+            self._led_term = 0  # one backoff for one failure
 
     # ------------------------------------------------------------------ campaigning
 
@@ -46,20 +135,26 @@ class LeaderElection:
         """Let SyncObj campaign only after a successful pre-vote."""
         raft = self._raft
         self.is_transfer, raft.may_campaign = raft.transfer_requested, False
-        if raft.is_leader or raft.election_deadline >= raft.now():
+        if raft.is_leader or self.deadline >= raft.now():
             return
         if not (self._counts() and raft.is_voter):
-            raft.election_deadline = raft.now() + raft.next_timeout()
+            self._set_deadline(raft.now() + raft.next_timeout())
         elif self._won_pre_vote or raft.transfer_requested or not raft.voters:
-            raft.may_campaign = True
+            self._campaign()
         else:
             self._start_pre_vote()
         self._won_pre_vote = False
 
+    def _campaign(self) -> None:
+        raft = self._raft
+        raft.may_campaign = True
+        self._campaigned_at = raft.now()
+        self._candidacy = Candidacy(raft, raft.term + 1, self._campaigned_at + self._longest_s)
+
     def _start_pre_vote(self) -> None:
         raft = self._raft
         raft.forget_leader()  # it was silent for an election timeout: nobody may rely on it
-        raft.election_deadline = raft.now() + raft.next_timeout()
+        self._set_deadline(raft.now() + raft.next_timeout())
         self._pre_vote_term, self._granted = raft.term + 1, set()
         last = raft.log[-1]
         for peer in raft.voters:
@@ -71,31 +166,43 @@ class LeaderElection:
         if message.term != self._pre_vote_term or message.term != raft.term + 1 or raft.is_leader:
             return
         self._granted.add(peer)
-        if 2 * (len(self._granted.intersection(raft.voters)) + 1) > len(raft.voters) + 1:
+        if raft.is_majority(len(self._granted.intersection(raft.voters)) + 1):
             self._pre_vote_term, self._won_pre_vote = 0, True
-            raft.election_deadline = 0.0
+            self._set_deadline(0.0)
 
     def on_vote(self, peer: str, message: Vote) -> None:
-        """Count each peer's first vote, until the election deadline.
-
-        A member that was paused with votes in its sockets must not win an election that is long
-        over.
-        """
-        if message.term != self._raft.term or self._raft.now() > self._raft.election_deadline:
+        """Take a vote. While votes arrive, this member does not stand again."""
+        raft = self._raft
+        if not self._candidacy.on_vote(peer, message):
             return
-        if self._voters[0] != message.term:
-            self._voters = (message.term, set())
-        if peer in self._raft.voters and peer not in self._voters[1]:
-            self._voters[1].add(peer)
-            self._raft.handle(peer, message)
+        self._timeouts.voted(raft.now() - self._campaigned_at)
+        if not raft.is_leader:
+            self._cancel_pre_vote()
+            raft.election_deadline = raft.now() + raft.next_timeout()
+            raft.awaits_leader = True
+
+    def on_vote_confirmed(self, peer: str, message: LeaderConfirmed) -> None:
+        """Take a voter's confirmation of its vote."""
+        self._candidacy.on_confirmed(peer, message)
+
+    def _cancel_pre_vote(self) -> None:
+        self._pre_vote_term = 0
+        self._won_pre_vote = False
 
     # ------------------------------------------------------------------ granting
 
-    def renew_lease(self) -> None:
-        """Renew the lease after a message from the current leader."""
-        self._pre_vote_term = 0
-        self._won_pre_vote = False
-        self._lease_until = self._raft.now() + self._lease_s
+    def renew_lease(self, term: int) -> None:
+        """Renew the lease after a message from the leader of a term, the current or a newer one."""
+        self._cancel_pre_vote()
+        now = self._raft.now()
+        if term == self._leader_heard_in:
+            self._timeouts.answered(now - self._leader_heard_at, self._shortest_s)
+        self._leader_heard_at = now
+        self._leader_heard_in = term
+
+    def _end_lease(self) -> None:
+        self._leader_heard_at = float("-inf")
+        self._leader_heard_in = 0
 
     def on_leader_disconnected(self) -> None:
         """Campaign soon, after a random delay: the leader may be gone.
@@ -104,13 +211,14 @@ class LeaderElection:
         """
         raft = self._raft
         raft.forget_leader()
-        self._lease_until = 0.0
+        self._end_lease()
         soon = raft.now() + raft.next_timeout() / 4
-        raft.election_deadline = min(raft.election_deadline, soon)
+        self._set_deadline(min(self.deadline, soon))
 
     def has_leader(self) -> bool:
         """Return whether this member leads or has recently heard from a leader."""
-        return self._raft.is_leader or self._raft.now() < self._lease_until
+        lease_s = self._shortest_s + self._timeouts.disk_allowance_s
+        return self._raft.is_leader or self._raft.now() < self._leader_heard_at + lease_s
 
     def on_request_pre_vote(self, peer: str, message: RequestPreVote) -> None:
         """Answer a pre-vote request. It promises nothing, so nothing is written.
@@ -122,6 +230,8 @@ class LeaderElection:
         if message.term <= raft.term:
             raft.send(peer, AppendReply(raft.term, 0, success=False, reset=False))
             return
+        if peer == raft.leader:  # it has stepped down, or started again
+            self._end_lease()
         last = raft.log[-1]
         up_to_date = (message.last_term, message.last_index) >= (last.term, last.index)
         if self._counts() and not self.has_leader() and up_to_date:

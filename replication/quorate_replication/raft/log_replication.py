@@ -16,6 +16,7 @@ from heapq import heappop, heappush
 
 from quorate_replication.raft.compaction import SnapshotSender
 from quorate_replication.raft.pysyncobj.core import RaftCore
+from quorate_replication.raft.timeouts import AdaptiveTimeouts
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.transport.interface import Network
 from quorate_replication.transport.messages import (
@@ -207,24 +208,28 @@ class SyncGate:
         wal: the log to sync.
         network: the transport.
         counts: whether this member's copy counts towards a commit.
-        slow_s: a longer sync logs a warning.
+        timeouts: told how long each sync takes.
+        now: this member's clock.
         resend_s: the delay before a duplicate is sent. It must keep the leader's check-quorum
         alive.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - injected dependencies
         self,
         wal: WriteAheadLog,
         network: Network,
         counts: Callable[[], bool],
         *,
-        slow_s: float,
+        timeouts: AdaptiveTimeouts,
+        now: Callable[[], float],
         resend_s: float,
     ) -> None:
         self._wal = wal
         self._network = network
         self._counts = counts
-        self._slow_s, self._resend_s = slow_s, resend_s
+        self._timeouts = timeouts
+        self._now = now
+        self._resend_s = resend_s
         self._quiet_until = 0.0
         self._held: dict[str, AppendReply] = {}
         self._last_sent: dict[str, tuple[AppendReply, float]] = {}
@@ -235,7 +240,7 @@ class SyncGate:
             case AppendReply():
                 return self._send_reply(peer, replace(message, counts=self._counts()))
             case RequestVote() | Vote():
-                self._wal.sync()
+                self.sync()
             case _:
                 pass
         return self._network.send(peer, message)
@@ -248,16 +253,24 @@ class SyncGate:
             self._held[peer] = reply
         return True
 
-    def sync_and_send(self, term: int, now: Callable[[], float]) -> None:
-        """Sync the log, then send the held acknowledgements."""
-        began = now()
+    def sync(self) -> None:
+        """Sync the log, and time it if there was something to write."""
+        began = self._now()
+        is_dirty = self._wal.dirty
         self._wal.sync()
-        self._warn_if_slow(began, now() - began)
+        if is_dirty:
+            took_s = self._now() - began
+            self._timeouts.synced(took_s)
+            self._warn_if_slow(began, took_s)
+
+    def sync_and_send(self, term: int) -> None:
+        """Sync the log, then send the held acknowledgements."""
+        self.sync()
         held, self._held = self._held, {}
         for peer, reply in held.items():
-            is_due = reply.term == term and self._should_send(peer, reply, now())
+            is_due = reply.term == term and self._should_send(peer, reply, self._now())
             if is_due and self._network.send(peer, reply):
-                self._last_sent[peer] = reply, now()
+                self._last_sent[peer] = reply, self._now()
 
     def forget(self, peer: str) -> None:
         """Forget the last acknowledgement sent to a peer, because it may be lost."""
@@ -268,10 +281,10 @@ class SyncGate:
         return reply != last or now - when >= self._resend_s
 
     def _warn_if_slow(self, began: float, took_s: float) -> None:
-        if took_s > self._slow_s and began >= self._quiet_until:
+        if self._timeouts.is_slow(took_s) and began >= self._quiet_until:
             self._quiet_until = began + WARNING_INTERVAL_S
             log.warning(
-                "the disk took %.2f s to sync: near the election timeout, slow syncs cost a leader "
-                "its leadership",
+                "the disk took %.2f s to sync: ballots wait for it, and a failed leader is "
+                "replaced later",
                 took_s,
             )

@@ -178,8 +178,8 @@ class CatchUp:
     Rule 1: until then it receives the log, but neither votes nor counts towards a commit.
     Rule 2: it counts once it has applied everything that was committed when it asked. A
     linearizable read, whose quorum excludes this member, establishes that.
-    Rule 3: it first waits three maximum election timeouts, so that every candidate that its lost
-    disk may have voted for has given up.
+    Rule 3: it first waits three maximum election timeouts, so that no candidate counts its lost
+    disk's vote any more without asking again (`votes`).
     """
 
     def __init__(

@@ -16,6 +16,7 @@ from quorate_replication.engine import EngineStatus, StateMachine
 from quorate_replication.errors import FailStop
 from quorate_replication.membership import ClusterConfig
 from quorate_replication.raft.compaction import SnapshotSender, Snapshotter
+from quorate_replication.raft.handover import TRANSFER_PAUSE_S, Handover
 from quorate_replication.raft.handshake import AddressBook, Handshake
 from quorate_replication.raft.leader_election import LeaderElection
 from quorate_replication.raft.log_replication import CommitWaiters, Replicator, SyncGate
@@ -25,6 +26,8 @@ from quorate_replication.raft.purge import Purger
 from quorate_replication.raft.pysyncobj.core import NO_OP, REGULAR, RaftCore
 from quorate_replication.raft.pysyncobj.fixes import LogFixes
 from quorate_replication.raft.read_index import ReadIndexTracker
+from quorate_replication.raft.timeouts import AdaptiveTimeouts
+from quorate_replication.raft.votes import VOTE_ROUND, confirm_vote
 from quorate_replication.runtime import JobRunner, RaftOptions
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.snapshots import SnapshotStore
@@ -67,6 +70,7 @@ class Dispatcher:
                     self._raft.follow(peer, message.term)
                     self._snapshots.on_chunk(peer, message)
             case m.AppendReply():
+                self._election.on_append_reply(message)
                 if self._check_reply_term(peer, message.term):
                     self._acknowledged(peer, message)
             case m.SnapshotReply():
@@ -92,6 +96,10 @@ class Dispatcher:
                 self._reads.on_request(peer, message)
             case m.ReadIndex() | m.NoReadIndex():
                 self._reads.on_response(message)
+            case m.ConfirmLeader() if message.round == VOTE_ROUND:
+                confirm_vote(self._raft, peer, message)
+            case m.LeaderConfirmed() if message.round == VOTE_ROUND:
+                self._election.on_vote_confirmed(peer, message)
             case m.ConfirmLeader():
                 self._reads.on_confirm_leader(peer, message)
             case m.LeaderConfirmed():
@@ -106,7 +114,7 @@ class Dispatcher:
             return False
         if self._raft.is_leader and term == self._raft.term:
             raise FailStop(f"{peer} leads in term {term}, and so do we")
-        self._election.renew_lease()
+        self._election.renew_lease(term)
         return True
 
     def _check_reply_term(self, peer: str, term: int) -> bool:
@@ -181,8 +189,6 @@ TRANSFER_ATTEMPTS = 5
 """The requests to take over that one follower gets before the next is asked."""
 FOREVER = float("inf")
 MIN_IDLE_S = 0.001
-TRANSFER_PAUSE_S = 0.5
-"""How long a leader that is being removed pauses proposals, so a follower catches up."""
 
 
 class RaftNode:
@@ -211,11 +217,13 @@ class RaftNode:
         self._heartbeat_s = options.heartbeat_s
         self._broadcast_index = 0
         self._commit_waiters = CommitWaiters()
+        self.timeouts = AdaptiveTimeouts(self._now, low)
         self._sync_gate = SyncGate(
             wal,
             network,
             self._counts,
-            slow_s=low / 2,
+            timeouts=self.timeouts,
+            now=self._now,
             resend_s=1.5 * options.heartbeat_s,  # with every other heartbeat
         )
         self._machine = machine
@@ -237,7 +245,7 @@ class RaftNode:
         if header is not None:
             self.raft.applied_index = header.index
         self.fixes = LogFixes(self.raft, resend_after_s=2 * options.heartbeat_s)
-        self.election = LeaderElection(self.raft, self._counts, lease_s=low)
+        self.election = LeaderElection(self.raft, self._counts, self.timeouts, (low, high))
         self._changes = ConfigChanges(
             self.raft,
             self._configs,
@@ -247,6 +255,9 @@ class RaftNode:
         )
         self.proposals = Proposals(
             self.raft, rng.getrandbits(48), self._changes.accepts, self._commit_waiters
+        )
+        self.handover = Handover(
+            self.raft, self.timeouts, self.proposals.pause, probe_s=options.heartbeat_s
         )
         listed = {member.name: member.peer for member in options.members.members}
         self.handshake = Handshake(
@@ -270,7 +281,7 @@ class RaftNode:
             self._snapshot_sender,
             self._commit_waiters,
             options.heartbeat_s,
-            network.room,
+            lambda peer: 0 if self.election.is_quiet else network.room(peer),
         )
         self._snapshots = Snapshotter(
             self.raft,
@@ -313,6 +324,9 @@ class RaftNode:
 
     def _force_snapshot(self) -> None:
         self._snapshots.force()
+
+    def _now(self) -> float:
+        return self.raft.now()
 
     def _counts(self) -> bool:
         return self._identity.counts
@@ -360,11 +374,14 @@ class RaftNode:
     def step(self) -> bool:
         """Do all that is due; return whether more may be due at once."""
         raft = self.raft
-        self._sync_gate.sync_and_send(raft.term, raft.now)
+        if self.handover.postpones_sync():
+            return False  # nothing may be committed before the sync
+        self._sync_gate.sync_and_send(raft.term)
         leadership = self._leadership()
+        self.election.adapt_timeouts()
         self.election.before_tick()
         before = raft.log[-1].index
-        raft.tick()
+        raft.tick(is_disk_busy=self.timeouts.is_disk_busy)
         if self._leadership() != leadership:
             self._leader_changed("leadership has changed")
         self._catch_up.tick()
@@ -372,6 +389,7 @@ class RaftNode:
         self._purger.tick()
         self._snapshots.tick()
         self._changes.tick()
+        self.handover.tick()
         after = raft.log[-1].index
         self._replicate()
         return before != after or self._wal.dirty or raft.applied_index < raft.commit_index
@@ -381,7 +399,7 @@ class RaftNode:
         raft = self.raft
         if raft.is_leader:
             return max(self._replicator.idle_s(), MIN_IDLE_S)
-        return min(max(raft.election_deadline - raft.now(), MIN_IDLE_S), self._heartbeat_s)
+        return min(max(self.election.deadline - raft.now(), MIN_IDLE_S), self._heartbeat_s)
 
     def _send(self, peer: str, message: m.Message) -> bool:
         match message:
@@ -406,7 +424,7 @@ class RaftNode:
         self._commit_waiters.clear()
         self.raft.forget_transfer()
         if self.raft.is_leader:
-            self._wal.sync()  # its term must be durable before any follower has entries of it
+            self._sync_gate.sync()  # its term must be durable before any follower has its entries
         else:
             self._snapshot_sender.end_all()
         for peer in self.raft.peers:
@@ -469,6 +487,7 @@ class RaftNode:
             forgotten=self._machine.purge_mark.forgotten,
             purged=self._purger.purged,
             purge_pending=self._purger.is_pending,
+            slow_sync_s=self.timeouts.slow_sync_s,
         )
 
     @property
@@ -488,10 +507,7 @@ class RaftNode:
         raft = self.raft
         if not raft.is_leader:
             return
-        last = raft.log[-1].index
-        candidates = [
-            p for p in raft.voters if raft.is_connected(p) and raft.match_index(p) == last
-        ]
+        candidates = raft.voters_with(raft.log[-1].index)
         if candidates:
             raft.transfer_to(
                 candidates[self._transfer_attempts // TRANSFER_ATTEMPTS % len(candidates)]

@@ -68,6 +68,7 @@ class RaftEngine(Generic[S]):
         metrics: MetricsHooks | None = None,
     ) -> None:
         self._metrics = metrics or MetricsHooks()
+        self._is_syncing = False
         self._loop = uvloop.new_event_loop()
         self._background = _Worker(self._loop, options.data, self._job_done, on_failure)
         self._descriptors = DescriptorReserve(RESERVED_DESCRIPTORS)
@@ -92,9 +93,14 @@ class RaftEngine(Generic[S]):
     def status(self) -> EngineStatus:
         """The latest status. If the thread hangs, on its disk perhaps, it shows no leader."""
         status = self._driver.status
-        if time.monotonic() - self._driver.last_step_at > HANG_TIMEOUT_S:
-            return replace(status, role=Role.FOLLOWER, leader="", caught_up=False)
-        return status
+        timeout_s = HANG_TIMEOUT_S + self._driver.disk_allowance_s
+        hang_s = time.monotonic() - self._driver.last_step_at
+        if hang_s <= timeout_s:
+            return status
+        slow_sync_s = hang_s if self._is_syncing else status.slow_sync_s
+        return replace(
+            status, role=Role.FOLLOWER, leader="", caught_up=False, slow_sync_s=slow_sync_s
+        )
 
     @property
     def state(self) -> S:
@@ -123,6 +129,9 @@ class RaftEngine(Generic[S]):
     def read_index(self, ready: Callable[[bool], None]) -> None:
         post(self._loop, self._driver.read_index, ready)
 
+    def hand_over(self) -> None:
+        post(self._loop, self._driver.hand_over)
+
     def inspect(self, job: Callable[[S], None]) -> None:
         post(self._loop, self._driver.inspect, job)
 
@@ -140,10 +149,16 @@ class RaftEngine(Generic[S]):
     @contextmanager
     def _sync_timing(self) -> Generator[None]:
         """Time log syncs. Snapshot syncs run in another thread and are skipped."""
+        if threading.current_thread() is not self._thread:
+            yield
+            return
         began = time.perf_counter()
-        yield
-        if threading.current_thread() is self._thread:
-            self._metrics.synced(time.perf_counter() - began)
+        self._is_syncing = True
+        try:
+            yield
+        finally:
+            self._is_syncing = False
+        self._metrics.synced(time.perf_counter() - began)
 
     # ------------------------------------------------------------------ the thread
 

@@ -36,7 +36,13 @@ class Timeouts:
     connect_s: float = 2.0
     """For a TCP connection, for each address of a name."""
     handshake_s: float = 5.0
-    """For a caller's TLS and handshake together; for each of the two when dialing."""
+    """For a caller's TLS and handshake together; for each of the two when dialing.
+
+    A slow disk blocks a member between the steps. So a dialer waits longer after each failure, up
+    to `MAX_HANDSHAKE_GROWTH` times as long.
+    """
+    called_s: float = 1.0
+    """For a TLS handshake that is still unanswered when the peer itself calls."""
     stall_s: float = 5.0
     """For a peer to read anything while the send buffer is full."""
     redial_s: tuple[float, float] = (0.1, 1.0)
@@ -53,6 +59,7 @@ class Timeouts:
     """Between two tries to accept, when there is no file descriptor left."""
 
 
+MAX_HANDSHAKE_GROWTH = 4
 REVOCATION_CHECK_S = 1.0  # between two checks of a peer's certificate
 
 

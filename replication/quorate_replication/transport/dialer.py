@@ -22,6 +22,7 @@ from quorate_common.logs import RateLimitedLog
 from quorate_replication.runtime import DescriptorReserve
 from quorate_replication.transport.codec import encode, framed
 from quorate_replication.transport.connection import (
+    MAX_HANDSHAKE_GROWTH,
     Connection,
     LocalNode,
     bind_source,
@@ -123,7 +124,9 @@ class SendQueue:
 class OutboundConnection(Connection):
     """A connection to a dialed peer, from the TLS handshake to its end."""
 
-    def __init__(self, local: LocalNode, peer: str, sock: socket.socket) -> None:
+    def __init__(
+        self, local: LocalNode, peer: str, sock: socket.socket, handshake_s: float
+    ) -> None:
         super().__init__(sock, local)
         self.established = False
         self.rejected = False
@@ -132,6 +135,7 @@ class OutboundConnection(Connection):
         """Why it ended."""
         self._local = local
         self._peer = peer
+        self._handshake_s = handshake_s
         self._send_queue: SendQueue | None = None
         self._deadline: asyncio.TimerHandle | None = None
 
@@ -156,14 +160,20 @@ class OutboundConnection(Connection):
         else:
             self.abort()
 
+    def abort_if_unanswered(self) -> None:
+        """End it if the TLS handshake is not done. It may lead to a port that stays silent."""
+        if self.transport is None:
+            self.abort()
+
     def identified(self, name: str | None) -> None:
         if name != self._peer:
             self.disconnect(f"its certificate is of {name or 'no member'}")
             return
         self._send_hello()
         loop = asyncio.get_running_loop()
-        limit_s = self._local.timeouts.handshake_s
-        self._deadline = loop.call_later(limit_s, self.disconnect, "the handshake timed out")
+        self._deadline = loop.call_later(
+            self._handshake_s, self.disconnect, "the handshake timed out"
+        )
 
     def on_message(self, message: Message | HandshakeMessage) -> None:
         if self.established or not isinstance(message, Welcome | Rejected):
@@ -253,6 +263,7 @@ class Dialer:
         self._has_called = False  # since the last lookup
         self._loop = asyncio.get_running_loop()
         self._connection: OutboundConnection | None = None
+        self._failed_handshakes = 0  # in a row
         self._in_tls_handshake = False
         self._is_rejected = False  # at the last attempt
         self._stopping = False
@@ -273,8 +284,11 @@ class Dialer:
 
     def dial_now(self) -> None:
         """Give up waiting for a lookup, an old address or the next attempt (rule 5)."""
-        is_connected = self._connection is not None and not self._connection.closed
-        if self._stopping or self._in_tls_handshake or is_connected:
+        connection = self._connection
+        if self._in_tls_handshake and connection is not None:
+            self._loop.call_later(self._local.timeouts.called_s, connection.abort_if_unanswered)
+            return
+        if self._stopping or (connection is not None and not connection.closed):
             return
         if self._is_rejected:  # two members that reject each other would dial without a pause
             return
@@ -323,6 +337,8 @@ class Dialer:
                 await connection.ended.wait()
                 failures = 0 if connection.established else failures + 1
                 self._is_rejected = connection.rejected
+                if connection.established:
+                    self._failed_handshakes = 0
                 self._log_end(connection)
             if not self._stopping:
                 await asyncio.sleep(self._backoff_s(failures, slowly=self._is_rejected))
@@ -385,7 +401,11 @@ class Dialer:
         return sock
 
     async def _start_tls(self, sock: socket.socket) -> OutboundConnection:
-        connection = self._connection = OutboundConnection(self._local, self._peer, sock)
+        growth = min(1 + self._failed_handshakes, MAX_HANDSHAKE_GROWTH)
+        handshake_s = growth * self._local.timeouts.handshake_s
+        self._failed_handshakes += 1  # unless it succeeds
+        connection = OutboundConnection(self._local, self._peer, sock, handshake_s)
+        self._connection = connection
         self._in_tls_handshake = True
         try:
             await self._loop.create_connection(
@@ -393,8 +413,11 @@ class Dialer:
                 sock=sock,
                 ssl=self._tls.client,
                 server_hostname=self._peer,
-                ssl_handshake_timeout=self._local.timeouts.handshake_s,
+                ssl_handshake_timeout=handshake_s,
             )
+        except BaseException:
+            connection.closed = True  # asyncio tells a protocol nothing of a failed handshake
+            raise
         finally:
             self._in_tls_handshake = False
         if connection.transport is None:

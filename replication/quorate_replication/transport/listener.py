@@ -19,6 +19,7 @@ from quorate_common.connection_limiter import ConnectionLimiter, ConnectionLimit
 from quorate_common.logs import RateLimitedLog
 from quorate_replication.transport.codec import encode, framed
 from quorate_replication.transport.connection import (
+    MAX_HANDSHAKE_GROWTH,
     Connection,
     LocalNode,
     clear_tracebacks,
@@ -39,6 +40,7 @@ log = logging.getLogger(__name__)
 
 
 MAX_UNAUTHENTICATED = 64
+DEADLINE_STEPS = 10
 
 
 class Listener:
@@ -109,13 +111,13 @@ class Listener:
 
     async def _receive(self, connection: "InboundConnection") -> None:
         limit_s = self.local.timeouts.handshake_s
-        deadline = self._loop.call_later(limit_s, self._expire, connection)
+        deadline = self._loop.create_task(self._expire(connection, limit_s))
         try:
             await self._loop.connect_accepted_socket(
                 lambda: connection,
                 connection.sock,
                 ssl=self._tls.server,
-                ssl_handshake_timeout=limit_s,
+                ssl_handshake_timeout=MAX_HANDSHAKE_GROWTH * limit_s,
             )
             if connection.transport is not None:
                 await connection.ended.wait()
@@ -127,7 +129,10 @@ class Listener:
             self.forget(connection)
             self._loop.call_soon(self.local.descriptors.fill)
 
-    def _expire(self, connection: "InboundConnection") -> None:
+    async def _expire(self, connection: "InboundConnection", limit_s: float) -> None:
+        # In steps: a sync that blocks this thread then uses up one step, however long it takes.
+        for _ in range(DEADLINE_STEPS):
+            await asyncio.sleep(limit_s / DEADLINE_STEPS)
         if connection in self._unauthenticated:
             connection.disconnect("the handshake timed out")
 

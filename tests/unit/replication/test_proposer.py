@@ -166,6 +166,20 @@ async def test_an_engine_that_never_answers_is_asked_again(monkeypatch: pytest.M
         answer.cancel()
 
 
+async def test_a_batch_that_always_takes_longer_than_the_first_timeout_is_answered(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(subject, "BATCH_TIMEOUT_S", 0.005)
+    async with running() as (proposer, script):
+
+        def commit_slowly(_entry, done):
+            committed = Committed([Outcome.ACCEPTED])
+            asyncio.get_running_loop().call_later(0.03, done, committed)
+
+        monkeypatch.setattr(script, "submit", commit_slowly)
+        assert await begin(proposer, register("Ada")) is Outcome.ACCEPTED
+
+
 async def test_time_up_before_anything_went_out_is_definite(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

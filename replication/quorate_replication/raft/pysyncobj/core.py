@@ -99,6 +99,28 @@ class RaftCore(EmbeddedSyncObj):
         """Return whether messages to that peer can be sent."""
         return self.isNodeConnected(self._nodes[peer])
 
+    def voters_with(self, index: int) -> list[str]:
+        """Return the connected other voters that have acknowledged the log up to an index."""
+        connected = (peer for peer in self.voters if self.is_connected(peer))
+        return [peer for peer in connected if self.match_index(peer) >= index]
+
+    def is_majority(self, count: int) -> bool:
+        """Return whether so many are a majority of the other voters and this member."""
+        return 2 * count > len(self.voters) + 1
+
+    def quorum_heard_at(self) -> float:
+        """Return since when a majority has replied to this member as leader."""
+        needed = (len(self.voters) + 1) // 2  # of the others
+        if not needed:
+            return self.now()
+        heard_at = [self._SyncObj__lastResponseTime[self._nodes[peer]] for peer in self.voters]
+        heard_at.sort(reverse=True)
+        return cast(float, heard_at[needed - 1])
+
+    def set_quorum_timeout(self, seconds: float) -> None:
+        """Set check-quorum: after so long without a majority's replies, a leader steps down."""
+        self.conf.leaderFallbackTimeout = seconds
+
     def reset_match_index(self, peer: str) -> None:
         """Reset a peer's match index until its next reply, because its disk may be new."""
         if self._nodes[peer] in self._SyncObj__raftMatchIndex:
@@ -142,8 +164,9 @@ class RaftCore(EmbeddedSyncObj):
         """Report a lost connection to that peer."""
         self.adapter.on_disconnected(self._nodes[peer])
 
-    def tick(self) -> None:
+    def tick(self, *, is_disk_busy: bool = False) -> None:
         """Do what is due: elections, commits, applying, heartbeats."""
+        self._log_adapter.postpones_mark = is_disk_busy
         self.doTick(0.0)
 
     def next_timeout(self) -> float:

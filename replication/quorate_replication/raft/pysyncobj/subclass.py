@@ -99,6 +99,8 @@ class JournalAdapter:
     def __init__(self, wal: WriteAheadLog, observer: LogObserver) -> None:
         self._wal = wal
         self._observer = observer
+        self.postpones_mark = False
+        """Set while the sync that a mark costs would hold up entries on a slow disk."""
 
     def __len__(self) -> int:
         return len(self._wal.log)
@@ -140,7 +142,8 @@ class JournalAdapter:
 
     def onOneSecondTimer(self) -> None:  # noqa: N802 - PySyncObj's name
         """Mark the last sync, so that damage to it cannot pass for a torn tail."""
-        self._wal.mark()
+        if not self.postpones_mark:
+            self._wal.mark()
 
 
 class NodeLike(Protocol):
@@ -277,6 +280,10 @@ class EmbeddedSyncObj(SyncObj):
         self._apply, self._replicate, self._rng = apply, replicate, rng
         self.election_deadline = 0.0
         """When this member has waited long enough for a leader."""
+        self.awaits_leader = False
+        """Whether a leader's message, a vote or a candidacy has set that deadline."""
+        self.last_timeout_s = low
+        """The random election timeout that was drawn last."""
         self.may_campaign = False
         """Whether it may campaign in this tick."""
         self._log_adapter = JournalAdapter(wal, observer)
@@ -285,7 +292,6 @@ class EmbeddedSyncObj(SyncObj):
             autoTick=False,  # our driver ticks
             raftMinTimeout=low,
             raftMaxTimeout=high,
-            leaderFallbackTimeout=max(high, 2 * low),  # check-quorum: an isolated leader steps down
             appendEntriesPeriod=heartbeat,
             appendEntriesUseBatch=True,  # no thread of its own that wakes it
             connectionTimeout=max(2.0, high),  # unused, but asserted
@@ -349,6 +355,7 @@ class EmbeddedSyncObj(SyncObj):
     @_SyncObj__raftElectionDeadline.setter
     def _SyncObj__raftElectionDeadline(self, deadline: float) -> None:  # noqa: N802 - PySyncObj's name
         self.election_deadline = deadline
+        self.awaits_leader = deadline > 0  # 0: the leader has asked this member to take over
 
     @property
     def _SyncObj__raftLog(self) -> JournalAdapter:  # noqa: N802 - PySyncObj's name
@@ -361,7 +368,8 @@ class EmbeddedSyncObj(SyncObj):
 
     def _SyncObj__generateRaftTimeout(self) -> float:  # noqa: N802 - PySyncObj's name
         """Use the injected random generator instead of the global one."""
-        return self._rng.uniform(self.conf.raftMinTimeout, self.conf.raftMaxTimeout)
+        self.last_timeout_s = self._rng.uniform(self.conf.raftMinTimeout, self.conf.raftMaxTimeout)
+        return self.last_timeout_s
 
     def _SyncObj__applyLogEntries(self) -> bool:  # noqa: N802 - PySyncObj's name
         """Apply what is committed. Upstream retries what raises, and applies it twice."""

@@ -285,6 +285,17 @@ async def test_a_thread_that_hangs_knows_no_leader(alone: Alone) -> None:
     await engine.stop()
 
 
+async def test_a_sync_that_hangs_is_reported_as_a_slow_one(alone: Alone, monkeypatch) -> None:
+    engine = await alone.start_only()
+    await until(lambda: engine.status.leader == "n1")
+    go_on = threading.Event()
+    monkeypatch.setattr("os.fdatasync", lambda _descriptor: go_on.wait(TIMEOUT_S))
+    engine.submit(batch(), lambda _result: None)
+    await until(lambda: engine.status.slow_sync_s > 0)
+    go_on.set()
+    await engine.stop()
+
+
 async def test_a_new_disk_that_no_majority_is_left_to_fill_says_so_once(
     alone: Alone, caplog: pytest.LogCaptureFixture
 ) -> None:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
 import pytest
 
@@ -20,6 +20,7 @@ from quorate_replication.transport.dialer import (
     MAX_QUEUED_BYTES,
     OutboundConnection,
 )
+from quorate_replication.transport.listener import InboundConnection
 from quorate_replication.transport.messages import (
     ConfirmLeader,
     Propose,
@@ -248,6 +249,28 @@ async def test_a_member_that_stays_away_is_a_line_for_each_reason_and_no_more(
         assert sum("n2: reason" in line for line in caplog.messages) <= MAX_LOGGED_REASONS
     finally:
         await one.network.stop()
+
+
+async def test_a_member_that_calls_ends_the_wait_at_its_silent_former_port(start: Start) -> None:
+    one = await start("n1", timeouts=Timeouts(handshake_s=3600, called_s=0.01))
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        silent.setblocking(False)
+        one.directory.ports["n2"] = silent.getsockname()[1]
+        unanswered, _ = await asyncio.get_running_loop().sock_accept(silent)
+        with unanswered:
+            await connected(one, await start("n2"))
+
+
+async def test_the_handshake_timeout_grows_for_a_member_that_answers_slowly(start: Start) -> None:
+    one = await start("n1", timeouts=Timeouts(handshake_s=0.1, redial_s=(0.001, 0.002)))
+    two = await start("n2", timeouts=Timeouts(redial_s=(3600, 3600)))
+    answer = vars(InboundConnection)["_answer"]
+
+    def answer_late(connection, message):
+        asyncio.get_running_loop().call_later(0.15, answer, connection, message)
+
+    with patch.object(InboundConnection, "_answer", answer_late):
+        await until(lambda: two.name in one.events.peers, "n1 is welcomed by n2")
 
 
 async def test_a_member_that_we_know_with_another_disk_is_not_connected(

@@ -1,0 +1,87 @@
+"""A running leader's handover to a member that can serve better.
+
+Rule 1: on request it hands over to an up-to-date follower, and to another one the next time.
+Rule 2: a leader with a slow disk hands over to a follower with a quick one. It cannot time the
+followers while its own sync blocks it, so now and then it sends entries and syncs a little later.
+"""
+
+import logging
+from collections.abc import Callable
+
+from quorate_replication.raft.pysyncobj.core import RaftCore
+from quorate_replication.raft.timeouts import AdaptiveTimeouts
+
+log = logging.getLogger(__name__)
+
+TRANSFER_PAUSE_S = 0.5
+"""How long a leader that hands over pauses proposals, so that a follower catches up."""
+PROBE_INTERVAL_S = 3.0
+AFTER_HANDOVER_S = 30.0  # until the next probe: the successor may have failed to win
+
+
+class Handover:
+    """Decides when a leader asks a follower to take over.
+
+    Args:
+        raft: this member.
+        timeouts: knows how slow its disk is.
+        pause_proposals: refuses proposals for so many seconds.
+        probe_s: how long a slow leader waits for quick followers.
+    """
+
+    def __init__(
+        self,
+        raft: RaftCore,
+        timeouts: AdaptiveTimeouts,
+        pause_proposals: Callable[[float], None],
+        probe_s: float,
+    ) -> None:
+        self._raft = raft
+        self._timeouts = timeouts
+        self._pause_proposals = pause_proposals
+        self._probe_s = probe_s
+        self._requested_until = 0.0
+        self._handovers = 0
+        self._next_probe_at = 0.0
+        self._probe_ends_at = 0.0
+        self._probed_index = 0  # 0 once a follower has acknowledged it
+
+    def request(self) -> None:
+        """Hand over as soon as a follower has the whole log, or give up after the pause."""
+        if self._raft.is_leader:
+            self._pause_proposals(TRANSFER_PAUSE_S)
+            self._requested_until = self._raft.now() + TRANSFER_PAUSE_S
+
+    def tick(self) -> None:
+        """Carry out a request."""
+        raft = self._raft
+        if not raft.is_leader or raft.now() >= self._requested_until:
+            return
+        successors = raft.voters_with(raft.log[-1].index)
+        if successors:
+            raft.transfer_to(successors[self._handovers % len(successors)])
+            self._handovers += 1
+            self._requested_until = 0.0
+
+    def postpones_sync(self) -> bool:
+        """Probe the followers' speed if that is due (rule 2). Return whether the sync must wait."""
+        raft = self._raft
+        if not raft.is_leader or not self._timeouts.slow_sync_s:
+            return False
+        now = raft.now()
+        has_successor = bool(raft.voters_with(raft.log[-1].index))
+        # Only an entry that was just sent says how long the followers take.
+        is_just_sent = raft.wal.dirty and not has_successor
+        if now >= self._next_probe_at and is_just_sent and raft.voters:
+            self._next_probe_at = now + PROBE_INTERVAL_S
+            self._probe_ends_at = now + self._probe_s
+            self._probed_index = raft.log[-1].index
+        if now >= self._probe_ends_at:
+            return False
+        if self._probed_index and raft.voters_with(self._probed_index):
+            log.warning("another member's disk is quicker: handing the leadership over")
+            self._probed_index = 0
+            self._next_probe_at = now + AFTER_HANDOVER_S
+            self.request()
+        self.tick()
+        return True

@@ -1,0 +1,101 @@
+"""Adaptive timeouts: how much longer than configured a member waits for its peers.
+
+A sync blocks the Raft thread. On slow disks no round would end within the configured timeouts.
+
+Rule 1: a member waits longer while its own syncs are slow, since its peers' may be too. This ends
+with its first quick sync.
+Rule 2 (backoff): a timeout doubles when it has proved too short, and a late vote sets it at once.
+Silence alone proves nothing, so a long time without a majority delays no later election.
+Rule 3: the backoff stays for its own length. Then it halves every `HALF_LIFE_S`, unless slow
+answers keep it up.
+"""
+
+from collections import deque
+from collections.abc import Callable
+
+SYNCS_PER_ROUND = 3  # the asker's, the answerer's, and one that is under way already
+MAX_EXTRA_S = 30.0
+HALF_LIFE_S = 5.0
+RECENT_SYNCS = 3
+RECENT_S = 60.0
+MAX_BUSY_S = 5.0
+
+
+class AdaptiveTimeouts:
+    """Measures syncs and delays. `shortest_s` is the shortest configured election timeout."""
+
+    def __init__(self, now: Callable[[], float], shortest_s: float) -> None:
+        self._now = now
+        self._shortest_s = shortest_s
+        self._syncs_s = deque([0.0] * RECENT_SYNCS, maxlen=RECENT_SYNCS)
+        self._synced_at = 0.0
+        self._peak_backoff_s = 0.0
+        self._peak_at = 0.0
+
+    @property
+    def extra_s(self) -> float:
+        """The time to add to a configured timeout."""
+        return max(self.disk_allowance_s, self._backoff_s)
+
+    # ------------------------------------------------------------------ this member's disk
+
+    def synced(self, took_s: float) -> None:
+        """Note the duration of a sync of the log."""
+        self._syncs_s.append(took_s)
+        self._synced_at = self._now()
+
+    def is_slow(self, took_s: float) -> bool:
+        """Return whether a sync is long enough to matter to an election."""
+        return took_s > self._shortest_s / 2
+
+    @property
+    def slow_sync_s(self) -> float:
+        """The shortest of the last few syncs if even that was slow, else 0."""
+        shortest_s = min(self._syncs_s)
+        is_recent = self._now() < self._synced_at + RECENT_S
+        return shortest_s if is_recent and self.is_slow(shortest_s) else 0.0
+
+    @property
+    def disk_allowance_s(self) -> float:
+        """The extra time for slow syncs (rule 1)."""
+        last_s = self._syncs_s[-1]
+        if not self.is_slow(last_s):
+            return 0.0
+        allowance_s = min(SYNCS_PER_ROUND * last_s, MAX_EXTRA_S)
+        # An idle member does not sync, so it would never learn that its disk has recovered.
+        is_recent = self._now() < self._synced_at + 2 * allowance_s
+        return allowance_s if is_recent else 0.0
+
+    @property
+    def is_disk_busy(self) -> bool:
+        """Whether a slow sync has just ended, so that one which can wait should."""
+        return self._now() < self._synced_at + min(self.disk_allowance_s, MAX_BUSY_S)
+
+    # ------------------------------------------------------------------ backoff
+
+    def answered(self, delay_s: float, configured_s: float) -> None:
+        """Note an answer that came after `delay_s`, where `configured_s` is the usual timeout."""
+        if delay_s > configured_s:
+            timeout_s = configured_s + self._backoff_s
+            self._raise_backoff(2 * min(delay_s, timeout_s) - configured_s)
+
+    def voted(self, delay_s: float) -> None:
+        """Note how long a vote took that this member needed. The voter had to sync it."""
+        voters_share_s = delay_s - self._syncs_s[-1]  # rule 1 covers this member's own sync
+        if voters_share_s > self._shortest_s:
+            self._raise_backoff(SYNCS_PER_ROUND * voters_share_s)
+
+    def round_failed(self) -> None:
+        """Double the election timeout."""
+        self._raise_backoff(self._shortest_s + 2 * self._backoff_s)
+
+    def _raise_backoff(self, backoff_s: float) -> None:
+        if backoff_s > self._backoff_s:
+            self._peak_backoff_s = min(backoff_s, MAX_EXTRA_S)
+            self._peak_at = self._now()
+
+    @property
+    def _backoff_s(self) -> float:
+        shrinks_from = self._peak_at + self._peak_backoff_s
+        half_lives = max(self._now() - shrinks_from, 0.0) / HALF_LIFE_S
+        return float(self._peak_backoff_s * 0.5**half_lives)
