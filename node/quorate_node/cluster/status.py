@@ -198,6 +198,7 @@ class StatusReporter:
             digest=b"" if made is None else made[1],
             certificates=self.certificates(),
             disk=self._disk_space(),
+            slow_sync=_slow_sync(now.slow_sync_s),
             clock_wait=self._clock_wait(),
             cluster_clock_ahead=self._cluster_clock_ahead(),
         )
@@ -225,3 +226,11 @@ class StatusReporter:
         except OSError:
             return None
         return pb.DiskSpace(free_bytes=usage.free, total_bytes=usage.total)
+
+
+def _slow_sync(seconds: float) -> Duration | None:
+    if not seconds:
+        return None
+    duration = Duration()
+    duration.FromMilliseconds(round(seconds * 1000))
+    return duration

@@ -59,6 +59,7 @@ _PRIORITY = (
     # The overall effect comes first, then root causes that explain many other findings.
     "no-answer",
     "no-majority",
+    "disk-slow",
     "certificate-revoked",
     "certificate-expired",
     "ca-differs",

@@ -46,6 +46,7 @@ from quorate_office.troubles.disk_space import FULL_DISK_BYTES, describe_space, 
 from quorate_operations.cluster_folder import WEB_SETTINGS
 from quorate_operations.doctor import config_checks
 from quorate_operations.doctor.config_checks import rejected_officers, revoked_node, revoked_nodes
+from quorate_operations.doctor.host_checks import SLOW_DISK_ADVICE
 from quorate_operations.doctor.model import (
     Finding,
     NodeFolder,
@@ -213,6 +214,9 @@ def unreachable_nodes(
                     "node-silent", name, f"no answer at {at}: {_why(responses, name)}", todo
                 )
     for listener in responses.listeners:
+        is_slow = members.get(listener.node, NodeStatus()).HasField("slow_sync")
+        if is_slow and listener.kind == "peer" and listener.error == TIMED_OUT.reason:
+            continue  # the thread that answers there waits for the disk
         if listener.error and listener.node in responses.views:
             what = (
                 f"its {listener.kind} port, {listener.address}, can't be reached from here:"
@@ -349,16 +353,32 @@ def _readyz_reason(node: NodeFolder | None) -> str:
     return "its log says why"
 
 
+def _slow_disks(cluster: ClusterView) -> Iterator[Finding]:
+    """Report the nodes that say that their disk is slow. That is a problem once it shows."""
+    members = cluster.members.values()
+    views = cluster.responses.views.values()
+    is_serving = all(node.ready for node in members if node.reachable)
+    is_connected = all(node.reachable for view in views for node in view.nodes)
+    found = warning if is_serving and is_connected else problem
+    for node in members:
+        if node.HasField("slow_sync"):
+            seconds = node.slow_sync.ToTimedelta().total_seconds()
+            what = f"its disk takes {seconds:.2f} s for a sync, and it answers no node meanwhile"
+            yield found("disk-slow", node.name, what, SLOW_DISK_ADVICE)
+
+
 def _cut_links(cluster: ClusterView) -> Iterator[Finding]:
-    """Find members that answer us but not one another. Revoked nodes are reported elsewhere."""
+    """Find members that answer us but not one another. Revoked and slow ones have own checks."""
     views, revoked = cluster.responses.views, revoked_nodes(cluster.target)
     revoked |= {n for n, each in cluster.members.items() if _REVOKED in each.certificates.warning}
+    slow = {name for name, node in cluster.members.items() if node.HasField("slow_sync")}
     for name, view in views.items():
         for other in view.nodes:
             if (
                 not other.reachable
                 and other.name in views
                 and revoked.isdisjoint((name, other.name))
+                and slow.isdisjoint((name, other.name))
             ):
                 what = f"it does not reach {other.name}, which runs"
                 todo = "check that the firewalls allow the nodes' peer ports"
@@ -492,6 +512,7 @@ def _member_count(cluster: ClusterView) -> Iterator[Finding]:
 
 
 _CHECKS: tuple[Callable[[ClusterView], Iterator[Finding]], ...] = (
+    _slow_disks,
     _not_ready,
     _cut_links,
     _lagging,

@@ -132,6 +132,7 @@ def _owner(path: Path) -> int | None:
 
 # The same thresholds as the alerts in deploy/prometheus.
 SLOW_SYNC_S = 0.1
+SLOW_DISK_ADVICE = "check what else uses the disk (iostat -x 1); use an SSD, not a network share"
 MAX_DESCRIPTOR_USE = 0.8
 _MIN_DESCRIPTOR_LIMIT = 4096  # a node gives a quarter of them to voters, and allows 1000
 _UNLIMITED = 2**62
@@ -190,7 +191,7 @@ def _sync_latency(node: NodeFolder, folder: Path) -> Iterator[Finding]:
             node.name,
             f"one sync in a hundred takes {slow:.2f} s on the disk of {folder}; ballots wait for"
             " it",
-            "check what else uses the disk (iostat -x 1); use an SSD, not a network share",
+            SLOW_DISK_ADVICE,
         )
 
 
