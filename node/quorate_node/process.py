@@ -41,7 +41,7 @@ from quorate_node.sealed.record.sync_task import RecordStore
 from quorate_node.sealed.scheduled_backups import ScheduledBackups
 from quorate_node.sealed.service import SealedServices
 from quorate_node.services.server import Servers, check_bindable
-from quorate_node.timers import announce_members, close_on_time, next_tick
+from quorate_node.timers import announce_members, close_on_time, hand_over_if_stuck, next_tick
 from quorate_replication import Replica
 from quorate_replication.errors import (
     DiskFailure,
@@ -191,6 +191,7 @@ async def _run(
                 publish_own_addresses(replica, own_member(config)),
                 log_format_upgrades(replica, peers.last_statuses),
                 close_on_time(replica, config.name, clock),
+                hand_over_if_stuck(replica, config.name, clock),
                 application.results.counter.run(),
                 RetentionTask(replica, config.name, clock, application.results).run(),
                 sealed.run(),

@@ -5,6 +5,8 @@ them.
 
 Every node sets a timer for the next opening or end and then proposes its clock reading. So an
 election opens and closes within one commit of its time, and an idle cluster writes nothing.
+
+That takes a majority's readings. A leader that cannot gather them hands over.
 """
 
 import asyncio
@@ -44,6 +46,9 @@ MAX_SLEEP_S = 1.0  # short, because the clock may be adjusted
 RETRY_S = 0.05
 TIMEOUT_S = 5.0
 AHEAD_US = 1_000_000  # more than NTP ever steps a clock back
+HANDOVER_TICK_S = 1.0
+HANDOVER_TICKS = 3  # more than sane clocks differ by default
+MAX_HANDOVER_TICKS = 300
 
 
 class Clock(Protocol):
@@ -101,6 +106,33 @@ async def close_on_time(replica: Replica, member: str, clock: Clock) -> None:
             continue
         left_s = (end_us - now_us) / 1e6 if end_us is not None and now_us < end_us else MAX_SLEEP_S
         await wait_for_change(replica, since, RETRY_S if due else min(left_s, MAX_SLEEP_S))
+
+
+async def hand_over_if_stuck(replica: Replica, member: str, clock: Clock) -> None:
+    """Give up the leadership while it may keep the cluster clock from advancing, until cancelled.
+
+    A leader stays as long as it reaches a majority, but not all of that majority may have good
+    clocks. Another member may reach enough that do. If none does, the handovers become rare.
+    """
+    patience_ticks = HANDOVER_TICKS
+    stuck_ticks = 0
+    while True:
+        await next_tick(HANDOVER_TICK_S)
+        end_us, sent_us = await replica.read(lambda state: _next_end(state, member))
+        is_overdue = end_us is not None and sent_us >= end_us
+        if clock.clock_is_sane() and not is_overdue:
+            patience_ticks = HANDOVER_TICKS
+            stuck_ticks = 0
+            continue
+        status = replica.status
+        can_hand_over = status.leader == member and len(status.configuration.voters) > 1
+        stuck_ticks = stuck_ticks + 1 if can_hand_over else 0
+        if stuck_ticks > patience_ticks:
+            why = "too few members' clocks confirm an end" if is_overdue else "its clock is off"
+            log.warning("this node hands the leadership over: %s", why)
+            replica.hand_over()
+            patience_ticks = min(2 * patience_ticks, MAX_HANDOVER_TICKS)
+            stuck_ticks = 0
 
 
 def _next_end(state: Elections, member: str) -> tuple[int | None, int]:
