@@ -111,8 +111,9 @@ test-pythons: .venv/ready  ## what must hold on every Python, on 3.12 to 3.14 wh
 
 SIMULATE = $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1000) $(if $(FIRST),--first $(FIRST)))
 SIMULATE += $(if $(NODES),--nodes $(NODES)) $(if $(MUTATION),--mutation $(MUTATION)) $(if $(TRACE),--trace)
+SIMULATE += $(if $(LIVENESS),--liveness)
 
-simulate: .venv/ready  ## crashes, cuts and clocks under virtual time: SEEDS=10000, or SEED=7 NODES=5 TRACE=1
+simulate: .venv/ready  ## crashes, cuts and clocks under virtual time: SEEDS=10000, LIVENESS=1, or SEED=7 NODES=5 TRACE=1
 	@PYTHONPATH=tests .venv/bin/python -m simulation.run $(SIMULATE)
 
 CHAOS = --seconds $(or $(SECONDS),60) $(if $(SEED),--seed $(SEED)) $(if $(NODES),--nodes $(NODES))

@@ -31,6 +31,7 @@ def simulator(seed: int, _seconds: float) -> Iterator[str]:
     batch = 4 * (os.cpu_count() or 1)
     for first in count(seed, batch):
         yield f"make simulate SEEDS={batch} FIRST={first}"
+        yield f"make simulate SEEDS={batch} FIRST={first} LIVENESS=1"
 
 
 def chaos(seed: int, seconds: float) -> Iterator[str]:

@@ -83,7 +83,7 @@ class Cluster:
         ]
         self.nodes = Nodes(self.machines)
         self._by_name = {node.name: node for node in self.machines}
-        self._statuses: dict[str, EngineStatus] = {}
+        self.last_statuses: dict[str, EngineStatus] = {}
         self._seen: dict[str, str] = {}
         self.loop.died = self._died
         self.loop.ran = self._ran
@@ -151,9 +151,9 @@ class Cluster:
         """Note in the trace what has become of a node."""
         node = self._node(life)
         status = node.status
-        if status is None or status is self._statuses.get(node.name):
+        if status is None or status is self.last_statuses.get(node.name):
             return
-        self._statuses[node.name] = status
+        self.last_statuses[node.name] = status
         view = f"{status.role.value} in term {status.term}, leader {status.leader or '?'}"
         if not status.votes:
             view += f", {status.standing}"

@@ -4,6 +4,7 @@ Each kind of fault draws from the same rng, and chooses its victim in the same w
 calm no new trouble begins, and what was put off until later must ask.
 """
 
+import asyncio
 import random
 from collections.abc import Callable
 
@@ -27,6 +28,7 @@ class Injector:
         self.cluster, self.rng, self.loop = cluster, rng, cluster.loop
         self.calm = False
         """The trouble is over."""
+        self._planned: list[asyncio.TimerHandle] = []
 
     def any_node(self) -> SimNode:
         """Choose a node: often the leader, for it matters most."""
@@ -43,7 +45,13 @@ class Injector:
         It belongs to no process, though one may be running just now: nothing crashes it.
         """
         delay, context = self.rng.uniform(*within_s), self.loop.outside
-        self.loop.call_later(delay, call, *args, context=context)
+        self._planned.append(self.loop.call_later(delay, call, *args, context=context))
+
+    def drop_plans(self) -> None:
+        """Cancel all that was put off until later: further trouble, but also repairs and starts."""
+        for handle in self._planned:
+            handle.cancel()
+        self._planned.clear()
 
     def note(self, node: SimNode, what: str) -> None:
         """Tell the trace what happens to a node."""

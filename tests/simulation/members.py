@@ -33,6 +33,7 @@ class Operator:
     def __init__(self, injector: Injector) -> None:
         self._injector = injector
         self._cluster, self._rng, self._loop = injector.cluster, injector.rng, injector.loop
+        self._work: asyncio.Task[None] | None = None
 
     @property
     def busy(self) -> bool:
@@ -91,9 +92,14 @@ class Operator:
                         self._loop.call_soon(hurry, context=process.life.context)
             await asyncio.sleep(GLANCE_S)
 
+    def walk_away(self) -> None:
+        """Leave the change that is under way half done."""
+        if self._work is not None:
+            self._work.cancel()
+
     def _begin(self, work: Coroutine[object, object, None]) -> None:
         self._cluster.changing = True
-        self._loop.create_task(self._finish(work), context=self._loop.outside)
+        self._work = self._loop.create_task(self._finish(work), context=self._loop.outside)
 
     async def _finish(self, work: Coroutine[object, object, None]) -> None:
         await work

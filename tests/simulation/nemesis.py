@@ -49,13 +49,24 @@ class Nemesis:
 
     async def run(self, is_enough: Callable[[], bool]) -> None:
         """Make trouble for a while, or until it is enough, and then put everything right."""
+        await self.make_trouble(CHAOS_S, is_enough)
+        self._put_right()
+
+    async def make_trouble(self, until_s: float, is_enough: Callable[[], bool]) -> None:
+        """Start the nodes, and make trouble until that time or until it is enough."""
         for node in self._cluster.nodes:
             self._injector.later((0.0, 0.5), node.boot)
         await asyncio.sleep(self._rng.uniform(1.5, 3.0))
-        while self._loop.now < CHAOS_S and not is_enough():
+        while self._loop.now < until_s and not is_enough():
             self._rng.choice(self._menu)()
             await asyncio.sleep(self._rng.expovariate(1 / self._pause_s))
-        self._put_right()
+
+    def walk_away(self) -> None:
+        """Make no more trouble, and leave all that is wrong as it is."""
+        self._cluster.trace.note("nemesis", "walks away")
+        self._injector.calm = True
+        self._injector.drop_plans()
+        self._operator.walk_away()
 
     @property
     def busy(self) -> bool:
@@ -71,13 +82,7 @@ class Nemesis:
             self._operator.update()
         cluster.wires.weather = Weather()
         for node in cluster.machines:
-            node.platter.full, node.slow_disk_s, node.skew_us = False, (0.0, 0.0), 0
-            process = node.process
-            if process is None:
-                continue
-            process.life.crash_at = process.background.crash_in = None
-            process.disk.faults.crash_in = process.disk.faults.fail_in = None
-            process.disk.faults.crash_when = None
+            node.repair()
 
 
 def member_changes(operator: Operator) -> list[Callable[[], None]]:

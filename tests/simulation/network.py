@@ -133,7 +133,7 @@ class SimNetwork:
     async def _dial(self, peer: str) -> Connection | None:
         wires, own = self._wires, self.life.name
         await asyncio.sleep(wires.delay())
-        answerer = wires.set_peers(own, peer)
+        answerer = None if (own, peer) in wires.blocked else wires.set_peers(own, peer)
         if answerer is None or answerer.address not in self._wanted.get(peer, ()):
             if (own, peer) not in wires.cuts and wires.rng.random() < 0.5:
                 return None  # the machine is up and refuses

@@ -59,6 +59,10 @@ class SimNode:
         self.skew_us = 0
         self.slow_disk_s = (0.0, 0.0)
         self.process: Process | None = None
+        self.on_serving: Callable[[SimNode, Replica], None] = lambda _node, _replica: None
+        """Called in each process once it serves, to start background tasks."""
+        self.lists_all = False
+        """Whether its settings always name all members."""
         self.replacing = False
         """Its disk was wiped, and it does not count again yet."""
         self.wiped_unsaid = False
@@ -84,6 +88,11 @@ class SimNode:
         """Where it is."""
         return f"{self.name}:{self._address_number}"
 
+    @property
+    def has_moved(self) -> bool:
+        """Whether it is no longer where it began."""
+        return self._address_number > 1
+
     def move(self) -> None:
         """Be elsewhere from now on."""
         self._address_number += 1
@@ -107,7 +116,7 @@ class SimNode:
         others = [name for name in self._knows if name != self.name]
         knows = b'"peer"' in self.platter.copy().get("member.json", b"")
         first = self.name == self._knows[0] and self._address_number == 1 and not self.replacing
-        may_lack = knows or first
+        may_lack = (knows or first) and not self.lists_all
         if may_lack and self.rng.random() < 0.3 and not self.wiped_unsaid:
             others = self.rng.sample(others, self.rng.randint(0, len(others)))
         entries = [
@@ -158,6 +167,7 @@ class SimNode:
         if process.life.alive:
             process.replica = replica
             self.note("serves")
+            self.on_serving(self, replica)
             await publish_own_addresses(replica, ClusterMember(self.name, self.address))
 
     def crash(self, ending: Ending) -> None:
@@ -227,6 +237,16 @@ class SimNode:
         self.process = None
 
     # ------------------------------------------------------------------ its surroundings
+
+    def repair(self) -> None:
+        """Put the disk and the clock right, and call off the faults that await the process."""
+        self.platter.full = False
+        self.slow_disk_s = (0.0, 0.0)
+        self.skew_us = 0
+        if (process := self.process) is not None:
+            process.life.crash_at = process.background.crash_in = None
+            process.disk.faults.crash_in = process.disk.faults.fail_in = None
+            process.disk.faults.crash_when = None
 
     def clock_us(self) -> int:
         """Return this machine's wall clock."""

@@ -2,6 +2,7 @@
 
 Ends with status 1 at a violation, and says how to replay it. With `--mutation` one guard of the
 production code is off: then a violation is what is hoped for, and the first one ends the run.
+With `--liveness` faults stay, and a healthy majority must serve.
 """
 
 import argparse
@@ -23,6 +24,7 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
 
 from simulation import mutated_members, mutated_raft, mutated_state, mutated_storage
+from simulation.liveness import run_liveness_seed
 from simulation.mutation import MUTATIONS
 from simulation.scenario import Verdict, run_seed
 
@@ -41,19 +43,31 @@ T = TypeVar("T")
 
 
 def judge(
-    job: tuple[int, int], mutation: str | None = None, *, keep: bool = False, until: str = ""
+    job: tuple[int, int],
+    mutation: str | None = None,
+    *,
+    keep: bool = False,
+    until: str = "",
+    liveness: bool = False,
 ) -> Verdict:
     """Run one seed in this process. `run_seed` explains `until`."""
     seed, nodes = job
     with MUTATIONS[mutation].off() if mutation else nullcontext():
+        if liveness:
+            return run_liveness_seed(seed, nodes, keep_trace=keep)
         return run_seed(seed, nodes, keep_trace=keep, until=until)
 
 
 def verdicts(
-    jobs: list[tuple[int, int]], workers: int, mutation: str | None, *, keep: bool
+    jobs: list[tuple[int, int]],
+    workers: int,
+    mutation: str | None,
+    *,
+    keep: bool,
+    liveness: bool = False,
 ) -> Iterator[Verdict]:
     """Run all seeds; yield each as it is judged, in order."""
-    work = partial(judge, mutation=mutation, keep=keep)
+    work = partial(judge, mutation=mutation, keep=keep, liveness=liveness)
     if workers == 1 or len(jobs) == 1:
         yield from map(work, jobs)
     else:
@@ -86,7 +100,9 @@ def main() -> None:
     jobs = list(zip(seeds, cycle(sizes), strict=False))
     found, totals = list[Verdict](), Counter[str]()
     for verdict in _with_progress(
-        verdicts(jobs, options.jobs, options.mutation, keep=options.trace),
+        verdicts(
+            jobs, options.jobs, options.mutation, keep=options.trace, liveness=options.liveness
+        ),
         len(jobs),
         quiet=options.json,
     ):
@@ -98,11 +114,11 @@ def main() -> None:
         if not verdict.ok:
             found.append(verdict)
             if not options.json:
-                _report(verdict, options.mutation, with_trace=not options.trace)
+                _report(verdict, options)
             if options.mutation:
                 break
     totals["real seconds"] = int(time.monotonic() - began)
-    _summarise(totals, found, as_json=options.json)
+    _summarise(totals, found, _LIVENESS_LINES if options.liveness else _LINES, as_json=options.json)
     sys.exit(1 if found else 0)
 
 
@@ -116,6 +132,7 @@ def _options() -> argparse.Namespace:
     parser.add_argument(
         "--mutation", choices=sorted(MUTATIONS), metavar="NAME", help="turn this guard off"
     )
+    parser.add_argument("--liveness", action="store_true", help="heal only a majority")
     parser.add_argument("--trace", action="store_true", help="print everything that happens")
     parser.add_argument("--json", action="store_true", help="one JSON object in the end")
     options = parser.parse_args()
@@ -153,16 +170,22 @@ def _with_lines(judged: Iterator[Verdict], total: int) -> Iterator[Verdict]:
         yield verdict
 
 
-def _report(verdict: Verdict, mutation: str | None, *, with_trace: bool) -> None:
-    if with_trace:
+def _report(verdict: Verdict, options: argparse.Namespace) -> None:
+    if not options.trace:
         _print(verdict.trace[-TRACE_LINES:])
     head = f"seed {verdict.seed}, {verdict.nodes} nodes: {len(verdict.violations)} violations"
     _print([head, *(f"  {violation}" for violation in verdict.violations[:20])])
     again = f"make simulate SEED={verdict.seed} NODES={verdict.nodes}"
-    _print([f"replay: {again}{f' MUTATION={mutation}' if mutation else ''} TRACE=1"])
+    if options.mutation:
+        again += f" MUTATION={options.mutation}"
+    if options.liveness:
+        again += " LIVENESS=1"
+    _print([f"replay: {again} TRACE=1"])
 
 
-def _summarise(totals: Counter[str], found: list[Verdict], *, as_json: bool) -> None:
+def _summarise(
+    totals: Counter[str], found: list[Verdict], lines: Sequence[Sequence[str]], *, as_json: bool
+) -> None:
     if as_json:
         failed = [{"seed": v.seed, "nodes": v.nodes, "violations": v.violations} for v in found]
         _print([json.dumps({"totals": totals, "failed": failed}, indent=2, sort_keys=True)])
@@ -170,7 +193,7 @@ def _summarise(totals: Counter[str], found: list[Verdict], *, as_json: bool) -> 
     hours = totals["virtual seconds"] / 3600
     head = f"{totals['seeds']} seeds, {hours:.1f} virtual hours in {totals['real seconds']} s"
     _print([f"{head}: {len(found)} seeds with violations"])
-    for line in _LINES:
+    for line in lines:
         _print(["  " + ", ".join(f"{totals[name]} {name}" for name in line)])
 
 
@@ -180,6 +203,7 @@ _LINES = (
     ("disks lost", "disks replaced", "old copies", "elections"),
     ("snapshots written", "snapshots installed", "erased", "store commits"),
 )
+_LIVENESS_LINES = (("majorities judged", "lasting faults", "acknowledged", "reads", "elections"),)
 
 
 def _print(lines: list[str]) -> None:

@@ -66,7 +66,7 @@ def run_seed(seed: int, size: int, *, keep_trace: bool = False, until: str = "")
     and reports only the violations so far.
     """
     began = time.perf_counter()
-    with _simulated():
+    with simulated():
         gc.collect()
         gc.disable()
         try:
@@ -196,7 +196,7 @@ def _end_process(flaw: FailStop) -> NoReturn:
 
 
 @contextlib.contextmanager
-def _simulated() -> Generator[None]:
+def simulated() -> Generator[None]:
     """Give PySyncObj the clock of the node that asks; all else gets its clock handed in.
 
     A replica that ends its process must not end ours. And limits are small, so that they are met.

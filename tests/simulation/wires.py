@@ -38,6 +38,8 @@ class Wires:
         self.weather = Weather()
         self.delivered = 0
         self.cuts: dict[tuple[str, str], int] = {}  # way: its serial
+        self.blocked: set[tuple[str, str]] = set()
+        """Ways on which no connection is made. Unlike a cut, that spares the other way's."""
         self._listening: dict[str, End] = {}
         self._connections: list[Connection] = []
         self._serial = 0
@@ -69,6 +71,13 @@ class Wires:
         for connection in list(self._connections):
             while connection.held and connection.way not in self.cuts:
                 self._dispatch(connection, connection.held.popleft(), self.loop.now)
+
+    def block(self, ways: Iterable[tuple[str, str]]) -> None:
+        """End the connections that were dialled these ways and allow no more, like a firewall."""
+        self.blocked.update(ways)
+        for connection in list(self._connections):
+            if connection.way in self.blocked:
+                self.end(connection)
 
     @property
     def is_cut(self) -> bool:
