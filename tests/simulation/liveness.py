@@ -58,10 +58,11 @@ def run_story(story: Story, seed: int, size: int, *, keep_trace: bool = False) -
             cluster.loop.run_until_complete(story(cluster, split(rng)))
         except (NoProgressError, StuckError) as error:
             violations.append(str(error))
-        violations += cluster.incidents
-        violations += cluster.applied.violations
-        cluster.close()
-        cluster.loop.close()
+        finally:  # a story may assert
+            cluster.close()
+            cluster.loop.close()
+    violations += cluster.incidents
+    violations += cluster.applied.violations
     return Verdict(
         seed=seed,
         nodes=size,

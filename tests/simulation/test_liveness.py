@@ -1,6 +1,7 @@
 """A majority serves, whatever stays wrong with the others, and so do members with slow disks."""
 
 import asyncio
+from contextlib import suppress
 from dataclasses import replace
 
 import pytest
@@ -9,7 +10,8 @@ from simulation.lasting_faults import HOUR_US
 from simulation.life import Ending
 from simulation.liveness import run_liveness_seed, run_story
 from simulation.network_faults import ways_between
-from simulation.progress import Limits, ProgressCheck
+from simulation.progress import FAILURES, Limits, ProgressCheck
+from simulation.rpc import ask
 
 pytestmark = pytest.mark.long
 EXTENDED = pytest.mark.extended
@@ -85,10 +87,16 @@ def test_a_leader_with_a_slow_disk_hands_over_to_quick_followers(sync_s):
 def test_a_slow_leader_without_a_majority_does_not_hold_on_to_its_last_follower():
     async def story(cluster, _rng):
         leader, (hostage, *others) = await start(cluster)
-        slow_down([leader], 3.0)
-        cluster.wires.cut(ways_between([leader], others))
         others[0].crash(Ending.KILLED)
-        await ProgressCheck(cluster, [hostage, *others[1:]], SHORT).run()
+        majority = [hostage, *others[1:]]
+        cluster.wires.cut(ways_between([leader, hostage], others))
+        slow_down([leader], 3.0)
+        with suppress(*FAILURES):  # after this sync, the leader waits much longer for a majority
+            await ask(cluster.loop, leader, lambda replica: replica.send_clock(0.5), 4.0)
+        await asyncio.sleep(0.5)  # its heartbeats reach the hostage again
+        cluster.wires.heal(ways_between(majority, majority))
+        await asyncio.sleep(3.5)  # without a write, whose sync would silence the leader anyway
+        assert cluster.leader in majority
 
     assert run_story(story, 1, 5).violations == []
 
