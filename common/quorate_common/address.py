@@ -1,7 +1,9 @@
 """Parsing and formatting of `host:port` addresses. An IPv6 host is written in brackets."""
 
 import re
+from collections.abc import Iterable
 from ipaddress import IPv4Address, IPv6Address, ip_address
+from typing import Any
 from urllib.parse import urlsplit
 
 MAX_PORT = 65535
@@ -67,6 +69,22 @@ def format_host(host: str) -> str:
 def format_address(host: str, port: int) -> str:
     """Return `host:port`."""
     return f"{format_host(host)}:{port}"
+
+
+def grpc_target(addresses: Iterable[tuple[Any, ...]]) -> str:
+    """Return a target at which gRPC tries socket addresses in order, without looking a name up.
+
+    gRPC's own resolver knows only DNS and the hosts file, and so not `.local` or a VPN's names.
+    """
+    targets: list[str] = []
+    for host, port, *ipv6_fields in addresses:
+        if not ipv6_fields:  # a target has one family, so IPv4 is written as IPv6
+            targets.append(f"[::ffff:{host}]:{port}")
+        elif scope_id := ipv6_fields[1]:
+            targets.append(f"[{host}%25{scope_id}]:{port}")
+        else:
+            targets.append(f"[{host}]:{port}")
+    return "ipv6:" + ",".join(targets)
 
 
 def strip_port(authority: str) -> str:

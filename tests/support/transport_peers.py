@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import Self
 
+from quorate_common.resolver import ResolvedAddress
 from quorate_operations.pki.ca import CertificateAuthority, Identity
 from quorate_replication.runtime import PeerTls
 from quorate_replication.transport.codec import decode, encode, framed
@@ -27,7 +28,6 @@ from quorate_replication.transport.messages import (
     Standing,
     Welcome,
 )
-from quorate_replication.transport.resolver import ResolvedAddress
 from quorate_replication.transport.tcp import TlsNetwork
 
 NAMES = ("n1", "n2", "n3")

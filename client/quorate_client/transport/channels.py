@@ -2,6 +2,8 @@
 
 `ChannelPool.ready` lends a channel only once it is connected. So NotConnected means that nothing
 was sent, and the attempt failed definitely. `diagnosis.py` finds the cause.
+
+Names are looked up by the system, anew for each channel. gRPC gets only their addresses.
 """
 
 import asyncio
@@ -14,14 +16,17 @@ from grpc import aio
 
 from quorate_client.errors import closed_error
 from quorate_client.transport.batching import Batcher
-from quorate_client.transport.diagnosis import Diagnosis, diagnose
+from quorate_client.transport.diagnosis import Diagnosis, diagnose, diagnose_lookup
 from quorate_client.transport.tls import (
     Tls,
 )
+from quorate_common.address import grpc_target, split_address
+from quorate_common.resolver import PeerName, resolve
 
 FIRST_CONNECT_TIMEOUT_S = 1.0  # doubles after each timeout, for slow networks
 MAX_CONNECT_TIMEOUT_S = 8.0
 FIRST_POLL_S, MAX_POLL_S = 0.001, 0.02  # while a channel connects
+KNOWN_NAME_TIMEOUT_S = 0.2  # after this, a lookup gives way to the name's last addresses
 
 NO_PROXY_OPTIONS: tuple[tuple[str, int | str], ...] = (
     # A ballot goes to the node that the profile names, never through a proxy of the environment.
@@ -92,6 +97,7 @@ class ChannelPool:
         self._typed = typed
         self._leases: dict[str, Lease] = {}
         self._connect_s: dict[str, float] = {}
+        self._names: dict[str, PeerName] = {}
         self._closed = False
 
     @asynccontextmanager
@@ -102,6 +108,9 @@ class ChannelPool:
 
         Raises NotConnected if it does not connect in time, and UsageError if the pool is closed.
         """
+        connect_s = self._connect_s.get(endpoint, FIRST_CONNECT_TIMEOUT_S)
+        if endpoint not in self._leases and not self._closed:
+            await self._look_up(endpoint, min(connect_s, timeout_s))
         if self._closed:
             raise closed_error()
         lease = self._leases.get(endpoint)
@@ -109,7 +118,6 @@ class ChannelPool:
             channel = self._open(endpoint)
             lease = self._leases[endpoint] = Lease(channel, Batcher(channel))
         lease.users += 1
-        connect_s = self._connect_s.get(endpoint, FIRST_CONNECT_TIMEOUT_S)
         try:
             try:
                 if lease.channel.get_state() is not grpc.ChannelConnectivity.READY:
@@ -122,7 +130,8 @@ class ChannelPool:
             except _ConnectFailed as error:
                 self.retire(endpoint, lease)
                 trust = None if self._tls is None else self._tls.trust
-                diagnosis = await diagnose(endpoint, trust, typed=self._typed)
+                addresses = self._names[endpoint].addresses
+                diagnosis = await diagnose(endpoint, trust, typed=self._typed, addresses=addresses)
                 raise NotConnected(diagnosis) from error
             yield lease
         finally:
@@ -144,13 +153,27 @@ class ChannelPool:
         leases, self._leases = list(self._leases.values()), {}
         for lease in leases:
             await lease.close()
+        for name in self._names.values():
+            await name.close()
+
+    async def _look_up(self, endpoint: str, timeout_s: float) -> None:
+        """Find the endpoint's current addresses. Raises NotConnected if it has none."""
+        name = self._names.setdefault(endpoint, PeerName(endpoint, resolve))
+        if not name.needs_lookup:
+            return
+        await name.refresh(KNOWN_NAME_TIMEOUT_S if name.addresses else timeout_s, is_urgent=False)
+        if not name.addresses:
+            host, _ = split_address(endpoint)
+            raise NotConnected(diagnose_lookup(host, name.error, typed=self._typed))
 
     def _open(self, endpoint: str) -> aio.Channel:
+        addresses = [address for _, address in self._names[endpoint].addresses]
+        target = grpc_target(addresses) if addresses else endpoint  # a number needs no lookup
+        # The node's certificate must name the authority, whatever address is dialled.
+        options = (*OPTIONS, *NO_PROXY_OPTIONS, ("grpc.default_authority", endpoint))
         if self._tls is None:
-            return aio.insecure_channel(endpoint, options=(*OPTIONS, *NO_PROXY_OPTIONS))
-        return aio.secure_channel(
-            endpoint, self._tls.credentials, options=(*OPTIONS, *NO_PROXY_OPTIONS)
-        )
+            return aio.insecure_channel(target, options=options)
+        return aio.secure_channel(target, self._tls.credentials, options=options)
 
 
 async def _close_unused(lease: Lease) -> None:

@@ -14,17 +14,15 @@ import asyncio
 import os
 import socket
 import ssl
-import threading
 from collections.abc import Sequence
-from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Any
 
 from cryptography import x509
 
 from quorate_client.profile import Officer
 from quorate_common.address import parse_address
+from quorate_common.resolver import ResolvedAddress, resolve
 
 MAX_RECORD_BYTES = 16 * 1024 + 256  # the largest of TLS
 _ALERT, _HANDSHAKE = 0x15, 0x16  # kinds of records
@@ -112,7 +110,6 @@ class TlsProbe:
 
 
 PROBE_TIMEOUT_S = 1.0  # for name resolution, and again for the handshakes
-Address = tuple[socket.AddressFamily, socket.SocketKind, int, str, tuple[Any, ...]]
 
 # OpenSSL's X509_V_ERR_...; the others are about the chain to the CA.
 _NOT_YET_VALID, _EXPIRED, _OTHER_HOST, _OTHER_ADDRESS = 9, 10, 62, 64
@@ -170,22 +167,18 @@ async def diagnose(
     *,
     typed: bool,
     handshake_timeout_s: float = PROBE_TIMEOUT_S,
+    addresses: Sequence[ResolvedAddress] = (),
 ) -> Diagnosis:
     """Return why `endpoint` cannot be connected to. `trust` is None for plaintext.
 
-    An unknown host name is a misconfiguration only if a user `typed` it. A name in a cluster's
-    profile may resolve again later: a stopped container has none.
+    Its name is looked up unless `addresses` are given. For `typed`, see `diagnose_lookup`.
     """
     host, port = parse_address(endpoint)
     try:
         async with asyncio.timeout(PROBE_TIMEOUT_S):
-            addresses = await _resolve(host, port)
-    except socket.gaierror as error:
-        if error.errno in (socket.EAI_NONAME, socket.EAI_NODATA):
-            return Diagnosis(f"unknown host {host}", misconfigured=typed)
-        return Diagnosis(f"the name {host} cannot be looked up at the moment")
-    except TimeoutError:
-        return Diagnosis(f"the name {host} was not looked up in time")
+            addresses = addresses or await resolve(host, port)
+    except OSError as error:
+        return diagnose_lookup(host, error, typed=typed)
     try:
         async with asyncio.timeout(handshake_timeout_s):
             found = await _probe(host, addresses, trust)
@@ -206,26 +199,24 @@ async def diagnose(
     return found
 
 
-async def _resolve(host: str, port: int) -> Sequence[Address]:
-    """Resolve a name in a daemon thread, since the system call cannot be cancelled."""
-    answer: Future[Sequence[Address]] = Future()
+def diagnose_lookup(host: str, error: Exception | None, *, typed: bool) -> Diagnosis:
+    """Return why a name has no address.
 
-    def ask() -> None:
-        if answer.set_running_or_notify_cancel():
-            try:
-                answer.set_result(socket.getaddrinfo(host, port, type=socket.SOCK_STREAM))
-            except OSError as error:
-                answer.set_exception(error)
-
-    threading.Thread(target=ask, name="look up", daemon=True).start()
-    return await asyncio.wrap_future(answer)
+    An unknown name is a misconfiguration only if a user `typed` it. A name in a cluster's profile
+    may resolve again later: a stopped container has none.
+    """
+    if isinstance(error, TimeoutError):
+        return Diagnosis(f"the name {host} was not looked up in time")
+    if isinstance(error, socket.gaierror) and error.errno in (socket.EAI_NONAME, socket.EAI_NODATA):
+        return Diagnosis(f"unknown host {host}", misconfigured=typed)
+    return Diagnosis(f"the name {host} cannot be looked up at the moment")
 
 
-async def _connect(addresses: Sequence[Address]) -> socket.socket:
+async def _connect(addresses: Sequence[ResolvedAddress]) -> socket.socket:
     """Connect to the first address that accepts. Raises the last OSError."""
     last_error = OSError("no address")
-    for family, kind, protocol, _, where in addresses:
-        stream = socket.socket(family, kind, protocol)
+    for family, where in addresses:
+        stream = socket.socket(family, socket.SOCK_STREAM)
         try:
             stream.setblocking(False)
             await asyncio.get_running_loop().sock_connect(stream, where)
@@ -240,7 +231,9 @@ async def _connect(addresses: Sequence[Address]) -> socket.socket:
     raise last_error
 
 
-async def _probe(host: str, addresses: Sequence[Address], trust: TlsSettings | None) -> Diagnosis:
+async def _probe(
+    host: str, addresses: Sequence[ResolvedAddress], trust: TlsSettings | None
+) -> Diagnosis:
     """Diagnose the server by its handshake. Raises OSError."""
     authority = None if trust is None else trust.authority
     with await _connect(addresses) as stream:
@@ -266,7 +259,9 @@ async def _probe(host: str, addresses: Sequence[Address], trust: TlsSettings | N
     return UNEXPLAINED
 
 
-async def _rejects_certificate(host: str, addresses: Sequence[Address], trust: TlsSettings) -> bool:
+async def _rejects_certificate(
+    host: str, addresses: Sequence[ResolvedAddress], trust: TlsSettings
+) -> bool:
     """Return whether the node aborts the handshake on seeing the officer's certificate.
 
     Only before TLS 1.3 is the rejection part of the handshake. A node that is stopping also aborts,
@@ -284,7 +279,7 @@ async def _rejects_certificate(host: str, addresses: Sequence[Address], trust: T
     return True
 
 
-async def _expiry_note(host: str, addresses: Sequence[Address]) -> str:
+async def _expiry_note(host: str, addresses: Sequence[ResolvedAddress]) -> str:
     """Return ", on DATE" for the server's expired certificate; empty if it cannot be read."""
     with suppress(OSError), await _connect(addresses) as stream:
         probe = TlsProbe(stream, host, None, skip_verification=True)

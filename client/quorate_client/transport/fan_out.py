@@ -13,7 +13,7 @@ from grpc import aio
 
 from quorate_client.transport.call import Failure, Method, classify_error, trailing_metadata
 from quorate_client.transport.channels import NotConnected
-from quorate_client.transport.diagnosis import TIMED_OUT
+from quorate_client.transport.diagnosis import TIMED_OUT, UNEXPLAINED
 from quorate_client.transport.routes import Route
 
 Q = TypeVar("Q")
@@ -83,7 +83,7 @@ async def _ask(
             return classify_error(error, trailing_metadata(error))
 
     reply = await attempt()
-    if isinstance(reply, Failure) and reply.reason == TIMED_OUT.reason:
-        # A slow link is no dead node. The second connection gets twice the time.
+    if isinstance(reply, Failure) and reply.reason in (TIMED_OUT.reason, UNEXPLAINED.reason):
+        # The link may be slow, or the name may have a new address. Neither is a dead node.
         return await attempt()
     return reply

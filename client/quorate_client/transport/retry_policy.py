@@ -173,6 +173,7 @@ class RetryPolicy:
         self._indefinite = indefinite
         self._has_lost_attempt = False  # an attempt of this call failed indefinitely
         self._last_reason: str | None = None
+        self._failures: dict[str, str] = {}  # why each endpoint was last not reached
         self._node_reason: str | None = None
         self._misconfigurations: dict[str, str] = {}  # by endpoint
 
@@ -235,6 +236,7 @@ class RetryPolicy:
             self._node_reason = f"{endpoint}: {reason}"
         else:
             self._last_reason = f"{endpoint}: {reason}"
+            self._failures[endpoint] = reason
 
     @property
     def _timeout_factor(self) -> float:
@@ -254,7 +256,8 @@ class RetryPolicy:
         for endpoint, since in self._in_flight.items():
             if now - since >= hedge_delay_s:
                 self._health.failed(endpoint, now)
-                self._last_reason = f"{endpoint}: no answer in time"
+                reason = self._failures.get(endpoint, "no answer in time")
+                self._last_reason = f"{endpoint}: {reason}"
         return max(self._in_flight.values(), default=-math.inf) + hedge_delay_s
 
     def _end_round(self, now: float, jitter: float) -> Step:

@@ -13,13 +13,13 @@ from dataclasses import replace
 from time import monotonic
 
 from quorate_common.address import split_address
+from quorate_common.resolver import resolve
 from quorate_node.cluster.peers import PeerMonitor
 from quorate_node.cluster.status import StatusReporter
 from quorate_proto.v1 import members_pb2 as pb
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_replication import NotCommitted
 from quorate_replication.membership import MAX_MEMBERS, ClusterConfig, ClusterMember
-from quorate_replication.transport.resolver import resolve
 
 
 class ChangeRefused(Exception):  # noqa: N818 - a response, not a failure

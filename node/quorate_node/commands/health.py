@@ -7,6 +7,7 @@ only one port.
 """
 
 import os
+import socket
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -15,7 +16,7 @@ from typing import Any, Self
 import grpc
 from grpc_health.v1 import health_pb2
 
-from quorate_common.address import format_address, split_address
+from quorate_common.address import format_address, grpc_target, split_address
 from quorate_common.files.parsing import parse_toml
 from quorate_common.files.reading import read_bytes
 from quorate_node.commands import streams
@@ -70,12 +71,14 @@ class _Target:
             raise HealthError(f"{config} is not a node's configuration") from None
 
     def open(self) -> grpc.Channel:
-        """Open a channel to the node."""
+        """Open a channel to the node. Raises OSError if its name does not resolve."""
+        records = socket.getaddrinfo(*split_address(self.address), type=socket.SOCK_STREAM)
+        target = grpc_target(address for *_, address in records)
         if self.credentials is None:
-            return grpc.insecure_channel(self.address, _DIRECT)
+            return grpc.insecure_channel(target, _DIRECT)
         # A certificate names its node, whatever address is dialled.
         options = (("grpc.ssl_target_name_override", self.name), *_DIRECT)
-        return grpc.secure_channel(self.address, self.credentials, options)
+        return grpc.secure_channel(target, self.credentials, options)
 
 
 def main(arguments: list[str]) -> int:
@@ -94,7 +97,11 @@ def main(arguments: list[str]) -> int:
 
 
 def _ask(target: _Target) -> tuple[bool, str]:
-    with target.open() as channel:
+    try:
+        channel = target.open()
+    except OSError as error:
+        return False, f"the name in {target.address} does not resolve: {error.strerror}"
+    with channel:
         check: grpc.UnaryUnaryMultiCallable[Any, Any] = channel.unary_unary(
             "/grpc.health.v1.Health/Check",
             request_serializer=health_pb2.HealthCheckRequest.SerializeToString,

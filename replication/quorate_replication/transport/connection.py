@@ -18,12 +18,12 @@ from dataclasses import dataclass
 from typing import cast
 
 from quorate_common.address import split_address
+from quorate_common.resolver import ResolvedAddress, SocketAddress, resolve
 from quorate_replication.errors import EngineStartError
 from quorate_replication.runtime import DescriptorReserve
 from quorate_replication.transport.codec import Deframer, decode
 from quorate_replication.transport.interface import HandshakeHandler, NetworkEvents
 from quorate_replication.transport.messages import HandshakeMessage, Message, WireError
-from quorate_replication.transport.resolver import ResolvedAddress, SocketAddress, resolve
 from quorate_replication.transport.tls import peer_name
 
 

@@ -19,6 +19,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from quorate_common.logs import RateLimitedLog
+from quorate_common.resolver import PeerName, ResolvedAddress, Resolver
 from quorate_replication.runtime import DescriptorReserve
 from quorate_replication.transport.codec import encode, framed
 from quorate_replication.transport.connection import (
@@ -38,7 +39,6 @@ from quorate_replication.transport.messages import (
     RejectReason,
     Welcome,
 )
-from quorate_replication.transport.resolver import PeerName, ResolvedAddress, Resolver
 from quorate_replication.transport.tls import PeerContexts, is_up_to_date
 
 log = logging.getLogger(__name__)

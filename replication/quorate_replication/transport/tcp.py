@@ -8,6 +8,7 @@ import asyncio
 from collections.abc import Callable, Mapping
 from functools import partial
 
+from quorate_common.resolver import Resolver, resolve
 from quorate_replication.runtime import RESERVED_DESCRIPTORS, DescriptorReserve, PeerTls
 from quorate_replication.transport.connection import (
     LocalNode,
@@ -19,7 +20,6 @@ from quorate_replication.transport.dialer import Dialer
 from quorate_replication.transport.interface import HandshakeHandler, NetworkEvents
 from quorate_replication.transport.listener import Listener
 from quorate_replication.transport.messages import Message
-from quorate_replication.transport.resolver import Resolver, resolve
 from quorate_replication.transport.tls import PeerContexts, check_own_name
 
 

@@ -4,6 +4,7 @@ import socket
 
 import pytest
 
+from quorate_common.resolver import SocketAddress, resolve
 from quorate_replication.transport.connection import (
     bind_source,
     listen,
@@ -11,7 +12,6 @@ from quorate_replication.transport.connection import (
     set_socket_options,
     source_address,
 )
-from quorate_replication.transport.resolver import SocketAddress, resolve
 
 
 async def test_a_name_is_resolved_to_all_its_addresses() -> None:

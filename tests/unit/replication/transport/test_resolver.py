@@ -9,8 +9,8 @@ from collections import Counter
 
 import pytest
 
+from quorate_common.resolver import MAX_LOOKUPS, PeerName, resolve
 from quorate_replication.transport.connection import Timeouts
-from quorate_replication.transport.resolver import MAX_LOOKUPS, PeerName, resolve
 from support.transport_peers import Directory, Member, connected, until
 
 HASTY = Timeouts(resolve_s=0.002, redial_s=(0.001, 0.002))
@@ -105,7 +105,7 @@ async def test_unanswered_lookups_of_a_name_are_limited_and_a_late_answer_counts
 
 HUNG_PROGRAM = """
 import asyncio, socket, threading
-from quorate_replication.transport.resolver import resolve
+from quorate_common.resolver import resolve
 
 def getaddrinfo(*_, flags=0, **__):
     if flags:

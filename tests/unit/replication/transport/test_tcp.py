@@ -12,6 +12,7 @@ from unittest.mock import Mock, patch
 
 import pytest
 
+from quorate_common.resolver import ResolvedAddress
 from quorate_replication.errors import EngineStartError
 from quorate_replication.transport import connection
 from quorate_replication.transport.connection import Timeouts
@@ -29,7 +30,6 @@ from quorate_replication.transport.messages import (
     Vote,
     Welcome,
 )
-from quorate_replication.transport.resolver import ResolvedAddress
 from quorate_replication.transport.tls import server_context
 from support.transport_messages import ONE_OF_EACH
 from support.transport_peers import (

@@ -1,5 +1,6 @@
-"""Name resolution for peers. A name that gets no answer affects no other name.
+"""Name resolution for a node's peers and a client's nodes.
 
+A name that gets no answer affects no other name.
 The system's resolver blocks and cannot be cancelled. A stopped container's name, for example, keeps
 it waiting for ten seconds or more.
 
@@ -13,9 +14,9 @@ import ipaddress
 import socket
 import threading
 from collections.abc import Awaitable, Callable
+from concurrent.futures import Future
 
 from quorate_common.address import split_address
-from quorate_replication.runtime import post, set_exception, set_result
 
 SocketAddress = tuple[str, int] | tuple[str, int, int, int] | tuple[int, bytes]
 """An address as `getaddrinfo` returns it."""
@@ -31,10 +32,17 @@ MAX_URGENT_LOOKUPS = 2 * MAX_LOOKUPS
 
 async def resolve(host: str, port: int) -> list[ResolvedAddress]:
     """Ask the system's resolver, in a new thread unless the host is a number. See `Resolver`."""
-    try:
+    if _is_number(host):
         return _getaddrinfo(host, port, socket.AI_NUMERICHOST)
-    except OSError:
-        return await _getaddrinfo_in_thread(host, port)
+    return await _getaddrinfo_in_thread(host, port)
+
+
+def _is_number(host: str) -> bool:
+    try:
+        ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return True
 
 
 def _getaddrinfo(host: str, port: int, flags: int = 0) -> list[ResolvedAddress]:
@@ -44,19 +52,19 @@ def _getaddrinfo(host: str, port: int, flags: int = 0) -> list[ResolvedAddress]:
 
 async def _getaddrinfo_in_thread(host: str, port: int) -> list[ResolvedAddress]:
     # Not `loop.getaddrinfo`: uvloop runs two lookups at a time for the whole process.
-    loop = asyncio.get_running_loop()
-    answer: asyncio.Future[list[ResolvedAddress]] = loop.create_future()
+    answer: Future[list[ResolvedAddress]] = Future()
+    answer.set_running_or_notify_cancel()  # so the thread can finish after its caller is gone
 
     def look_up() -> None:
         try:
             addresses = _getaddrinfo(host, port)
         except Exception as error:  # noqa: BLE001 - passed on to the caller
-            post(loop, set_exception, answer, error)
+            answer.set_exception(error)
         else:
-            post(loop, set_result, answer, addresses)
+            answer.set_result(addresses)
 
     threading.Thread(target=look_up, name=f"resolve {host}", daemon=True).start()
-    return await answer
+    return await asyncio.wrap_future(answer)
 
 
 class PeerName:
@@ -75,11 +83,7 @@ class PeerName:
     def needs_lookup(self) -> bool:
         """Whether the host is a name. A number is resolved without a thread or a descriptor."""
         host, _ = split_address(self._address)
-        try:
-            ipaddress.ip_address(host)
-        except ValueError:
-            return True
-        return False
+        return not _is_number(host)
 
     async def refresh(self, timeout_s: float, *, is_urgent: bool) -> None:
         """Look the name up, and wait until any of its lookups ends, for at most `timeout_s`."""

@@ -1,0 +1,92 @@
+"""A name that the system resolves works, and one that it does not is named."""
+
+import socket
+import threading
+from datetime import UTC, datetime
+
+import pytest
+from quorate_operations.pki.ca import CertificateAuthority
+
+from quorate_client import AsyncClient, LocalError, Node, NotDone, Profile
+from support.client_fakes import FakeCluster, FakeNode, State
+
+
+@pytest.fixture
+def names(monkeypatch):
+    """The system's names, each with its addresses. The lookup of `hangs.local` never ends."""
+    known = {}
+    test_has_ended = threading.Event()
+    look_up = socket.getaddrinfo
+
+    def getaddrinfo(host, port, **options):
+        if host == "hangs.local":
+            test_has_ended.wait()
+        if host not in known:
+            raise socket.gaierror(socket.EAI_NONAME, "no such name")
+        records = []
+        for address in known[host]:
+            records += look_up(address, port, **options)
+        return records
+
+    monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
+    yield known
+    test_has_ended.set()
+
+
+def named(node, host):
+    return Node(node.name, node.endpoint.replace("127.0.0.1", host))
+
+
+@pytest.mark.parametrize("addresses", [["127.0.0.1"], ["::1", "127.0.0.2", "127.0.0.1"]])
+async def test_name_that_only_the_system_knows_works(names, addresses):
+    names["pi1.local"] = addresses
+    with FakeCluster() as cluster:
+        profile = Profile((named(cluster.nodes[0], "pi1.local"),), lab=True)
+        async with AsyncClient(profile, timeout_s=5) as client:
+            assert await client.list_elections() == []
+
+
+async def test_certificate_must_have_the_name_and_not_only_its_address(names):
+    names["pi1.local"] = ["127.0.0.1"]
+    authority = CertificateAuthority("00", datetime.now(UTC))
+    node = FakeNode("n1", State(), authority)
+    profile = Profile((named(node, "pi1.local"),), ca=authority.identity.certificate)
+    try:
+        async with AsyncClient(profile) as client:
+            with pytest.raises(LocalError, match=r"does not name pi1\.local"):
+                await client.list_elections()
+    finally:
+        node.die()
+
+
+async def test_name_is_looked_up_again_after_a_failure(names):
+    names["pi1.local"] = ["127.0.0.2"]
+    with FakeCluster() as cluster:
+        profile = Profile((named(cluster.nodes[0], "pi1.local"),), lab=True)
+        async with AsyncClient(profile, timeout_s=0.5) as client:
+            with pytest.raises(NotDone):
+                await client.list_elections()
+            names["pi1.local"] = ["127.0.0.1"]
+            client._timeout_s = 30  # noqa: SLF001
+            assert await client.list_elections() == []
+
+
+async def test_lookup_that_hangs_holds_up_no_other_node(names):
+    names["pi3.local"] = ["127.0.0.1"]
+    with FakeCluster() as cluster:
+        hosts = ("hangs.local", "hangs.local", "pi3.local")
+        profile = Profile(tuple(map(named, cluster.nodes, hosts)), lab=True)
+        async with AsyncClient(profile) as client:
+            assert (await client.cluster_status()).answered_by == "n3"
+
+
+@pytest.mark.parametrize(
+    ("host", "reason"),
+    [("gone.local", "unknown host gone.local"), ("hangs.local", "name hangs.local was not looked")],
+)
+@pytest.mark.usefixtures("names")
+async def test_name_without_an_address_is_named(host, reason):
+    profile = Profile((Node("n1", f"{host}:7401"),), lab=True)
+    async with AsyncClient(profile, timeout_s=0.9) as client:
+        with pytest.raises((LocalError, NotDone), match=reason):
+            await client.list_elections()
