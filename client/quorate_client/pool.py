@@ -23,6 +23,7 @@ from quorate_client.aio import AsyncClient
 from quorate_client.errors import LocalError
 from quorate_client.event_loop import silence_late_grpc_errors
 from quorate_client.files.io import read_file
+from quorate_client.fork import check_not_forked
 from quorate_client.profile import Profile
 from quorate_client.sync import Client
 from quorate_client.tokens import TokenCache
@@ -67,6 +68,7 @@ class ConnectionPool:
 
     @contextmanager
     def _borrow(self, profile: Profile, timeout_s: float) -> Generator["_Borrower"]:
+        check_not_forked()
         identity = profile, _hash_credentials(profile)
         with self._lock:
             loop = self._loop = self._loop or _start_loop(self._name)

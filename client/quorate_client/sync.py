@@ -27,6 +27,7 @@ from quorate_client.aio import AsyncClient
 from quorate_client.api.base import Listing
 from quorate_client.errors import UsageError, closed_error
 from quorate_client.event_loop import silence_late_grpc_errors
+from quorate_client.fork import check_not_forked, has_broken_grpc
 from quorate_client.profile import Profile
 from quorate_client.sealed.files import read_record
 from quorate_proto.v1.election_pb2 import WatchElectionResponse
@@ -65,6 +66,9 @@ class Client:
 
     It has the arguments and methods of `AsyncClient`, which documents them in full. Ctrl-C cancels
     a call and raises KeyboardInterrupt.
+
+    gRPC does not survive a fork. In a process that was forked while a client was connected, every
+    call raises UsageError. Start workers with `multiprocessing.get_context("spawn")`.
     """
 
     def __init__(
@@ -89,7 +93,7 @@ class Client:
 
     def close(self) -> None:
         """Close every connection and the event loop."""
-        if self._closed:
+        if self._closed or has_broken_grpc():  # after a fork, both are the parent's
             return
         with self._exclusive():
             try:
@@ -271,6 +275,7 @@ class Client:
     @contextmanager
     def _exclusive(self) -> Generator[None]:
         """Reserve the event loop for one call. Raises UsageError if that is impossible."""
+        check_not_forked()
         if self._closed:
             raise closed_error()
         if _in_event_loop():

@@ -9,6 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import validation
 from quorate_client.errors import LocalError, NotFound, Unauthenticated, closed_error
+from quorate_client.fork import check_not_forked, has_broken_grpc
 from quorate_client.models import CastBallotOutcome, Outcome, parse_outcome
 from quorate_client.profile import OFFICER_ROLES, Profile
 from quorate_client.read_tokens import given_read_token
@@ -115,7 +116,8 @@ class ClientBase:
     async def close(self) -> None:
         """Close every connection and end the calls in flight. Later calls raise UsageError."""
         self._closed = True
-        await self._routes.close()
+        if not has_broken_grpc():  # the connections are the parent's
+            await self._routes.close()
 
     async def _query(self, method: Method[R, B], request: R, *, as_officer: bool = False) -> B:
         route = self._route_for(as_officer=as_officer)
@@ -269,6 +271,7 @@ class ClientBase:
         )
 
     def _check_open(self) -> None:
+        check_not_forked()
         if self._closed:
             raise closed_error()
 

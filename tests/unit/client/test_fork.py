@@ -1,0 +1,47 @@
+"""After a fork a client works, or says at once why not. The parent's client is unharmed."""
+
+import subprocess
+import sys
+
+import pytest
+
+from support.client_fakes import FakeCluster
+
+PROGRAM = """
+import os, sys
+from quorate_client import Client, Profile, UsageError
+
+profile = Profile.from_endpoints([sys.argv[1]], plaintext=True)
+
+def in_child(get_client):
+    if child := os.fork():
+        assert os.waitpid(child, 0)[1] == 0
+        return
+    try:
+        with get_client() as client:
+            print(client.list_elections(), flush=True)
+    except UsageError as error:
+        print(error, flush=True)
+    sys.exit()
+
+with Client(profile, timeout_s=10) as parents:
+    in_child(lambda: parents)
+    parents.list_elections()
+    in_child(lambda: parents)
+    in_child(lambda: Client(profile, timeout_s=10))
+    print(parents.list_elections(), flush=True)
+in_child(lambda: Client(profile, timeout_s=10))
+"""
+
+
+@pytest.mark.long
+def test_forked_child_works_or_gets_the_cause_and_the_cure():
+    with FakeCluster() as cluster:
+        command = [sys.executable, "-c", PROGRAM, cluster.nodes[0].endpoint]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    assert (done.returncode, done.stderr) == (0, "")
+    before_first_call, inherited, new, parent, after_close = done.stdout.splitlines()
+    assert before_first_call == parent == after_close == "[]"
+    assert inherited == new
+    assert "was forked" in new
+    assert '"spawn"' in new
