@@ -122,7 +122,10 @@ def _condition(
 
 
 def _cut_off_reason(report: NodeStatus) -> str:
-    """Return the node's own reason if that is its certificate, which its peers then reject."""
+    """Return the likeliest cause. Peers reject a bad certificate, and a disk can stall a node."""
     if report.not_ready_reason.startswith("its certificate"):
         return report.not_ready_reason
+    if report.HasField("slow_sync"):
+        seconds = report.slow_sync.ToTimedelta().total_seconds()
+        return f"its disk takes {seconds:.1f} s for a sync, which cuts it off from the other nodes"
     return CUT_OFF_REASON

@@ -132,7 +132,9 @@ def test_the_old_disk_of_a_replaced_member_makes_no_majority_for_a_recovery(
     assert (found.best.name, found.may_lose_data) == ("n1", True)
 
 
-def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_path: Path) -> None:
+def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     with LocalCluster(tmp_path / "c") as cluster:
         profile = Profile.load(cluster.folder)
         revoke(cluster.folder, ["n1"], datetime.now(UTC))
@@ -164,6 +166,8 @@ def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_pat
             with tracing(Trace(first=(profile.nodes[0].officer,))):
                 charter = client.make_charter(bytes(16), bytes(32), [])
             assert [node.name for node in charter.nodes] == ["n1", "n2", "n3"]
+        assert main(["member", "list", "--cluster", str(cluster.folder)]) == 0
+        assert re.search(r"^n1 .* cut off$", capsys.readouterr().out, re.MULTILINE)
         recipient = cluster.folder / "backup.pub"
         scheduler = Scheduler(cluster.folder, tmp_path / "backups", recipient, Schedule())
         made = event_loop.run(scheduler.once())

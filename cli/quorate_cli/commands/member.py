@@ -18,7 +18,7 @@ from quorate_cli.options.common import Settings, folder_of, name_argument, non_e
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, RetryableError
-from quorate_client import Purpose, PutMemberOutcome, Unknown
+from quorate_client import Client, NodeCondition, Purpose, PutMemberOutcome, Unknown
 from quorate_operations.members.change import (
     Membership,
     MembershipChange,
@@ -74,7 +74,17 @@ def _fault_tolerance_lines(members: Sequence[Member]) -> Sequence[str]:
     return [tolerance.summary, f"until {', '.join(missing)} {take} part: {count}"]
 
 
-def _state(member: Member) -> str:
+def _cut_off(client: Client, members: Sequence[Member]) -> set[str]:
+    """Return the names of the members that run, but are cut off from the others."""
+    if all(member.reachable for member in members):
+        return set()
+    conditions = client.survey_nodes(client.cluster_status()).conditions
+    return {name for name in conditions if conditions[name] is NodeCondition.CUT_OFF}
+
+
+def _state(member: Member, *, is_cut_off: bool) -> str:
+    if is_cut_off:
+        return "cut off"
     if member.learner:
         return "learner, catches up" if member.reachable else "learner, not started"
     if not member.reachable:
@@ -151,10 +161,14 @@ def list_(settings: Settings) -> None:
     """
     with settings.client() as client:
         members = client.list_members()
+        cut_off = set() if settings.json else _cut_off(client, members)
     if settings.json:
         console.print_json(_members_json(members))
         return
-    rows = [(each.name, each.client_endpoint, each.peer_endpoint, _state(each)) for each in members]
+    rows: list[tuple[str, ...]] = []
+    for member in members:
+        state = _state(member, is_cut_off=member.name in cut_off)
+        rows.append((member.name, member.client_endpoint, member.peer_endpoint, state))
     console.print_table(("member", "address", "peer address", "state"), rows)
     console.print_line(*_fault_tolerance_lines(members))
 

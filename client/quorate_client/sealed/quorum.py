@@ -9,6 +9,7 @@ import asyncio
 import time
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Generic, TypeVar
 
@@ -287,6 +288,7 @@ def _parse_receipt(receipt: bytes) -> Receipt | None:
 
 
 MAX_COMPARE_TIMEOUT_S = 5.0  # for each node, all at once
+STRAGGLERS_S = 2.0  # for the other nodes, once most have the record
 
 
 async def fetch_record_digest(route: Route, request: FetchRecordRequest, timeout_s: float) -> bytes:
@@ -325,10 +327,14 @@ async def count_matching_nodes(
 
     asking, count = [asyncio.create_task(has_it(each)) for each in route.health.endpoints], 0
     try:
-        for answer in asyncio.as_completed(asking):
-            count += await answer
-            if 0 < enough <= count:
-                break
+        with suppress(TimeoutError):
+            async with asyncio.timeout(None) as limit:
+                for answer in asyncio.as_completed(asking):
+                    count += await answer
+                    if 0 < enough <= count:
+                        break
+                    if not enough and 2 * count > len(asking) and limit.when() is None:
+                        limit.reschedule(asyncio.get_running_loop().time() + STRAGGLERS_S)
     finally:
         for task in asking:
             task.cancel()

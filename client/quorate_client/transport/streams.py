@@ -4,17 +4,19 @@ import asyncio
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from contextlib import aclosing, suppress
-from typing import Generic, Protocol, TypeVar
+from typing import Generic, NamedTuple, Protocol, TypeVar
 
 from grpc import aio
 
 from quorate_client.errors import LocalError, NotDone, Unknown
 from quorate_client.transport.call import Failure, classify_error, trailing_metadata
 from quorate_client.transport.channels import NotConnected
+from quorate_client.transport.retry_policy import TRIES_WITHIN_DEADLINE
 from quorate_client.transport.routes import Route
 
 WATCH_IDLE_TIMEOUT_S = 12.0
 WATCH_PAUSE_S = 0.2  # after all have failed
+FIRST_MESSAGE_TIMEOUT_S = 3.0
 
 A = TypeVar("A")
 M_co = TypeVar("M_co", covariant=True)
@@ -34,6 +36,26 @@ class ResponseStream(Protocol[M_co]):
 
 class EndedEarly(Exception):  # noqa: N818 - an outcome, handled here
     """The node ended the stream normally, but responses are missing."""
+
+
+class _Timeouts(NamedTuple):
+    """How long a stream may be silent before its first message, and between later ones."""
+
+    first_s: float
+    idle_s: float
+
+
+def _timeouts(idle_s: float, timeout_s: float, *, has_untried: bool) -> _Timeouts:
+    """Return an attempt's timeouts.
+
+    A node that is cut off accepts a stream, and then waits for a leader. So the first message is
+    due soon while another node has not been tried. Later rounds give a slow node its time.
+    """
+    if not has_untried:
+        return _Timeouts(idle_s, idle_s)
+    return _Timeouts(
+        min(idle_s, FIRST_MESSAGE_TIMEOUT_S, timeout_s / TRIES_WITHIN_DEADLINE), idle_s
+    )
 
 
 async def watch(
@@ -59,7 +81,9 @@ async def watch(
         endpoint = route.health.best(untried, time.monotonic())
         untried.remove(endpoint)
         failures: list[Failure] = []
-        async for message in _read_stream(route, endpoint, begin, idle_timeout_s, failures):
+        has_untried = any(other not in last_failures for other in untried)
+        timeouts = _timeouts(idle_timeout_s, timeout_s, has_untried=has_untried)
+        async for message in _read_stream(route, endpoint, begin, timeouts, failures):
             last_message_at = time.monotonic()
             untried = [e for e in route.health.endpoints if e != endpoint]
             yield message
@@ -85,17 +109,19 @@ async def _read_stream(
     route: Route,
     endpoint: str,
     begin: Callable[[aio.Channel], ResponseStream[A]],
-    idle_timeout_s: float,
+    timeouts: _Timeouts,
     failures: list[Failure],
 ) -> AsyncGenerator[A]:
     """Yield one node's messages. Append to `failures` if the stream ends abnormally."""
     try:
         async with route.channels.ready(endpoint) as lease:
             answer = begin(lease.channel)
+            silence_s = timeouts.first_s
             try:
                 while True:
-                    async with asyncio.timeout(idle_timeout_s):
+                    async with asyncio.timeout(silence_s):
                         message = await answer.read()
+                    silence_s = timeouts.idle_s
                     if message is aio.EOF:
                         return
                     lease.answered_at = time.monotonic()
@@ -271,10 +297,13 @@ async def download(  # noqa: PLR0913 - a call, and how long it may take
     """
     farthest, deadline = 0, time.monotonic() + timeout_s
     untried, misconfigured_endpoints = list(route.health.endpoints), set[str]()
+    is_first_round = True
     while True:
         endpoint = route.health.best(untried, time.monotonic())
         untried.remove(endpoint)
-        failure, parts = await _attempt(route, endpoint, method, request, on_part)
+        has_untried = is_first_round and bool(untried)
+        timeouts = _timeouts(DOWNLOAD_IDLE_TIMEOUT_S, timeout_s, has_untried=has_untried)
+        failure, parts = await _attempt(route, endpoint, method, request, on_part, timeouts)
         if failure is None:
             route.health.answered(endpoint)
             return
@@ -290,16 +319,22 @@ async def download(  # noqa: PLR0913 - a call, and how long it may take
             raise NotDone(f"{endpoint}: {failure.reason}; try again, or look at the nodes' logs")
         if not untried:
             untried = list(route.health.endpoints)
+            is_first_round = False
             await asyncio.sleep(DOWNLOAD_PAUSE_S)
 
 
-async def _attempt(
-    route: Route, endpoint: str, method: DownloadMethod[Q, A], request: Q, on_part: PartHandler[A]
+async def _attempt(  # noqa: PLR0913, PLR0917 - as `download`
+    route: Route,
+    endpoint: str,
+    method: DownloadMethod[Q, A],
+    request: Q,
+    on_part: PartHandler[A],
+    timeouts: _Timeouts,
 ) -> tuple[Failure | None, int]:
     """Download from one node. Return the failure, if any, and the number of parts received."""
     parts, failures = 0, list[Failure]()
     stream: AsyncGenerator[A] = _read_stream(
-        route, endpoint, lambda channel: method(channel)(request), DOWNLOAD_IDLE_TIMEOUT_S, failures
+        route, endpoint, lambda channel: method(channel)(request), timeouts, failures
     )
     try:
         async with aclosing(stream):

@@ -45,6 +45,13 @@ def test_conditions_do_not_depend_on_the_order_of_the_views(views, expected):
         assert " ".join(survey.conditions.values()) == expected
 
 
+def test_stalled_disk_is_named_as_the_cause_of_being_cut_off():
+    stalled = view("n1", "?--")
+    stalled.nodes[0].slow_sync.FromSeconds(40)
+    survey = merge_views([stalled, view("n2", "-rr")], {})
+    assert "disk takes 40.0 s" in survey.nodes[0].not_ready_reason
+
+
 async def test_status_comes_from_the_majority_and_later_calls_go_there(cluster):
     cut_off_first(cluster)
     async with AsyncClient(cluster.profile) as client:

@@ -235,6 +235,19 @@ def test_nodes_that_know_no_backups_are_not_asked_for_long(
         client.backup(tmp_path / "b")
 
 
+def test_a_node_that_waits_for_a_leader_does_not_use_up_the_timeout(
+    client_of: Clients, tmp_path: Path
+) -> None:
+    def is_cut_off(context: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+        gone = Event()
+        context.add_callback(gone.set)
+        gone.wait()
+        yield GetBackupResponse()
+
+    with client_of(is_cut_off, well, timeout_s=1.0) as client:
+        assert client.backup(tmp_path / "b").header.node_name == "a well one"
+
+
 def test_a_node_that_falls_silent_is_left(
     client_of: Clients, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
