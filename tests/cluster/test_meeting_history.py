@@ -108,6 +108,23 @@ def test_deleting_a_vote_keeps_its_lost_proxies_and_annulled_totals_in_the_minut
     assert "Dora" not in hall.page("/minutes")  # proxies go with the last vote
 
 
+def test_deleting_a_vote_keeps_its_tellers_in_the_minutes(hall):
+    hall.create("paper = true\n", "--replace")
+    for line in ("add Build?", "add Paint?", "open"):
+        hall.run(line)
+    vote = f"{hall.name}-1"
+    assert main(["paper", "mark", vote, "Alma", "Bruno"]) == 0
+    hall.run("close")
+    totals = ["--total=Yes=1@200", "--total=No=1@150"]
+    assert main(["paper", "enter", vote, *totals, "--teller=Ines", "--teller=Jo", "--yes"]) == 0
+    for line in ("hands 2 --for 1000 --yes", "end --yes"):
+        hall.run(line)
+    before = hall.page("/minutes")
+    assert "The papers were counted by Ines and Jo." in before
+    assert main(["election", "delete", vote, "--yes"]) == 0
+    assert hall.page("/minutes") == before
+
+
 def test_a_suspended_proxy_is_not_among_the_lost_ones(hall):
     Path("plain.toml").write_text('name = "plain"\ngroups = ["members"]\nmax_proxies = 2\n')
     assert main(["meeting", "create", "plain.toml"]) == 0
