@@ -256,7 +256,12 @@ class Desk(CommandLine):
         words, backup = (self.world.kept(election, each) for each in ("words", "key"))
         typed = {"passphrase": words.read_text() if words.exists() else ""}
         self._open("/election", name=election.name)
-        if election.name in self.world.lost_keys:
+        # A desk that was killed in an earlier attempt may have taken the key back already.
+        is_key_back = election.name in self.world.uploaded_keys and not self._forms(
+            "/secret/restore"
+        )
+        if election.name in self.world.lost_keys and not is_key_back:
+            self.world.uploaded_keys.add(election.name)
             self._send("/secret/restore", if_asked=typed, files={"backup": backup.read_bytes()})
         self._send("/secret/open", if_asked=typed)
 
