@@ -17,7 +17,8 @@ from release.user import User
 from support.pages.scriptless_officer import Officer
 
 KEPT_ASSEMBLIES = KEPT / "assembly"
-REPORT_ITEM, FIRST_WORDING = "The boatman reports", "Buy a wooden pontoon?"
+REPORT_ITEM = "The boatman reports"
+FIRST_WORDING = "Buy a wooden pontoon?"
 FILES = {
     "members.csv": """\
 member number;name;weight;mother tongue

@@ -71,7 +71,7 @@ class _Lines:
 
     def __init__(self, pattern: re.Pattern) -> None:
         self._tree = _parser.parse(pattern.pattern, pattern.flags)
-        punctuation = {each for each in _literals(self._tree) if not each.isalnum()}
+        punctuation = {sign for sign in _literals(self._tree) if not sign.isalnum()}
         self._alphabet = "".join(dict.fromkeys([*_USUAL_CHARACTERS, *sorted(punctuation)]))
 
     def recipes(self) -> list[tuple[str, str]]:

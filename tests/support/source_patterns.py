@@ -61,7 +61,7 @@ class _Module:
                     flags = self._flags(node, function)
                     patterns = [re.compile(text, flags) for text in self._values(pattern)]
                     for method in self._methods_of(node, function):
-                        yield from (Use(place, each, method) for each in patterns or [None])
+                        yield from (Use(place, compiled, method) for compiled in patterns or [None])
 
     def _flags(self, call: ast.Call, function: str) -> int:
         given = [keyword.value for keyword in call.keywords if keyword.arg == "flags"]
@@ -114,7 +114,7 @@ class _Module:
                     if name in names:
                         yield from self._arguments(function, names.index(name))
                 case ast.For(target, values) | ast.comprehension(target, values):
-                    variables = [ast.unparse(each) for each in getattr(target, "elts", [target])]
+                    variables = [ast.unparse(part) for part in getattr(target, "elts", [target])]
                     if name in variables:
                         with suppress(NameError):
                             rows = self._evaluate(values)
