@@ -72,6 +72,11 @@ class Settings:
         if self.endpoints is not None:
             if self.cluster is not None:
                 raise typer.BadParameter("give --cluster or --endpoints, not both")
+            if self.plaintext == (self.ca is not None):
+                raise typer.BadParameter(
+                    "--endpoints needs either the CA's certificate (--ca), or --plaintext for a "
+                    "lab cluster"
+                )
             return Profile.from_endpoints(
                 self.endpoints.split(","), ca=self.ca, plaintext=self.plaintext
             )

@@ -162,9 +162,9 @@ def test_names_and_addresses_are_endpoints(endpoint: str) -> None:
 
 
 def test_endpoints_by_hand_are_checked(tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match="--ca"):
+    with pytest.raises(UsageError, match=r"certificate \(ca\), or plaintext"):
         Profile.from_endpoints(["a:1"])
-    with pytest.raises(UsageError, match="--ca"):
+    with pytest.raises(UsageError, match=r"certificate \(ca\), or plaintext"):
         Profile.from_endpoints(["a:1"], ca=tmp_path, plaintext=True)
     with pytest.raises(UsageError, match="no endpoints"):
         Profile.from_endpoints([""], plaintext=True)
