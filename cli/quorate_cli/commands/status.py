@@ -13,6 +13,7 @@ import typer
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.on_server import uses_server
 from quorate_cli.output import console, live
+from quorate_cli.output.clocks import clock_fields, clock_lines
 from quorate_cli.output.times import format_iso
 from quorate_client import (
     Client,
@@ -129,6 +130,7 @@ def _status(settings: Settings, *, digest: bool, wait: bool) -> None:
                     _document(node) | _condition_document(survey, node.name)
                     for node in cluster.nodes
                 ],
+                **clock_fields(cluster.nodes),
                 "last_backup_time": backups.last and format_iso(backups.last),
                 "backup_overdue": backups.is_overdue,
                 "backup_problem": backups.problem or None,
@@ -246,6 +248,7 @@ def _show(survey: Survey, leader: str, digest: bool) -> None:
             console.print_line(f"{node.name}: {node.certificates.warning}")
         if node.HasField("disk") and is_low(node.disk):
             console.print_line(f"{node.name}: {describe_space(node.disk)}")
+    console.print_line(*clock_lines(cluster.nodes))
     if digest and not has_details:
         console.print_line("not checked: digests: only officers can see them")
     if has_details:

@@ -42,6 +42,7 @@ from quorate_client.transport.diagnosis import (
 from quorate_client.transport.tls import load_tls
 from quorate_common.address import parse_address
 from quorate_common.files.parsing import parse_toml
+from quorate_office.troubles.clocks import CURE, ClockAhead, clock_waits
 from quorate_office.troubles.disk_space import FULL_DISK_BYTES, describe_space, is_low
 from quorate_operations.cluster_folder import WEB_SETTINGS
 from quorate_operations.doctor import config_checks
@@ -401,6 +402,13 @@ def _clocks(cluster: ClusterView) -> Iterator[Finding]:
         if node.ready and abs(offset) > MAX_CLOCK_OFFSET_S:
             what = f"its clock is {offset:+.1f} s off; at 2 s it takes no ballots"
             yield warning("clock-off", node.name, what, "timedatectl set-ntp true")
+    members = list(cluster.members.values())
+    for wait in clock_waits(members):
+        todo = "if the machine's time is wrong, correct it now; otherwise wait"
+        yield warning("clock-leapt", wait.node, str(wait), todo)
+    if (ahead := ClockAhead.of(members)) is not None:
+        todo = f"if the nodes' time is right: {CURE}"
+        yield problem("cluster-clock-ahead", "the cluster", str(ahead), todo)
 
 
 def _versions(cluster: ClusterView) -> Iterator[Finding]:
