@@ -30,6 +30,13 @@ sealed = false
 text = "Who shall chair?"
 choices = ["Ann", "Ben"]
 """
+MEETING = """
+name = "agm"
+groups = ["members"]
+[[questions]]
+text = "Approve the accounts?"
+method = "motion"
+"""
 UNSYNCHRONISED = """
 from quorate_common import system_clock
 system_clock.is_synchronised = lambda: False
@@ -151,6 +158,10 @@ def test_after_a_leap_was_believed_every_tool_names_the_cure_and_it_works(machin
     machine.draft("again")
     cure = "quorate clock set-back"
     assert cure in officer.type("election", "announce", "again", "--yes", exit_code=3)
+    Path("agm.toml").write_text(MEETING)
+    for words in (["create", "agm.toml"], ["begin", "agm"], ["check-in", "agm", "Ada"]):
+        officer.type("meeting", *words)
+    assert cure in officer.type("meeting", "open", "agm", exit_code=3)
     assert cure in officer.type("status")
     assert cure in officer.type("doctor", "cluster", exit_code=DOCTOR_FOUND_A_PROBLEM)
     with officer_at_desk(Path.cwd()) as desk:
@@ -161,6 +172,8 @@ def test_after_a_leap_was_believed_every_tool_names_the_cure_and_it_works(machin
     officer.type("election", "announce", "again", "--yes")
     assert machine.vote("Bo", "again") == "COUNTED"
     assert machine.vote("Bo", "board") == "ELECTION_CLOSED"
+    assert "a wrong clock has ended it early" in officer.type("election", "show", "board")
+    officer.type("meeting", "hands", "agm", "1", "--for", "1", "--against", "0", "--yes")
     assert "not ahead" in officer.type("clock", "set-back", "--yes", exit_code=3)
 
     machine.start("n3")

@@ -10,6 +10,7 @@ from google.protobuf.timestamp_pb2 import Timestamp
 from quorate_cli.output.questions import detail_lines, prose_lines, yes_no_words
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import ElectionDetails, ElectionState, SealedTerms
+from quorate_client.api.clock import has_ended_early
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, Definition
 from quorate_counting.details import ChoiceDetails
@@ -340,7 +341,10 @@ def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
     clock = now.cluster_time
     if election.HasField("open_time"):
         yield "opens", format_time(opens) + _countdown(clock, opens)
-    yield "end", format_time(ends) + _countdown(clock, ends)
+    if clock is not None and has_ended_early(election, clock):
+        yield "end", f"{format_time(ends)}, but a wrong clock has ended it early"
+    else:
+        yield "end", format_time(ends) + _countdown(clock, ends)
     yield from _turnout_rows(election, definition)
     if election.HasField("delete_time"):
         yield "ballots", f"deleted {format_time(election.delete_time.ToDatetime(UTC))}"

@@ -3,6 +3,7 @@
 from quorate_cli.streams import INTERRUPTED
 from quorate_client import Interrupted, QuorateError, Unknown
 from quorate_client.models import Outcome
+from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 
 
 class Rejected(QuorateError):  # noqa: N818 - an outcome, shown as one
@@ -170,6 +171,8 @@ VOTER_MESSAGES = {"NAME_TAKEN": "there is a voter of that name already"}
 def outcome_message(name: str, reason: str = "", *, of_voter: bool = False) -> str:
     """Return an outcome's words, with an officer's reason if there is one."""
     message = (VOTER_MESSAGES if of_voter else {}).get(name) or MESSAGES.get(name, name)
+    if reason == CLUSTER_CLOCK_AHEAD:  # the outcome's own words would blame the officer's time
+        return reason
     return f"{message}: {reason}" if reason else message
 
 

@@ -436,7 +436,11 @@ class MeetingsApi(RollApi, AdminApi):
             fields |= {"draft": to_base64(draft or digest(now.draft)), "vote": name}
             result = await self._act(what, fields)
             if result.outcome is not ActionOutcome.ATTENDANCE_DIFFERS:
-                return OpenResult(result.outcome, entitled=entitled if result else None)
+                return OpenResult(
+                    result.outcome,
+                    refused_because=result.refused_because,
+                    entitled=entitled if result else None,
+                )
         return OpenResult(ActionOutcome.ATTENDANCE_DIFFERS)
 
     async def _get_entitled(

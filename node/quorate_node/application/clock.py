@@ -41,7 +41,7 @@ class ClockChecks:
         if await self._replica.read_latest(is_in_doubt, timeout_s):
             raise NotCommitted(
                 "this node's clock has leapt past the election's time, and it waits up to "
-                f"{wait.left_us // SECOND_US + 1} s to see whether that is right; try again then"
+                f"{wait.left_us // SECOND_US + 1} s to see whether that is right"
             )
 
     async def _await_start_check(self, timeout_s: float) -> None:

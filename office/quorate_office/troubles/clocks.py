@@ -6,12 +6,12 @@ from typing import NamedTuple, Self
 
 from babel.dates import format_timedelta
 
-from quorate_client import Client, ElectionState
+from quorate_client import Client
+from quorate_client.api.clock import has_ended_early
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_proto.v1.election_pb2 import Election
 
 CURE = "quorate clock set-back"
-_ENDED = (ElectionState.CLOSED, ElectionState.PUBLISHED)
 
 
 class ClockAhead(NamedTuple):
@@ -68,9 +68,8 @@ def clock_waits(nodes: Iterable[NodeStatus]) -> list[ClockWait]:
 
 
 def ended_early(client: Client, now: datetime) -> list[Election]:
-    """Return the elections that are closed although their end has not come."""
-    ended = (election for election in client.list_elections() if election.state in _ENDED)
-    return [election for election in ended if election.end_time.ToDatetime(UTC) > now]
+    """Return the elections that a wrong clock has closed."""
+    return [election for election in client.list_elections() if has_ended_early(election, now)]
 
 
 def describe_span(span: timedelta, language: str = "en") -> str:

@@ -10,6 +10,7 @@ from quorate_node.application import validation
 from quorate_node.application.voting import Application, Ballot
 from quorate_node.auth.secrets import ClusterSecret
 from quorate_node.auth.tokens import TOKEN_LIFETIME_US, TokenIssuer
+from quorate_node.errors import Refusal
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, EngineStatus, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
@@ -166,3 +167,19 @@ async def test_a_check_in_stays_out_of_a_log_whose_format_has_no_meetings():
     with pytest.raises(NotCommitted, match="meetings need data format 5"):
         await node.application.meetings.check_in(command, node.token, 1)
     assert not node.log.proposed
+
+
+async def test_an_election_that_a_wrong_cluster_clock_would_close_at_once_is_refused():
+    node = Node()
+    await node.prepare()
+    node.log.state.clock.now_us = 3 * NOON
+    dinner = pb.CreateElection(
+        request_id=b"d", name="dinner", groups=["staff"], choices=["yes"], end_us=2 * NOON
+    )
+    with pytest.raises(Refusal, match="quorate clock set-back"):
+        await node.application.create(node.token, dinner, 1)
+
+    lunch = pb.CreateElection(
+        request_id=b"e", name="lunch", groups=["staff"], choices=["yes"], end_us=2 * NOON
+    )
+    assert await node.application.create(node.token, lunch, 1) is Outcome.ACCEPTED, "a repeat"
