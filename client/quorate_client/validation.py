@@ -4,6 +4,7 @@ Rule 1. A wrong type raises TypeError, and an impossible value ValueError. The m
         argument and what is expected.
 Rule 2. Values that the cluster judges (an empty name, an end in the past) are sent to it. Its
         verdict is an outcome.
+Rule 3. Nodes cannot judge the order of yes and no in every language, so the client does.
 """
 
 import math
@@ -20,12 +21,16 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey,
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from google.protobuf.timestamp_pb2 import Timestamp
 
+from quorate_client.errors import local_error
+from quorate_counting.answer_words import check_answer_order, misplaced
+from quorate_counting.questions import Question, QuestionError
 from quorate_proto.signing.encoding import to_json
 
 REQUEST_ID_BYTES = 16
 MAX_REQUEST_ID_BYTES = 64  # that a node takes
 MAX_PAGE_SIZE = 1000  # that a node sends at once
 MAX_SECONDS = 7 * 86400.0  # that a call may take
+_MAX_QUOTED_CHARS = 60
 _NOT_LISTS: tuple[type, ...] = (str, bytes, AbstractSet, Mapping)
 
 
@@ -53,6 +58,19 @@ def text(value: object, name: str) -> str:
     except UnicodeEncodeError:
         raise ValueError(f"{name} is not valid Unicode: {value!a}") from None
     return value
+
+
+def answer_order(questions: Iterable[Question]) -> None:
+    """Raise LocalError if a word such as "Contre" stands where it would count as yes (rule 3)."""
+    for question in questions:
+        try:
+            check_answer_order(question)
+        except QuestionError as error:
+            raise local_error(
+                f"{question.text[:_MAX_QUOTED_CHARS]!r}: {error}",
+                code="answers-misplaced",
+                choice=misplaced(question)[0].name,
+            ) from None
 
 
 def flag(value: object, name: str) -> bool:

@@ -6,8 +6,8 @@ code.
 
 Start with `questions.py` and `answers.py`. `registry.py` declares the methods, and `count` runs
 their counters in `methods/`. `rules.py` has quorums and majorities, and `decision.py` applies them.
-`formats/` reads and writes ballot files; `publishing/` writes
-results.
+`formats/` reads and writes ballot files; `publishing/` writes results. Both read the words in
+`vocabulary/`, which no count does.
 """
 
 from quorate_counting.answers import Answer, Profile, check, pack, unpack

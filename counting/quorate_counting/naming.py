@@ -13,8 +13,9 @@ import unicodedata
 from collections.abc import Iterable, Mapping, Sequence
 from typing import cast
 
+from quorate_counting.answer_words import meaning_of
 from quorate_counting.answers import Answer, check
-from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question, meaning_of
+from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
 
 
 def read_vote(questions: Sequence[Question], value: object) -> tuple[Answer, ...]:
@@ -70,7 +71,12 @@ def find_grade(question: Question, text: str) -> int | None:
 
 def _find(names: Sequence[str], usual: Sequence[str], text: str) -> int | None:
     found = find_name(names, text)
-    return find_name(usual, meaning_of(text)) if found is None else found
+    if found is not None or not usual:
+        return found
+    meaning = meaning_of(text)
+    # An older election may have its words in the wrong order. "Yes" means the one that says so.
+    saying_so = [name for name in names if meaning and meaning_of(name) == meaning]
+    return names.index(saying_so[0]) if saying_so else find_name(usual, meaning)
 
 
 def contains_digits(names: Iterable[str]) -> bool:

@@ -4,49 +4,19 @@ Nodes report them for a draft, and an officer's own program for a sealed electio
 what would happen and what to do. None of them stops an election.
 """
 
-import re
 from collections.abc import Iterator, Mapping
+from functools import cache
 
+from quorate_counting.answer_words import doubtful, likely_meaning
 from quorate_counting.decision import check_quorum
 from quorate_counting.definition import Definition
-from quorate_counting.questions import Question, meaning_of
+from quorate_counting.questions import Question
 from quorate_counting.rules import Headcount
+from quorate_counting.vocabulary import Words, entries, languages, position_in
 
-_NUMBERS = {
-    word: number
-    for words in (
-        "one two three four five six seven eight nine ten eleven twelve",
-        "einen zwei drei vier fünf sechs sieben acht neun zehn elf zwölf",
-    )
-    for number, word in enumerate(words.split(), 1)
-}
-_NUMBER = rf"(?<![\w.,:/-])([0-9]{{1,3}}|{'|'.join(_NUMBERS)})(?![\w%/-]|[.,:][0-9])"
-_SEATS = re.compile(
-    rf"{_NUMBER} (?:\w+ )?(?:seats?|vacancies|places on|posts|positions"
-    r"|\w*sitzen?|plätze|posten|ämter)\b"
-    rf"|\b(?:elect|electing|election of|wahl von|wahl der) (?:the |up to |bis zu )?{_NUMBER}"
-    rf"|{_NUMBER} (?:\w+ ){{0,4}}(?:(?:are|be) elected|zu wählen|gewählt)\b"
-    rf"|\b(?:gewählt werden|zu wählen sind) {_NUMBER}"
-)
-"""Phrases that state the number of seats."""
-_PICKS = re.compile(
-    r"\b(?:which|choose|pick|select|vote for|welche|wähle|wählt|wählen sie|wählen wir) "
-    rf"(?:the |up to |bis zu )?{_NUMBER}"
-    rf"|{_NUMBER} (?:\w+ )?(?:members|delegates|directors|auditors|representatives"
-    r"|\w*mitglieder|delegierte|\w*prüfer|beisitzer|vertreter)n?\b"
-)
-"""Phrases that state the seats, or else how many choices a voter marks."""
-_CLAUSE_END = re.compile(r"[,:;(]| [-\N{EN DASH}] ")
-_SYNONYMS = {
-    **dict.fromkeys(("accept", "agree", "approve", "i agree", "zustimmung"), "Yes"),
-    **dict.fromkeys(("disagree", "i disagree", "oppose", "reject", "ablehnung"), "No"),
-    **dict.fromkeys(("i abstain", "ich enthalte mich"), "Abstain"),
-}
-"""Words that deserve a warning, but are too loose for `meaning_of`, which reads votes."""
-_NOBODY = re.compile(
-    r"none of (?:the above|these|them)|re-?open nominations|keine[rs]? (?:davon|der genannten)"
-)
-_NOBODY_ABBREVIATIONS = ("NOTA", "RON")
+_NUMBER = r"(?<![\w.,:/-])([0-9]{1,3}|<numbers.cardinals>)(?![\w%/-]|[.,:][0-9])"
+_SEATS, _PICKS = "questions.seats", "questions.picks"
+_NOBODY = Words("<answers.nobody>")
 
 
 class Pitfall:
@@ -63,6 +33,7 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
     entitled = Headcount(sum(weights.values()), sum(w * voters for w, voters in weights.items()))
     questions = definition.questions
     for number, question in enumerate(questions, 1):
+        yield from _doubtful_answers(number, question)
         if question.counting_method.is_motion:
             yield from _weak_majority(number, question)
         else:
@@ -81,14 +52,19 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
         )
 
 
-def _likely_meaning(choice: str) -> str:
-    """Return "Yes", "No" or "Abstain" for a choice such as "Yes, raise it"; else ""."""
-    start = _CLAUSE_END.split(choice)[0]
-    return meaning_of(start) or _SYNONYMS.get(start.strip(" .!").lower(), "")
+def _doubtful_answers(number: int, question: Question) -> Iterator[Pitfall]:
+    for reading in doubtful(question):
+        yield Pitfall(
+            f"question {number}: {reading.name!r} counts as {reading.counts_as}, because of its "
+            "position; if that is wrong, change the order",
+            code="answer-doubtful",
+            number=number,
+            choice=reading.name,
+        )
 
 
 def _disguised_motion(number: int, question: Question) -> Iterator[Pitfall]:
-    meanings = {_likely_meaning(choice): choice for choice in question.choices}
+    meanings = {likely_meaning(choice): choice for choice in question.choices}
     are_distinct = len(meanings) == len(question.choices)  # not "Yes, in May" and "Yes, in June"
     if are_distinct and meanings.keys() - {"Abstain"} == {"Yes", "No"}:
         lead = f"question {number} is counted as an election between Yes and No"
@@ -112,7 +88,7 @@ def _disguised_vacancy(number: int, question: Question) -> Iterator[Pitfall]:
     if question.seats == 1 or "none_of_the_above" not in question.counting_method.options:
         return  # with one seat, the count is the same either way
     for choice in (question.choices[each] for each in question.candidates):
-        if choice in _NOBODY_ABBREVIATIONS or _NOBODY.match(choice.lower()):
+        if _means_nobody(choice):
             yield Pitfall(
                 f"question {number}: {choice!r} is counted like a candidate, so it can keep only "
                 "one seat vacant; name it in none_of_the_above",
@@ -122,10 +98,14 @@ def _disguised_vacancy(number: int, question: Question) -> Iterator[Pitfall]:
             )
 
 
+def _means_nobody(choice: str) -> bool:
+    abbreviations = (entries("answers.nobody_abbreviations", language) for language in languages())
+    return any(choice in known for known in abbreviations) or _NOBODY.match(choice) is not None
+
+
 def _other_seats(number: int, question: Question, text: str) -> Iterator[Pitfall]:
-    words = " ".join(text.lower().split())
-    seats = _numbers(_SEATS, words) or _numbers(_SEATS, question.description.lower())
-    picks = [each for each in _numbers(_PICKS, words) if each <= len(question.choices)]
+    seats = _numbers(_SEATS, text) or _numbers(_SEATS, question.description)
+    picks = [each for each in _numbers(_PICKS, text) if each <= len(question.choices)]
     stated = seats or [each for each in picks if each != question.max]
     if stated and stated[0] > 1 and question.seats not in (seats or picks):
         yield Pitfall(
@@ -138,9 +118,25 @@ def _other_seats(number: int, question: Question, text: str) -> Iterator[Pitfall
         )
 
 
-def _numbers(phrases: re.Pattern[str], text: str) -> list[int]:
-    found = ("".join(groups) for groups in phrases.findall(text))
-    return [_NUMBERS.get(each) or int(each) for each in found]
+def _numbers(list_name: str, text: str) -> list[int]:
+    """Return the numbers in a text's phrases of one kind."""
+    numbers = list[int]()
+    for language in languages():
+        phrases = _phrases(list_name, language)
+        for found in phrases.pattern.finditer(phrases.comparable(text)):
+            word = "".join(found.groups(""))
+            is_digits = word.isdecimal()
+            numbers.append(
+                int(word) if is_digits else position_in("numbers.cardinals", word, [language])
+            )
+    return numbers
+
+
+@cache
+def _phrases(list_name: str, language: str) -> Words:
+    """Return a language's phrases with its own numbers only: "due" and "once" are English too."""
+    phrases = "|".join(entries(list_name, language)) or "(?!)"
+    return Words(phrases.replace("{number}", _NUMBER), [language])
 
 
 def _weak_majority(number: int, question: Question) -> Iterator[Pitfall]:

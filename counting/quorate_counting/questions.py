@@ -40,6 +40,10 @@ _MEANINGS = {
     "No": {"no", "nay", "against", "nein", "dagegen"},
     "Abstain": {"abstain", "abstention", "enthaltung"},
 }
+"""Frozen: nodes and audits of every version must agree on which questions are valid.
+
+New words belong in `vocabulary/`.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -401,7 +405,7 @@ def _check_consistent(question: Question) -> None:
 
 
 def meaning_of(name: str) -> str:
-    """Return "Yes", "No" or "Abstain" if a choice's name is a usual word for it, else ""."""
+    """Return "Yes", "No" or "Abstain" for one of the frozen words, else "". See `answer_words`."""
     word = name.strip(" .!").lower()
     return next((meaning for meaning, words in _MEANINGS.items() if word in words), "")
 

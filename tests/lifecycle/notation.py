@@ -86,6 +86,7 @@ class Notation(NamedTuple):
         choices = election.choices
         layout = self._one("layout", ("name", "name", "initial", "ticks"))
         mark = self._one("mark", ("x", "1", "Y", "X"))
+        short = self._one("answers", ("YNA", "YNA", ("Pour", "Contre", "Abstention")))
         has_crosses = self._one("spoilt", (False, True))
 
         def answer(choice):
@@ -93,7 +94,7 @@ class Notation(NamedTuple):
             if layout == "ticks" and chosen != ["spoilt"]:
                 return [mark * (each in chosen) for each in choices]
             if layout == "initial" and choices == MOTION and choice:
-                return [choice[0]]
+                return [short[MOTION.index(choice)]]
             return chosen
 
         def whose(paper):

@@ -57,6 +57,15 @@ LAYOUTS = {
         {"Mitgliedsnummer": _NUMBER, "Vorname": "{0.first}", "Nachname": "{0.last}"}
         | {"E-Mail": _EMAIL, "Anteile": _VOTES}
     ),
+    "French": Layout(
+        {"N° adhérent": _NUMBER, "Name": _NAME, "E-mail": _EMAIL}
+        | {"Statut": "Démissionnaire", "Quote-part": _VOTES}
+    ),
+    "Dutch": Layout(
+        {"Lidnummer": _NUMBER, "Naam": _NAME, "Aantal stemmen": _VOTES, "Groep": "senioren"},
+        ("--map=name=Naam",),
+    ),
+    "owners": Layout({"Unit": _NUMBER, "Name": _NAME, "Share (per 1000)": "{0.votes}0"}),
     "whole shares": Layout({"Name": _NAME, "Shares": "{0.votes}00"}),
     "mapped": Layout({"Who": _NAME, "Units": _VOTES}, ("--map=name=Who", "--map=weight=Units")),
     "work addresses": Layout({"Name": _NAME, "Work email": _EMAIL}),

@@ -9,6 +9,8 @@ from importlib import import_module
 from pathlib import Path
 from typing import NamedTuple
 
+from quorate_counting import vocabulary
+
 REPOSITORY = Path(__file__).parents[2]
 ANCHORED = ("match", "fullmatch")
 SEARCHING = ("search", "sub", "subn", "split", "findall", "finditer")
@@ -37,7 +39,9 @@ def find_uses() -> list[Use]:
             methods[name].add(method)
     uses = []
     for file, source in sources.items():
-        if re.search(r"^import re$", source, re.MULTILINE):
+        if "quorate_counting.vocabulary" in source or "import vocabulary" in source:
+            uses += _Module(file, source, methods).vocabulary_uses()
+        if re.search(r"^import re$", source, re.MULTILINE) and file.parent != vocabulary.FOLDER:
             uses += _Module(file, source, methods).uses()
     return uses
 
@@ -62,6 +66,13 @@ class _Module:
                     patterns = [re.compile(text, flags) for text in self._values(pattern)]
                     for method in self._methods_of(node, function):
                         yield from (Use(place, compiled, method) for compiled in patterns or [None])
+
+    def vocabulary_uses(self) -> Iterator[Use]:
+        """Yield the patterns that this module's constants build from the vocabulary."""
+        for name, value in self._names.items():
+            if isinstance(value, vocabulary.Words):
+                for method in {"fullmatch", *self._methods_on(name)}:
+                    yield Use(f"{self._path}:{name}", value.pattern, method)
 
     def _flags(self, call: ast.Call, function: str) -> int:
         given = [keyword.value for keyword in call.keywords if keyword.arg == "flags"]

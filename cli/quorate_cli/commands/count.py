@@ -142,6 +142,12 @@ KeepOption = Annotated[
         help="Count this column or row as a candidate, whatever it looks like. Repeatable.",
     ),
 ]
+EmptyOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--empty", metavar="TEXT", help="Read this sign or word as an empty cell. Repeatable."
+    ),
+]
 WeightOption = Annotated[
     str,
     typer.Option(
@@ -151,11 +157,11 @@ WeightOption = Annotated[
     ),
 ]
 ColumnsOption = Annotated[
-    Literal["candidates", "ranks"] | None,
+    Literal["candidates", "ranks", "voters"] | None,
     typer.Option(
         "--columns",
         metavar="WHAT",
-        help="What the columns stand for, if the headings do not say: candidates or ranks.",
+        help="What the columns stand for, if the headings do not say: candidates, ranks or voters.",
     ),
 ]
 BestOption = Annotated[
@@ -163,7 +169,8 @@ BestOption = Annotated[
     typer.Option(
         "--best",
         metavar="END",
-        help="Which number is the best rank: lowest or highest. Default: lowest.",
+        help="Which number is the best rank: lowest or highest. Default: lowest, unless the cells "
+        "say points or stars.",
     ),
 ]
 NoOpinionOption = Annotated[
@@ -235,6 +242,7 @@ def count(  # noqa: PLR0913 - one argument per option
     question: QuestionOption = "",
     ignore: IgnoreOption = None,
     keep: KeepOption = None,
+    empty: EmptyOption = None,
     decimal_mark: DecimalMarkOption = None,
     weight: WeightOption = "",
     columns: ColumnsOption = None,
@@ -276,6 +284,7 @@ def count(  # noqa: PLR0913 - one argument per option
         question=question,
         ignore=tuple(ignore or ()),
         keep=tuple(keep or ()),
+        empty=tuple(empty or ()),
         weight=weight,
         columns=columns,
         best=best,

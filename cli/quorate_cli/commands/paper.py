@@ -25,7 +25,6 @@ from quorate_cli.output.times import format_iso, format_minute, format_time
 from quorate_client import ActionOutcome, LocalError, QuorateError, Unknown, new_request_id
 from quorate_client.files.io import read_file_or_pipe
 from quorate_common.commands import command_output
-from quorate_counting.formats.table import fold
 from quorate_office.mail import Mailer
 from quorate_office.paper import Poll, counting, marking, notices, printing, sheet, typed
 from quorate_record.offline_votes import Papers
@@ -234,9 +233,9 @@ def _read_totals(poll: Poll, totals: Sequence[str]) -> Iterator[Papers]:
         label, _, amount = text.rpartition("=")
         count, _, share = amount.partition("@")
         choice = typed.named_choice(question, label.strip())
-        key = fold(label) if choice is None else choice
+        key = typed.total_label(question, label) if choice is None else choice
         try:
-            if not count or (choice is None and key not in {"blank", "spoilt", "valid"}):
+            if not count or key == "":
                 raise LocalError("write CHOICE=N, with a name on the ballot, blank or spoilt")  # noqa: TRY301
             given = by_weight.setdefault(typed.read_weight(poll, share), {})
             if key in given:

@@ -14,7 +14,7 @@ from quorate_client.api.clock import has_ended_early
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, Definition
 from quorate_counting.details import ChoiceDetails
-from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
+from quorate_counting.publishing.rules import describe_reading, describe_rules, describe_tie_rule
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
 from quorate_counting.result import QuorumCheck
@@ -89,7 +89,7 @@ def ballot_lines(
     for number, question in enumerate(definition.questions, 1):
         yield ""
         yield from question_lines(number, question)
-        rules = describe_rules(
+        rules = describe_reading(question) + describe_rules(
             question,
             weighted=bool(question.weighted),
             entitled=entitled,

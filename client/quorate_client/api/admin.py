@@ -29,12 +29,12 @@ from quorate_client.models import (
 from quorate_client.transport.call import Call, Method
 from quorate_common.data_format import DataFormat, upgrade_advice
 from quorate_common.messages import Message
-from quorate_counting.definition import Definition
+from quorate_counting.definition import Definition, DefinitionError
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 from quorate_proto.signing.actions import ID_BYTES, action_message, row_signer
 from quorate_proto.signing.confusables import spellings
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
-from quorate_proto.signing.encoding import from_base64, to_base64, to_json
+from quorate_proto.signing.encoding import from_base64, from_json, to_base64, to_json
 from quorate_proto.signing.roll import signer_of
 from quorate_proto.v1 import election_pb2, office_pb2, record_pb2, roll_pb2
 from quorate_proto.v1.election_pb2_grpc import ElectionServiceStub
@@ -138,8 +138,10 @@ class AdminApi(StatusApi):
     ) -> ActionResult:
         """Save the draft of an election. Only officers see drafts.
 
-        To replace a draft, pass its `definition_hash` as `replaces`.
+        To replace a draft, pass its `definition_hash` as `replaces`. Raises LocalError if the
+        words for yes, no and abstain are in the wrong order.
         """
+        validation.answer_order(definition.questions)
         encoded = to_json(definition.as_json())
         fields = {
             "definition": to_base64(sha256(encoded).digest()),
@@ -172,6 +174,7 @@ class AdminApi(StatusApi):
         """
         if isinstance(definition, Definition):
             definition = sha256(to_json(definition.as_json())).digest()
+        await self._check_older_draft(name, definition)
         fields: dict[str, object] = {"definition": to_base64(definition), "name": name}
         if electorate is not None:
             electorate_id, head = electorate
@@ -183,6 +186,16 @@ class AdminApi(StatusApi):
             }
         read_token = secrets.token_bytes(READ_TOKEN_BYTES)  # ignored if it is public
         return await self.submit_action("announce", fields, act_id=act_id, read_token=read_token)
+
+    async def _check_older_draft(self, name: str, definition_hash: bytes) -> None:
+        """Raise LocalError for a draft that an older release saved with misplaced answers."""
+        try:
+            draft = await self.get_draft(name)
+            definition = Definition.from_json(from_json(draft.definition))
+        except (NotFound, DefinitionError):
+            return  # the cluster's outcome says what became of it
+        if draft.definition_hash == definition_hash:
+            validation.answer_order(definition.questions)
 
     async def extend_as_officer(
         self, name: str, *, end_time: datetime, act_id: bytes | None = None

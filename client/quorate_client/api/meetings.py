@@ -35,6 +35,7 @@ from quorate_client.meeting_models import (
 from quorate_client.models import ActionOutcome, PutRollBatchOutcome
 from quorate_client.tokens import Credential, VoterKey
 from quorate_common.data_format import DataFormat
+from quorate_counting.answer_words import misplaced
 from quorate_counting.definition import MEMBERS
 from quorate_counting.rules import Presence
 from quorate_proto.signing.codes import (
@@ -272,6 +273,7 @@ class MeetingsApi(RollApi, AdminApi):
         Without a `name`, it is called MEETING-1, MEETING-2 and so on. `position` is its place on
         the agenda, from 1. With 0, a new vote comes last and a reworded one stays.
         """
+        validation.answer_order(draft.questions)
         if (found := await self._find_meeting(meeting, act_id)) is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
         if draft.needs_format_6:  # an older node would call the draft invalid
@@ -430,6 +432,7 @@ class MeetingsApi(RollApi, AdminApi):
                 if await self._find_meeting(meeting) is None:
                     return OpenResult(ActionOutcome.MEETING_NOT_FOUND)
                 return OpenResult(ActionOutcome.DRAFT_NOT_FOUND)
+            await self._check_older_vote(meeting, name, now.draft)
             entitled = _read_entitled(now.entitled)
             fields = _naming(meeting, entitled.meeting_id) | own_fields(now)
             fields |= {"entitled": to_base64(entitled.digest), "revision": entitled.revision}
@@ -442,6 +445,15 @@ class MeetingsApi(RollApi, AdminApi):
                     entitled=entitled if result else None,
                 )
         return OpenResult(ActionOutcome.ATTENDANCE_DIFFERS)
+
+    async def _check_older_vote(self, meeting: str, name: str, draft: bytes) -> None:
+        """Raise LocalError for a vote that an older release prepared with misplaced answers."""
+        questions = VoteDraft.read(draft).questions if draft else ()
+        if not any(map(misplaced, questions)):
+            return
+        vote = (await self.get_meeting(meeting)).item(name)
+        if vote is not None and vote.state == VoteState.PREPARED:  # one that has opened goes on
+            validation.answer_order(questions)
 
     async def _get_entitled(
         self, meeting: str, vote: str, *, current: bool, held_us: int = 0

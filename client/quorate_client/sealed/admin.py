@@ -92,6 +92,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         only. Afterwards replace `roll` by the electorate's head.
         """
         self._check_open()
+        validation.answer_order(written.definition.questions)
         has_electorate = written.definition.has_electorate(sealed=True)
         if has_electorate and voters is None:
             raise ValueError("an election with an electorate needs the numbers of its voters")

@@ -4,8 +4,10 @@ The format is detected from the content, not from the file's name: councils publ
 `.csv`. Each reader returns a `FileContent`, which this module fits to the counting method.
 """
 
+from contextlib import suppress
 from dataclasses import replace
 
+from quorate_counting.answer_words import meaning_of
 from quorate_counting.answers import EQUAL_RANK, Answer, Profile, is_wide, pack, unpack
 from quorate_counting.formats.abif import looks_like_abif, read_abif
 from quorate_counting.formats.blt import looks_like_blt, read_blt
@@ -23,13 +25,23 @@ from quorate_counting.formats.model import (
 )
 from quorate_counting.formats.preflib import read_archive_format
 from quorate_counting.formats.sheet import read_sheets
-from quorate_counting.formats.table import read_tables
+from quorate_counting.formats.sheet_lists import is_one_column
+from quorate_counting.formats.table import Table, read_tables
 from quorate_counting.formats.text import InputError, as_utf8
 from quorate_counting.formats.workbook import is_workbook
-from quorate_counting.questions import MOTION_CHOICES, Question, meaning_of
+from quorate_counting.questions import MOTION_CHOICES, Question
 
 MAX_BYTES = 64 * 1024 * 1024
-_SHEET_OPTIONS = ("sheet", "question", "ignore", "keep", "weight", "columns", "decimal_mark")
+_SHEET_OPTIONS = (
+    "sheet",
+    "question",
+    "ignore",
+    "keep",
+    "weight",
+    "columns",
+    "decimal_mark",
+    "empty",
+)
 
 
 def read(
@@ -80,10 +92,18 @@ def _read_text(utf8: bytes, options: CountOptions, how: ReadOptions) -> FileCont
     elif looks_like_abif(utf8):
         content = read_abif(utf8.decode(), options.question(), how)
     else:
-        return read_sheets(read_tables(utf8, "utf-8", how.sheet), options, how)
+        return read_sheets(_read_csv(utf8, how), options, how)
     if given := [name for name in misplaced if getattr(how, name)]:
         raise refusal(0, f"--{given[0].replace('_', '-')} is for tables, and this file is not one")
     return content
+
+
+def _read_csv(utf8: bytes, how: ReadOptions) -> list[Table]:
+    tables = read_tables(utf8, "utf-8", how.sheet)
+    if is_one_column(tables[0].rows):
+        with suppress(InputError):  # names in quotes of their own are cells after all
+            return read_tables(utf8, "utf-8", one_column=True)
+    return tables
 
 
 def _fit_to_method(content: FileContent, options: CountOptions, how: ReadOptions) -> BallotSet:

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from quorate_counting.answer_words import check_answer_order
 from quorate_counting.answers import Profile
 from quorate_counting.counter import count
 from quorate_counting.decision import Context, has_rules
@@ -40,7 +41,9 @@ class CountOptions:
         """Validate the options on a sample question."""
         small: dict[str, object] = {"id": "1", "text": "?", "choices": ("a", "b")}
         small |= {"method": self.method, "top": self.top, "ties": self.ties}
-        Question.from_json(small | ({"grades": self.grades} if self.grades else {}))
+        sample = Question.from_json(small | ({"grades": self.grades} if self.grades else {}))
+        if self.grades:
+            check_answer_order(sample)
 
     def question(self, choices: tuple[str, ...] = ()) -> Question:
         """Return a question with these options. Without choices, it tells what a cell may hold."""
@@ -79,6 +82,7 @@ class ReadOptions:
         skipped_rank: the same, for an unused rank. "stop-at-two" skips one, but not two in a row.
         unreadable: for a ballot with a cell that has no meaning.
         decimal_mark: in a table's weights. The other sign then marks thousands.
+        empty: the texts that stand for an empty cell, such as `*`.
     """
 
     sheet: str = ""
@@ -86,7 +90,7 @@ class ReadOptions:
     ignore: tuple[str, ...] = ()
     keep: tuple[str, ...] = ()
     weight: str = ""
-    columns: Literal["candidates", "ranks"] | None = None
+    columns: Literal["candidates", "ranks", "voters"] | None = None
     best: Literal["lowest", "highest"] | None = None
     no_opinion: bool = False
     overvote: Literal["skip", "stop", "void"] | None = None
@@ -94,6 +98,7 @@ class ReadOptions:
     skipped_rank: Literal["skip", "stop", "stop-at-two", "void"] | None = None
     unreadable: Literal["void", "refuse"] | None = None
     decimal_mark: Literal["point", "comma"] | None = None
+    empty: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

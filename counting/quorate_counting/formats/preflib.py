@@ -17,6 +17,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from quorate_counting.answer_words import meaning_of
 from quorate_counting.answers import pack, unpack
 from quorate_counting.formats.blt import read_blt
 from quorate_counting.formats.model import (
@@ -33,7 +34,7 @@ from quorate_counting.formats.model import (
     refusal,
     sample_question,
 )
-from quorate_counting.questions import Question, meaning_of
+from quorate_counting.questions import Question
 
 Line = tuple[int, bytes]
 """A line's number and content."""

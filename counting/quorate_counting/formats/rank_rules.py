@@ -4,7 +4,7 @@ For each, the user chooses to skip that rank, to stop before it, or to void the 
 that stops before its first preference is void. Every use of a rule is reported.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from quorate_counting.formats.model import FileContent, ReadOptions
 
@@ -27,24 +27,24 @@ class LineReport:
     """Collects remarks about lines, and reports each remark once, with a count."""
 
     def __init__(self) -> None:
-        self._lines: dict[str, list[int]] = {}
+        self._lines: dict[str, set[int]] = {}
 
     def add(self, text: str, lines: Iterable[int]) -> None:
         """Record that a remark applies to these lines."""
-        self._lines.setdefault(text, []).extend(lines)
+        self._lines.setdefault(text, set()).update(lines)
 
     def messages(self, origins: Sequence[int] = ()) -> list[str]:
         """Return one message for each remark. `origins` renumbers the lines of a converted file."""
         return [
-            f"{name_lines([origins[line - 1] for line in lines] if origins else lines)}: {text}"
+            f"{name_lines({origins[line - 1] for line in lines} if origins else lines)}: {text}"
             for text, lines in self._lines.items()
         ]
 
 
-def name_lines(lines: Sequence[int]) -> str:
+def name_lines(lines: Collection[int]) -> str:
     """Return `line 3`, or `7 lines (3, 4, 5, 8, 9, ...)`."""
     if len(lines) == 1:
-        return f"line {lines[0]}"
+        return f"line {min(lines)}"
     shown = ", ".join(map(str, sorted(lines)[:_MAX_LINES_SHOWN]))
     return f"{len(lines):,} lines ({shown}{', ...' * (len(lines) > _MAX_LINES_SHOWN)})"
 

@@ -10,11 +10,13 @@ that the sheet is misread, so the file is refused.
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from fractions import Fraction
 from itertools import accumulate, islice
 from operator import attrgetter, itemgetter
 from shlex import quote
 
+from quorate_counting.answer_words import meaning_of
 from quorate_counting.formats.model import (
     MAX_CANDIDATES,
     MAX_ERRORS,
@@ -32,13 +34,22 @@ from quorate_counting.formats.model import (
 )
 from quorate_counting.formats.number_formats import NumberCell
 from quorate_counting.formats.rank_rules import LineReport, name_lines
+from quorate_counting.formats.sheet_advice import advise, empty_option
 from quorate_counting.formats.sheet_answers import (
     Answers,
     MarkedAnswers,
     NamedAnswers,
     UnreadableError,
 )
-from quorate_counting.formats.sheet_cells import CHOSEN, NO_MARK, SPOILT, CellReader, Marks
+from quorate_counting.formats.sheet_cells import (
+    NO_MARK,
+    SPOILT,
+    CellReader,
+    Marks,
+    has_points,
+    is_ticked,
+    stated_best,
+)
 from quorate_counting.formats.sheet_layout import (
     Column,
     Layout,
@@ -46,6 +57,7 @@ from quorate_counting.formats.sheet_layout import (
     find_header,
     is_identifier,
 )
+from quorate_counting.formats.sheet_transposed import check_upright, transposed
 from quorate_counting.formats.table import (
     MAX_HEADER_ROW,
     Row,
@@ -57,35 +69,24 @@ from quorate_counting.formats.table import (
     plain_digits,
     stated_count,
 )
-from quorate_counting.questions import meaning_of
+from quorate_counting.vocabulary import Headings, Words
 
 _MAX_COLUMNS = 2 * MAX_CANDIDATES
 _UNREADABLE_ONE_IN = 20
 """More than one unreadable ballot, and more than one in so many, are not the voters' fault."""
 _THOUSANDS = re.compile(r"[1-9][0-9]{0,2}\.[0-9]{3}")
 _MIN_SENTENCE_WORDS = 3
-_SUMMARY = re.compile(
-    r"(?:average|avg|mean|median|count|votes|points|scores?|rank|results?|tally|percent(?:age)?|%"
-    r"|example|durchschnitt|mittelwert|anzahl|stimmen|punkte|ergebnis|beispiel)[.:]?",
-    re.IGNORECASE,
-)
+_SUMMARY = Words("(?:%|<results.summary>) ?[.:]?")
 """The labels of rows that have figures about the ballots."""
-_ALSO_OPTIONS = ("lists", "parties", "candidates", "points", "seats", "majority", "present")
+_ALSO_OPTIONS = Words("<results.statistic_or_option>")
 """Alone, these label a figure only directly below another."""
-_STATISTIC = re.compile(
-    r"(?:(?:total|all|number of|no\. of|sum of|anzahl|summe)(?: der)? )?(?:"
-    r"valid(?: votes| ballots| papers| ballot papers| poll)?(?: cast)?"
-    r"|(?:votes|ballots|papers)(?: cast| counted| issued)?"
-    r"|(?:registered |eligible )?(?:voters|electors)"
-    rf"|{'|'.join(_ALSO_OPTIONS)}|electorate|(?:voter )?turnout|quota|overall|altogether"
-    r"|(?:eligible|voting) members|(?:members |voters )?(?:present|eligible|entitled)(?: to vote)?"
-    r"|did not vote|not voted|non-?voters|nichtwähler"
-    r"|(?:anwesende?|stimmberechtigte)(?: mitglieder)?"
-    r"|abstentions|enthaltungen|gültige?|(?:gültigen? |abgegebenen? )*(?:stimmen|stimmzettel)"
-    r"|(?:wahl|stimm)berechtigte|wähler(?:/?-?innen)?|wählende|wahlbeteiligung"
-    r")(?: total| in total| insgesamt| gesamt)?(?: ?\(.*\)| ?%|:)?"
+_STATISTIC = Words(
+    "(?:<results.before> )?(?:<results.statistic>|<results.statistic_or_option>)"
+    r"(?: <results.after>)?(?: ?\(.*\)| ?%| ?:)?"
 )
 """The labels of rows that stand among the votes in a table of results."""
+_ABSTENTIONS = Words("<answers.abstain>")
+_RULER = re.compile("[-=_]{3,}")
 _FIGURE = re.compile(r"[-0-9.,%\s]+(?:E\+[0-9]+)?")
 _MIN_TELLING_SUM, _MIN_TELLING_ROWS = 50, 3
 """With fewer votes or rows, one weight often equals the sum of others by chance."""
@@ -93,14 +94,11 @@ _SURVEY_TOOLS = {
     "SurveyMonkey": {"respondentid", "collectorid"},
     "Qualtrics": {"responseid", "recordeddate", "distributionchannel"},
 }
-_SUBMITTED = re.compile(
-    r"(?:date|time)?submitted(?:at|on|date|time)?|submitdate(?:utc)?|submission(?:date|time)|finished"
-    r"|completed?(?:at|on)?|completiontime|datumabgeschickt|abgeschickt|abgeschlossen"
-)
+_SUBMITTED = Headings("<ballot_headings.submitted>")
 """Headings of the column in which a survey says whether, or when, a row was submitted."""
-_STATUS = re.compile(r"(?:response|completion|survey|submission)?status")
-_UNFINISHED = {"partial", "incomplete", "unfinished", "in progress", "started", "draft"}
-_SEATS = re.compile(r"\b(?:seats|vacancies|sitze)[:=]? ([0-9]{1,3})\b|\b([0-9]{1,3}) seats\b")
+_STATUS = Headings("<ballot_headings.status>")
+_UNFINISHED = Words("<marks.unfinished>")
+_SEATS = Words(r"\b<results.seats>(?: ?[:=])? ([0-9]{1,3})\b|\b([0-9]{1,3}) <results.seats>\b")
 
 
 def read_sheets(tables: Sequence[Table], options: CountOptions, how: ReadOptions) -> FileContent:
@@ -144,11 +142,11 @@ class _SheetReader:
         if not table.rows:
             raise refusal(0, "it is empty")
         _refuse_survey_export(table)
-        self._table, self._how, self._seats = table, how, options.seats
+        self._table, self._how, self._options = table, how, options
         question = options.question()
-        start = find_header(table.rows, CellReader(question))
+        start = find_header(table.rows, CellReader(question, empty=how.empty))
         self._header = header = table.rows[start]
-        self._cells = CellReader(question, _meaning_of_zero(header, how))
+        self._cells = CellReader(question, _meaning_of_zero(header, how), how.empty)
         self._titles = table.rows[:start]
         self._remarks = list(self._titles)
         self._rows = self._without_remarks(table.rows[start + 1 :])
@@ -158,6 +156,8 @@ class _SheetReader:
 
     def read(self) -> FileContent:
         """Return the ballots. Raises BallotFileError."""
+        if self._how.columns == "voters":
+            return self._read_transposed()
         header, rows = self._header, self._rows
         width = max(at for at, cell in enumerate(header.cells, 1) if cell)
         if width > _MAX_COLUMNS:
@@ -167,7 +167,13 @@ class _SheetReader:
             for row in rows
         ]
         header = header._replace(cells=header.cells[:width])
-        layout = LayoutFinder(header, ballots, self._cells, self._how).find()
+        finder = LayoutFinder(header, ballots, self._cells, self._how)
+        is_settled = self._how.columns == "candidates" or self._how.weight or finder.is_form
+        doubts = [] if is_settled else check_upright(header, ballots, self._cells)
+        layout = finder.find()
+        layout.warnings += doubts
+        if self._has_points(layout):
+            self._cells = CellReader(self._cells.question, (0,), self._how.empty)
         answers = self._answers(layout, ballots)
         content = answers.content
         self._add_ballots(layout, answers, ballots, width)
@@ -178,12 +184,7 @@ class _SheetReader:
             content.notes.append(f"the column {excerpt(layout.weight.title)} has the weights")
         if layout.left_out:
             content.notes.append(f"columns left out: {listing(c.title for c in layout.left_out)}")
-        content.notes += [
-            f"line {row.line} is not a ballot: {excerpt(', '.join(row.filled))}"
-            for row in sorted(self._remarks)[:MAX_ERRORS]
-        ]
-        if len(self._remarks) > MAX_ERRORS:
-            content.notes.append(f"{len(self._remarks) - MAX_ERRORS:,} more lines are not ballots")
+        content.notes += self._remark_notes()
         content.warnings += self._add_empty_rows(layout, content.weighted)
         content.warnings += self._check_titles(layout)
         if layout.weight and not self._how.decimal_mark:
@@ -194,6 +195,28 @@ class _SheetReader:
         if self._table.hides_rows:
             content.warnings.append("the workbook has hidden rows, which are read like the others")
         return content
+
+    def _read_transposed(self) -> FileContent:
+        table = transposed(self._header, self._rows)
+        content = _SheetReader(table, self._options, replace(self._how, columns=None)).read()
+        turned = "the table is transposed: below, a column is one of its rows, and a line a column"
+        content.notes[:0] = [*self._remark_notes(), turned]
+        return content
+
+    def _remark_notes(self) -> Iterator[str]:
+        for row in sorted(self._remarks)[:MAX_ERRORS]:
+            yield f"line {row.line} is not a ballot: {excerpt(', '.join(row.filled))}"
+        if len(self._remarks) > MAX_ERRORS:
+            yield f"{len(self._remarks) - MAX_ERRORS:,} more lines are not ballots"
+
+    def _has_points(self, layout: Layout) -> bool:
+        """Return whether cells such as `3 points` make the highest number the best rank."""
+        if self._how.best or layout.shape != "candidates" or self._cells.question.kind != "ranking":
+            return False
+        texts = {cell for column in layout.columns for cell in column.cells}
+        labels = [*texts, *(column.heading for column in layout.columns)]
+        labels += (" ".join(row.filled) for row in self._titles)
+        return any(map(has_points, texts)) and "lowest" not in map(stated_best, labels)
 
     def _without_remarks(self, rows: list[Row]) -> list[Row]:
         """Return the rows that are ballots. The others join `_remarks`."""
@@ -207,7 +230,7 @@ class _SheetReader:
         self._remarks += rows[end:]
         header, ballots = self._header.cells, list[Row]()
         labels = Counter(row.cells[0] for row in rows[:end])
-        totals = {cell for cell in labels if is_total(Row(0, [cell]))}
+        totals = {cell for cell in labels if is_total(Row(0, [cell])) and not self._is_kept(cell)}
         totals |= {
             row.cells[0]
             for row in rows[:1] + rows[max(end - MAX_HEADER_ROW, 0) : end]
@@ -220,7 +243,7 @@ class _SheetReader:
             if row.line in statistics and self._how.weight and not is_other and _may_be_option(row):
                 statistics.remove(row.line)
             is_other = row.cells[0] in totals or (row.cells == header and any(header[1:]))
-            is_other = is_other or row.line in statistics
+            is_other = is_other or row.line in statistics or _is_ruler(row)
             (self._remarks if is_other else ballots).append(row)
         return ballots
 
@@ -228,19 +251,19 @@ class _SheetReader:
         """Return whether a row has a label such as `Average`, and a figure for each candidate."""
         figures = row.filled[1:]
         are_figures = all(_FIGURE.fullmatch(c) or self._cells[c] for c in figures)
-        return len(figures) > 1 and are_figures and _SUMMARY.fullmatch(row.cells[0]) is not None
+        return len(figures) > 1 and are_figures and row.cells[0] in _SUMMARY
 
     def _is_statistic(self, row: Row, rows: Sequence[Row]) -> bool:
         """Return whether a row has figures and a label such as `Valid votes`, as no other."""
         texts = [cell for cell in row.filled if not _FIGURE.fullmatch(cell)]
         if not 0 < len(texts) < len(row.filled) or self._is_kept(label := texts[0]):
             return False
-        is_abstention = re.search("abstention|enthaltung", fold(label))
+        is_abstention = _ABSTENTIONS.search(label)
         if is_abstention and self._cells.question.counting_method.is_motion:
             return False
         if texts != row.filled[:1] and not self._how.weight:  # a remark or an answer on a ballot
             return False
-        is_label = _STATISTIC.fullmatch(fold(label)) is not None or is_total(Row(0, [label]))
+        is_label = label in _STATISTIC or is_total(Row(0, [label]))
         return is_label and sum(label in other.cells for other in rows) == 1
 
     def _is_kept(self, name: str) -> bool:
@@ -271,8 +294,9 @@ class _SheetReader:
                 f"{excerpt(name)} has as many votes as the rows {'above' if at else 'below'} "
                 f"together; delete the row if it is their sum, or else add --keep {quote(name)}"
             )
-            below = {fold(each.text([column.at])) for each in self._rows[at + 1 :]}
-            if at >= _MIN_TELLING_ROWS and weight >= _MIN_TELLING_SUM and below <= NO_MARK | SPOILT:
+            below = [each.text([column.at]) for each in self._rows[at + 1 :]]
+            is_last = all(label in NO_MARK or label in SPOILT for label in below)
+            if at >= _MIN_TELLING_ROWS and weight >= _MIN_TELLING_SUM and is_last:
                 raise refusal(row.line, doubt)
             yield f"line {row.line}: {doubt}"
 
@@ -353,7 +377,7 @@ class _SheetReader:
                 problems.append(LineError(lines[0], str(error)))
             else:
                 answers.content.weighted.add(packed, digits * len(lines), decimals)
-        problems += self._judge_unreadable(unreadable, answers.report)
+        problems += self._judge_unreadable(unreadable, layout, ballots, answers.report)
         if problems:
             raise BallotFileError(*sorted(problems, key=attrgetter("line"))[:MAX_ERRORS])
 
@@ -375,20 +399,27 @@ class _SheetReader:
         ]
 
     def _judge_unreadable(
-        self, unreadable: Mapping[str, list[int]], report: LineReport
+        self,
+        unreadable: Mapping[str, list[int]],
+        layout: Layout,
+        ballots: Sequence[list[str]],
+        report: LineReport,
     ) -> list[LineError]:
         """Report unreadable ballots as void, or return them as errors."""
+        if not unreadable:
+            return []
         if self._may_void(sum(map(len, unreadable.values()))):
+            offer = empty_option(layout.columns, ballots, self._cells)
+            outcome = "the ballot is void (see --unreadable)" + (f"; {offer}" if offer else "")
             for at, (text, lines) in enumerate(unreadable.items()):
                 reason = text if at < MAX_ERRORS else "another cell cannot be read"
-                report.add(f"{reason}; the ballot is void (see --unreadable)", lines)
+                report.add(f"{reason}; {outcome}", lines)
             return []
         errors = [
             LineError(lines[0], text + f" ({len(lines):,} times)" * (len(lines) > 1))
             for text, lines in islice(unreadable.items(), MAX_ERRORS)
         ]
-        hint = "; to count such ballots as void, add --unreadable void"
-        hint += ", or leave a column out with --ignore COLUMN"
+        hint = f"; {advise(layout.columns, ballots, self._cells)}"
         return [LineError(each.line, each.text + hint) for each in errors[:1]] + errors[1:]
 
     def _may_void(self, unreadable: int) -> bool:
@@ -413,8 +444,8 @@ class _SheetReader:
     def _check_titles(self, layout: Layout) -> Iterator[str]:
         """Warn of lines above the header that may matter to the count."""
         for row in self._titles:
-            found = _SEATS.search(fold(" ".join(row.filled)))
-            if found and (seats := int(found[1] or found[2])) > 1 and not self._seats:
+            found = _SEATS.search(" ".join(row.filled))
+            if found and (seats := int(found[1] or found[2])) > 1 and not self._options.seats:
                 yield f"line {row.line} speaks of {seats} seats, but 1 is filled; add --seats N"
         if not self._titles or layout.shape != "candidates":
             return
@@ -455,12 +486,8 @@ class _SheetReader:
     def _unsubmitted_rows(self, layout: Layout) -> Iterator[str]:
         """Warn of the rows that a survey exports although their voters never sent them."""
         for column in layout.left_out:
-            signs = _UNFINISHED if _STATUS.fullmatch(column.key) else set[str]()
-            if _SUBMITTED.fullmatch(column.key) and column.cells:
-                signs = _UNFINISHED | {"", "0", "n/a", *(it for it in CHOSEN if not CHOSEN[it])}
-            if signs and (
-                lines := [r.line for r in self._rows if fold(r.text([column.at])) in signs]
-            ):
+            signs = _signs_of_unsubmitted(column)
+            if signs and (lines := [r.line for r in self._rows if r.text([column.at]) in signs]):
                 yield (
                     f"{name_lines(lines)}: by the column {excerpt(column.title)}, the response was "
                     "never submitted, but it is counted; delete such rows unless they are votes"
@@ -494,7 +521,24 @@ def _meaning_of_zero(header: Row, how: ReadOptions) -> Marks | None:
 
 
 def _may_be_option(row: Row) -> bool:
-    return any(fold(cell) in _ALSO_OPTIONS for cell in row.cells)
+    return any(cell in _ALSO_OPTIONS for cell in row.cells)
+
+
+def _is_ruler(row: Row) -> bool:
+    return len(row.cells) > 1 and all(map(_RULER.fullmatch, row.cells))
+
+
+def _signs_of_unsubmitted(column: Column) -> set[str]:
+    """Return the cells of a column beside the votes which say that a response was never sent."""
+    if column.heading in _SUBMITTED and column.cells:
+        return {""} | {
+            cell
+            for cell in column.cells
+            if cell in _UNFINISHED or fold(cell) in {"0", "n/a"} or is_ticked(cell) is False
+        }
+    if column.heading in _STATUS:
+        return {cell for cell in column.cells if cell in _UNFINISHED}
+    return set()
 
 
 def _parse_weight(cell: str, decimal_mark: str | None) -> tuple[int, int]:

@@ -2,11 +2,12 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from itertools import chain, pairwise
 from typing import cast
 
+from quorate_counting.answer_words import meaning_of
 from quorate_counting.answers import pack
 from quorate_counting.formats.model import (
     MAX_CANDIDATES,
@@ -28,14 +29,16 @@ from quorate_counting.formats.rank_rules import (
     ranks_by_number,
 )
 from quorate_counting.formats.sheet_cells import (
-    ANSWER_WORDS,
+    BLANK_OR_NAME,
     NO_MARK,
     NO_OPINION,
     OVERVOTES,
     SPOILT,
     CellReader,
     Marks,
+    has_points,
     is_placeholder,
+    is_rank,
     is_regular,
     plain_number,
     stated_best,
@@ -43,13 +46,16 @@ from quorate_counting.formats.sheet_cells import (
 from quorate_counting.formats.sheet_layout import Layout
 from quorate_counting.formats.sheet_lists import COMMA, split_cells
 from quorate_counting.formats.table import SPREADSHEET_ERROR, fold
-from quorate_counting.questions import meaning_of
+from quorate_counting.vocabulary import Words
 
 _MAX_COMPARED_NAMES = 100
 _SAMPLE = 1000
 """The ballots that are examined for signs of a misreading."""
 _MIN_CANDIDATES_FOR_DIRECTION = 4
 _MIN_BALLOTS_FOR_STRAY = 5
+_DASHES = re.compile("[-\u2013\u2014]+")
+_ABOUT_POINTS = Words(r"\b<ranks.points>\b")
+_ABOUT_RANKS = Words(r"\b<ranks.rank>")
 
 
 class UnreadableError(ValueError):
@@ -65,6 +71,7 @@ class Answers:
         self.content = content
         self.report = LineReport()
         self._cells, self._options = cells, options
+        self._kept = set(map(fold, options.keep))
         self._packing = sample_question(content.kind, len(content.candidates))
         self._rules = RankRules(options, equal_ranks=cells.question.counting_method.equal_ranks)
 
@@ -77,12 +84,11 @@ class Answers:
         self._rules.report_to(self.content)
         names = [candidate.name for candidate in self.content.candidates]
         if not all(map(meaning_of, names)):
-            kept = set(map(fold, self._options.keep))
             self.content.warnings += (
                 f"{excerpt(name)} is counted as a candidate; if it is none, {self._HOW_TO_OMIT}"
                 for name in names
                 if (is_placeholder(name) or (name == "0" and not "".join(names).isdigit()))
-                and fold(name) not in kept
+                and fold(name) not in self._kept
             )
         self.content.warnings += self.report.messages()
 
@@ -90,11 +96,16 @@ class Answers:
         kept = self._rules.apply(ranks, lines)
         return VOID if kept is None else pack(self._packing, kept)
 
+    def _note_dashes(self, cells: Sequence[str], lines: Sequence[int]) -> None:
+        if len(cells) > 1 and all(map(_DASHES.fullmatch, cells)):
+            text = "the row has only dashes, and is counted as a blank ballot"
+            self.report.add(f"{text}; delete it if it is no ballot", lines)
+
     def _is_spoilt(self, cell: str, lines: Sequence[int]) -> bool:
         """Return whether a cell calls its ballot spoilt. Raises ValueError for lost content."""
         if SPREADSHEET_ERROR.fullmatch(cell):
             raise ValueError(f"{excerpt(cell)} is a spreadsheet's error or formula; correct it")
-        if is_spoilt := fold(cell) in SPOILT:
+        if is_spoilt := cell in SPOILT and fold(cell) not in self._kept:
             self.report.add("the ballot is marked as spoilt, and is void", lines)
         return is_spoilt
 
@@ -111,10 +122,14 @@ class MarkedAnswers(Answers):
         self._texts = {cell for column in layout.columns for cell in column.cells}
         content.notes.append(f"each column is a candidate: {listing(layout.names)}")
         content.notes.append(self._scale())
-        unmarked = sorted(cell for cell in self._texts if cells[cell] == () and len(cell) > 1)
+        unmarked = sorted(
+            cell
+            for cell in self._texts
+            if cells[cell] == () and (len(cell) > 1 or cell in cells.empty)
+        )
         if content.kind == "ranking":
-            content.no_opinion = any(fold(cell) in NO_OPINION for cell in unmarked)
-            unmarked = [cell for cell in unmarked if fold(cell) not in NO_OPINION]
+            content.no_opinion = any(cell in NO_OPINION for cell in unmarked)
+            unmarked = [cell for cell in unmarked if cell not in NO_OPINION]
         self._empty_is_last = (
             content.no_opinion
             and not options.no_opinion
@@ -124,7 +139,7 @@ class MarkedAnswers(Answers):
             content.notes.append(f"read as an empty cell: {listing(unmarked)}")
 
     def check_sample(
-        self, ballots: Sequence[Sequence[str]], labels: Iterable[str], line: int
+        self, ballots: Sequence[Sequence[str]], labels: Sequence[str], line: int
     ) -> None:
         """Look for signs that the numbers are not what they seem. Raises BallotFileError.
 
@@ -133,8 +148,13 @@ class MarkedAnswers(Answers):
         sample = [
             [(self._cells[cell] or (0,))[0] for cell in ballot[: self._count]]
             for ballot in ballots[:_SAMPLE]
+            if all(self._cells[cell] is not None for cell in ballot[: self._count])
         ]
+        if not sample:
+            return
         stated = set(map(stated_best, chain(labels, self._texts)))
+        if self.content.kind == "ranking":
+            self._check_direction(line)
         if self.content.kind == "scoring" and not self._cells.question.grades:
             self._check_scores(sample, is_stated_lowest="lowest" in stated)
         if self.content.kind != "ranking" or self._highest_first:
@@ -145,6 +165,12 @@ class MarkedAnswers(Answers):
                 line,
                 "these ballots seem to give the favourite the highest number, as proportional "
                 "polls of CIVS do; add --best highest, or --best lowest if 1 is the favourite",
+            )
+        titles = set(labels).difference(candidate.name for candidate in self.content.candidates)
+        if is_open and "lowest" not in stated and any(map(_asks_for_points, titles)):
+            self.content.warnings.append(
+                "the headings speak of points, but 1 is counted as the best rank; if the highest "
+                "number is the best, add --best highest"
             )
         filled = list(filter(any, sample))
         if is_open and 2 * sum(1 not in ballot for ballot in filled) > len(filled) > 1:
@@ -165,6 +191,7 @@ class MarkedAnswers(Answers):
         if None in found:
             return self._unreadable(cells[: self._count], found.index(None), lines)
         marks = cast("list[Marks]", found)
+        self._note_dashes(cells[: self._count], lines)
         if self.content.kind == "choosing":
             return pack(self._packing, [at for at, mark in enumerate(marks) if mark])
         if self.content.kind == "scoring":
@@ -185,6 +212,23 @@ class MarkedAnswers(Answers):
             numbers = [*(pair for pair in numbers if pair[0] != overvote), (overvote, OVERVOTE[0])]
         return self._ranked(ranks_by_number(numbers, highest_first=self._highest_first), lines)
 
+    def _check_direction(self, line: int) -> None:
+        """Raise BallotFileError if the cells' words contradict each other, or --best."""
+        points = sorted(filter(has_points, self._texts))
+        ranks = sorted(filter(is_rank, filter(self._is_worded_rank, self._texts)))
+        if points and ranks and self._options.best != "lowest" and self._highest_first:
+            both = f"{excerpt(points[0])} and {excerpt(ranks[0])}"
+            raise refusal(
+                line, f"the cells mix points and ranks, as in {both}; write only one kind"
+            )
+        if ranks and self._options.best == "highest":
+            raise refusal(line, f"{excerpt(ranks[0])} says which rank is the best; omit --best")
+        if points and self._options.best == "lowest":
+            self.content.warnings.append(
+                f"the cells have points, such as {excerpt(points[0])}, and with --best lowest the "
+                "fewest points are the best"
+            )
+
     def _check_scores(self, sample: Sequence[Sequence[int]], *, is_stated_lowest: bool) -> None:
         are_rankings = (
             self._count > 2  # noqa: PLR2004 - two scores are often 1 and 2
@@ -202,9 +246,7 @@ class MarkedAnswers(Answers):
     def _is_header(self, cells: Sequence[str]) -> bool:
         """Return whether a row has a different name in each column."""
         are_names = all(
-            self._cells[cell] is None
-            and fold(cell) not in ANSWER_WORDS
-            and re.match(r"[^\W\d]", cell)
+            self._cells[cell] is None and not meaning_of(cell) and re.match(r"[^\W\d]", cell)
             for cell in cells
         )
         return are_names and len(set(cells)) == len(cells) > 1
@@ -215,18 +257,24 @@ class MarkedAnswers(Answers):
         if self._is_header(cells) and self._options.unreadable != "void":
             raise ValueError(
                 f"{excerpt(', '.join(cells))} looks like another header; keep one table in a "
-                "sheet, or add --unreadable void if this is a spoilt ballot"
+                "sheet, or write spoilt in this row if it is a spoilt ballot"
             )
         name, hint = self.content.candidates[at].name, ""
         if cell == "0" and self.content.kind == "ranking":
-            hint = "; add --best lowest if 0 means not ranked, or --best highest for points"
+            hint = (
+                "; add --best lowest if 0 means not ranked, or --best highest for points; if 0 is "
+                "the first rank, add 1 to every number"
+            )
         raise UnreadableError(
             f"{excerpt(cell)} under {excerpt(name)} should be {self._cells.expected}{hint}"
         )
 
     def _is_worded(self) -> bool:
         """Return whether cells such as `1st choice` say which end is the best."""
-        return any(self._cells[cell] and plain_number(cell) is None for cell in self._texts)
+        return any(map(self._is_worded_rank, self._texts))
+
+    def _is_worded_rank(self, cell: str) -> bool:
+        return bool(self._cells[cell]) and plain_number(cell) is None
 
     def _scale(self) -> str:
         question = self._cells.question
@@ -235,6 +283,8 @@ class MarkedAnswers(Answers):
         if question.kind == "scoring":
             best = excerpt(question.grades[-1]) if question.grades else question.best
             return f"the cells are {'grades' if question.grades else 'scores'}; {best} is the best"
+        if self._highest_first and any(map(has_points, self._texts)):
+            return "the cells are points, so the highest number is the best rank"
         if self._highest_first:
             return "the highest number is the best rank"
         zero = ", and 0 means not ranked" if "0" in self._texts else ""
@@ -244,6 +294,12 @@ class MarkedAnswers(Answers):
             else "; if the highest number is, add --best highest"
         )
         return f"1 is the best rank{zero}{hint}"
+
+
+def _asks_for_points(label: str) -> bool:
+    """Return whether a title or a question, without its candidate, speaks of points only."""
+    question = label.partition("[")[0]
+    return bool(_ABOUT_POINTS.search(question)) and not _ABOUT_RANKS.search(question)
 
 
 def _is_upside_down(ballots: Sequence[Sequence[int]]) -> bool:
@@ -283,7 +339,7 @@ def _stray_column(ballots: Sequence[Sequence[int]]) -> int | None:
 class NamedAnswers(Answers):
     """Ballots whose cells name candidates: a cell for each rank, or one cell with a list."""
 
-    _HOW_TO_OMIT = "write blank or spoilt in its cells"
+    _HOW_TO_OMIT = "write blank or spoilt in its cells, or name it with --empty"
 
     def __init__(self, layout: Layout, cells: CellReader, options: ReadOptions, line: int) -> None:
         question, titles = cells.question, listing(column.title for column in layout.columns)
@@ -292,6 +348,9 @@ class NamedAnswers(Answers):
             raise refusal(line, f"{reason} in a column for each; choose another --method")
         texts = sum((column.cells for column in layout.columns), Counter[str]())
         self._is_list = layout.shape == "list"
+        self._empty = cells.empty
+        self._names = dict[str, bool]()  # few texts occur on many ballots
+        self._kept = set(map(fold, options.keep))
         self._is_motion = question.counting_method.is_motion
         has_seats = question.seats > 1 and not question.counting_method.one_choice
         several = self._is_list and (
@@ -320,7 +379,7 @@ class NamedAnswers(Answers):
             content.notes.append(f"the column {titles} lists the candidates {order}")
         content.notes.append(f"the cells name the candidates {listing(names)}")
         if unmarked := sorted(
-            text for text in texts if fold(text) in NO_MARK and text not in spellings
+            text for text in texts if self._is_empty(text) and text not in spellings
         ):
             content.notes.append(f"read as an empty cell: {listing(unmarked)}")
         content.warnings += _spelling_warnings(names, spellings)
@@ -334,9 +393,10 @@ class NamedAnswers(Answers):
 
     def parse(self, cells: Sequence[str], lines: Sequence[int]) -> bytes:
         """Return the answer in the cells of equal ballots, or VOID. Raises ValueError."""
+        self._note_dashes(cells, lines)
         ranks = list[Rank]()
         for cell in cells:
-            if self._is_spoilt(cell, lines):
+            if not self._is_name(cell) and self._is_spoilt(cell, lines):
                 return VOID
             levels = [self._rank(level) for level in self._parts.get(cell, ())]
             ranks += levels if self._is_list or len(levels) == 1 else [sum(levels, ())]
@@ -347,20 +407,31 @@ class NamedAnswers(Answers):
             return VOID
         return pack(self._packing, sorted(set(chain.from_iterable(ranks))))
 
+    def _is_empty(self, text: str) -> bool:
+        """Return whether a text stands for no vote. Nobody is called Blanc in a motion."""
+        is_blank = text in NO_MARK or (self._is_motion and text in BLANK_OR_NAME)
+        return is_blank or fold(text) in self._empty
+
     def _is_name(self, text: str) -> bool:
-        folded = fold(text)
-        if folded in NO_MARK:
-            return self._is_motion and meaning_of(folded) == "Abstain"
-        return not (folded in OVERVOTES or folded in SPOILT or SPREADSHEET_ERROR.fullmatch(text))
+        if text not in self._names:
+            self._names[text] = self._names_a_choice(text)
+        return self._names[text]
+
+    def _names_a_choice(self, text: str) -> bool:
+        if fold(text) in self._kept:
+            return True
+        if self._is_empty(text):
+            return self._is_motion and meaning_of(text) == "Abstain"
+        return not (text in OVERVOTES or text in SPOILT or SPREADSHEET_ERROR.fullmatch(text))
 
     def _rank(self, names: Sequence[str]) -> Rank:
-        if any(fold(name) in OVERVOTES for name in names):
+        if any(not self._is_name(name) and name in OVERVOTES for name in names):
             return OVERVOTE
         return tuple(self._numbers[_name_key(name)] for name in names if self._is_name(name))
 
     def _are_rankings(self) -> bool:
         """Return whether every list has all candidates, as a form's ranking question gives."""
-        lists = [parts for text, parts in self._parts.items() if fold(text) not in NO_MARK]
+        lists = [parts for text, parts in self._parts.items() if not self._is_empty(text)]
         is_marked = ">" in self._separators
         return is_marked or all(len(parts) == len(self._numbers) > 1 for parts in lists)
 

@@ -12,13 +12,15 @@ it could be either, the file is refused with the options that settle it.
 """
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import islice, pairwise
 from operator import itemgetter
 from shlex import quote
 from typing import Literal, NamedTuple
 
+from quorate_counting.answer_words import meaning_of
 from quorate_counting.formats.model import (
     MAX_CANDIDATES,
     BallotFileError,
@@ -29,11 +31,14 @@ from quorate_counting.formats.model import (
     refusal,
 )
 from quorate_counting.formats.sheet_cells import (
-    ANSWER_WORDS,
-    CHOSEN,
+    NO_MARK,
     SPOILT,
     CellReader,
+    RankHeading,
+    has_points,
+    is_rank,
     is_regular,
+    is_ticked,
     plain_number,
     rank_in_heading,
 )
@@ -45,58 +50,42 @@ from quorate_counting.formats.table import (
     heading_key,
     is_remark,
 )
-from quorate_counting.questions import meaning_of
+from quorate_counting.vocabulary import FIRST_LANGUAGES, Headings, Words
 
-# Headings, as `heading_key` writes them.
-_WEIGHT = re.compile(r"(?:ballot|vote|voting)?weight|(?:stimm)?gewicht")
-_IDENTIFIER = re.compile(
-    r"(?:ballot(?:paper)?|paper|voter|response|respondent|submission|record|row|member(?:ship)?"
-    r"|cvr|castvoterecord|serial|stimmzettel|zettel|wähler|mitglieds?|lfd)(?:id|no|nr|number|nummer)?"
-    r"|id|nr|voteid|index|uuid|token|receipt"
+_WEIGHT = Headings("<ballot_headings.weight>")
+_MAYBE_WEIGHT = Headings("<ballot_headings.maybe_weight>")
+_IDENTIFIER = Headings("<ballot_headings.identifier>")
+_TIME = Headings("<ballot_headings.time>")
+_BOOKKEEPING = Headings("<ballot_headings.bookkeeping>")
+_PERSON = Headings("<ballot_headings.person>")
+_ADDRESS = Headings("<ballot_headings.address>")
+_COMMENT = Headings("<ballot_headings.comment>")
+_MAYBE_BOOKKEEPING = Headings(
+    "<ballot_headings.maybe_bookkeeping>|<ballot_headings.person>|<ballot_headings.address>"
+    "|<ballot_headings.comment>"
 )
-_TIME = re.compile(
-    r"timestamp|zeitstempel|(?:start|completion|lastmodified|vote|end)time|startzeit"
-    r"|fertigstellungszeit|zeitpunktderletztenänderung|(?:date)?submitted(?:at|on)?"
-    r"|submitdate(?:utc)?|datumabgeschickt"
-)
-_BOOKKEEPING = re.compile(
-    r"precinct(?:id|name|portion)?|pollid|ballot(?:style|type)|overvoterank|hasduplicaterank"
-    r"|totalpoints|quizfeedback|unnamed[0-9]+|pollingstation|wahllokal"
-)
-_MAYBE_BOOKKEEPING = re.compile(
-    r"(?:your|voter|full|first|last|user)?name|(?:your)?email(?:address|adresse)?|date|time|datum"
-    r"|comments?|remarks?|notes?|bemerkung(?:en)?|kommentar|ward|district|batch|box|pile|station"
-    r"|table|group|region|branch|class|age|year|round|total|sum|score|valid|status|bezirk|urne"
-    r"|finished|completed"
-)
-_MAYBE_WEIGHT = re.compile(
-    r"count|votes|voters|ballots|number|num|frequency|freq|shares|copies|anzahl|stimmen|anteile"
-    r"|qty|quantity|papers|units|multiplicity|occurrences|voting(?:power|rights|strength)"
-    r"|(?:(?:number|no)of|howmany|anzahl(?:der)?)(?:ballot|paper|vote|share|stimm|anteil).*"
-    r"|(?:ballot|vote)count|sharesheld|weight(?:s|ing)|stimm(?:rechte|enzahl)"
-)
-_UNLIKELY_NAME = re.compile(
-    r"teller|counter|clerk|booth|slip|sheet|envelope|seq(?:uence)?|unit|bundle|paid"
-    r"|checked|verified|counted|entered|signed|voted|eligible|present|proxy|bezahlt"
-    r"|geprüft|anwesend|.+(?:number|nummer)|yearsof.+|membersince"
-)
+_UNLIKELY_NAME = Headings("<ballot_headings.unlikely_name>")
 """Headings that are doubted only where they would be counted as a candidate."""
-_ALSO_A_NAME = re.compile(
-    r"ward|booth|teller|clerk|counter|branch|box|batch|pile|round|station|table|paper|region|class"
-    r"|district|group|time"
-)
+_ALSO_A_NAME = Headings("<ballot_headings.also_a_name>")
 """Those of the headings above that people and options are also called."""
-_VALID = re.compile(r"(?:is)?valid|gültig")
-_INVALID = re.compile(r"(?:is)?(?:invalid|spoil(?:t|ed)|void)|ungültig")
-_STATUS = re.compile(r"status|validity")
-_COMMENT = re.compile(r"comments?|remarks?|notes?|bemerkung(?:en)?|kommentar")
-_NUMBERED_BALLOT = re.compile(r"(?:ballot|paper|voter?|stimmzettel|wähler)(?:no)?[0-9]+")
+_VALID = Headings("<ballot_headings.valid>")
+_INVALID = Headings("<ballot_headings.invalid>")
+_STATUS = Headings("<ballot_headings.status>")
+_NUMBERED_BALLOT = Headings("<ballot_headings.ballot>[0-9]+")
+_FIRST_ANSWERS = Words("<answers.yes>|<answers.no>", FIRST_LANGUAGES)
+_TIMESTAMP = re.compile(
+    r"(?:[0-9]{1,4}[-./][0-9]{1,2}[-./][0-9]{1,4},?[ t])?"
+    r"[0-9]{1,2}[:h](?P<minutes>[0-9]{2})(?::(?P<seconds>[0-9]{2})(?:[.,][0-9]+)?)?"
+    r"(?: ?[ap]\.? ?m\.?)?(?: ?[a-z]{1,5})?(?: ?[-+][0-9:]{1,5})?"
+)
 _NUMBERED_HEADING = re.compile(r"([0-9]{1,3})(?:[a-zè]{1,3}|\.)? (.+)|([pr]) ?([0-9]{1,3})")
-_QUIZ = re.compile(r"(?:Points|Feedback) - ")  # Microsoft Forms adds both for each question
+_QUIZ = Words("<ballot_headings.quiz> [-\u2013] ")  # Microsoft Forms adds two a question
 # Google Forms, BetterVoting
 _GROUPED = re.compile(r"([^\[]*[^\[\s]|)\s*\[(.+)\]|(.+)!!(.+)", re.DOTALL)
 _NUMERIC = re.compile(r"[-+]?[0-9][0-9.,]*(?:[eE][-+][0-9]+)?")
+_WITH_UNIT = re.compile(r"([0-9]{1,4}) [^\W\d]")
 _MAX_SIGN_CHARS = 2
+_RESULT_COLUMNS = 2  # the candidates, and their votes
 _SAMPLE_ROWS = 1000
 _MIN_SERIAL_ROWS, _MIN_DISTINCT_ROWS = 4, 12
 """With fewer rows, real marks could run 1, 2, 3, or all differ, by chance."""
@@ -163,7 +152,7 @@ def find_header(rows: Sequence[Row], cells: CellReader) -> int:
     found = wide[0]
     for at in range(found + 1, len(head) - 1):
         header, row = head[found], head[at]
-        if _has_known_headings(header):
+        if _has_known_headings(header) or _begin_with_ranks(row, head[at + 1]):
             break
         width, filled, marks_follow = len(header.filled), row.filled, has_marks(head[at + 1])
         if _has_known_headings(row) and (is_remark(header) or (len(filled) > width)):
@@ -175,6 +164,13 @@ def find_header(rows: Sequence[Row], cells: CellReader) -> int:
         if are_names and (is_better or (is_remark(header) and not is_remark(row))):
             found = at
     return found
+
+
+def _begin_with_ranks(first: Row, second: Row) -> bool:
+    """Return whether two rows are the first ranks of a table with a ballot in each column."""
+    ranks = [rank_in_heading(row.cells[0]) for row in (first, second)]
+    are_worded = not first.cells[0].isdigit()
+    return are_worded and [rank.number for rank in ranks if rank] == [1, 2]
 
 
 def _has_known_headings(row: Row) -> bool:
@@ -199,7 +195,8 @@ class LayoutFinder:
             for at, heading in enumerate(header.cells)
         ]
         self._kept = self._named("--keep", filter(self._is_no_row, options.keep))
-        self._is_form = any(_TIME.fullmatch(column.key) for column in self._all)
+        self._times = [column for column in self._all if self._has_times(column)]
+        self.is_form = bool(self._times)
         self._warnings = list[str]()
 
     def find(self) -> Layout:
@@ -247,6 +244,42 @@ class LayoutFinder:
             found += matching
         return found
 
+    def _has_times(self, column: Column) -> bool:
+        """Return whether a column says when each ballot was cast, by its heading or its cells.
+
+        Times can be candidates too. Those are round, and several ballots name the same one.
+        """
+        if column.heading in _TIME:
+            return True
+        times = list[re.Match[str]]()
+        for cell in islice(column.cells, _SAMPLE_ROWS):
+            if (time := _TIMESTAMP.fullmatch(fold(cell))) is None:
+                return False
+            times.append(time)
+        if not times or rank_in_heading(column.heading):
+            return False
+        is_odd = any(int(time["seconds"] or 0) or int(time["minutes"]) % 5 for time in times)
+        if is_odd:
+            return 2 * len(column.cells) > column.cells.total()
+        may_be_time = column.at == 0 and len(self._all) > 1 and not self._options.weight
+        return may_be_time and self._all_differ(column) and column not in self._sharing(self._all)
+
+    def _sharing(self, columns: Sequence[Column]) -> list[Column]:
+        """Return the columns that name something which another one names on another ballot."""
+        naming = defaultdict[str, set[Column]](set)
+        for row in self._ballots[:_SAMPLE_ROWS]:
+            first_mentions = {row[column.at]: column for column in reversed(columns)}
+            for cell, column in first_mentions.items():
+                naming[cell].add(column)
+        shared = set[Column]()
+        for cell, owners in naming.items():
+            if len(owners) > 1 and cell not in NO_MARK:
+                shared |= owners
+        return [column for column in columns if column in shared]
+
+    def _all_differ(self, column: Column) -> bool:
+        return len(column.cells) == column.cells.total() >= _MIN_SERIAL_ROWS - 1
+
     def _is_no_row(self, name: str) -> bool:
         """Return whether an option's value is not the label of a row."""
         is_heading = any(fold(name) == fold(_split(column)[1]) for column in self._all)
@@ -262,12 +295,14 @@ class LayoutFinder:
             raise self._error(f"the columns {titles} all look like weights; delete all but one")
         return found[0] if found else None
 
-    def _check_unclaimed_weights(self, columns: Iterable[Column]) -> None:
+    def _check_unclaimed_weights(self, columns: Sequence[Column]) -> None:
         for column in columns:
             is_open = column not in self._kept and _MAYBE_WEIGHT.fullmatch(column.key)
             is_asked = fold(column.title) == fold(self._options.question)
             if is_open and not is_asked and any(map(_NUMERIC.fullmatch, column.cells)):
-                raise self._doubtful(column, "may say how many voters cast each ballot")
+                is_table_of_results = len(columns) == _RESULT_COLUMNS
+                doubt = "may say how many voters cast each ballot"
+                raise self._doubtful(column, doubt, may_ignore=not is_table_of_results)
 
     def _is_bookkeeping(self, column: Column) -> bool:
         """Return whether a column surely holds no votes."""
@@ -276,9 +311,11 @@ class LayoutFinder:
         key = column.key
         if is_identifier(column.heading):
             return not self._has_repeated_marks(column)
-        if any(pattern.fullmatch(key) for pattern in (_TIME, _BOOKKEEPING, _VALID, _INVALID)):
+        if column in self._times or any(key in known for known in (_BOOKKEEPING, _VALID, _INVALID)):
             return True
-        if self._is_form and _QUIZ.match(column.heading):
+        if key in _PERSON and key in _MAYBE_WEIGHT and all(map(_NUMERIC.fullmatch, column.cells)):
+            return not column.cells  # "Nombre" is a name in Spanish, and a number in French
+        if self.is_form and _QUIZ.match(column.heading):
             return True
         if _MAYBE_BOOKKEEPING.fullmatch(key):
             has_no_votes = not column.cells and _ALSO_A_NAME.fullmatch(key)
@@ -328,7 +365,7 @@ class LayoutFinder:
                 self._cells[cell]
                 or _NUMERIC.fullmatch(cell)
                 or SPREADSHEET_ERROR.fullmatch(cell)
-                or fold(cell) in SPOILT
+                or cell in SPOILT
                 for cell in column.cells
             )
             and self._readable(column) < column.cells.total()
@@ -346,18 +383,83 @@ class LayoutFinder:
             exact = [each for each in every if fold(each.title) == wanted]
             return self._only(exact or [q for q in every if wanted in fold(q.title)], every)
         if groups:
-            if len(groups) == 1 and not self._is_form:
+            if len(groups) == 1 and not self.is_form:
                 self._warn_left_out(c for c in plain if c.cells)
             return self._only(groups, groups)
         if self._options.columns == "ranks" and plain:
-            return _Question("", "ranks", plain)
+            return _Question("", "ranks", self._rank_columns(plain))
         marked = [c for c in plain if c in self._kept or not self._is_text(c)]
+        marked = self._without_side_questions(marked)
         if self._are_candidates(marked, plain):
             # A column of signs such as `o` is more likely a candidate with unknown marks.
             marked = [c for c in plain if c in marked or max(map(len, c.cells)) <= _MAX_SIGN_CHARS]
             self._warn_left_out(c for c in plain if c not in marked)
             return _Question("", "candidates", marked, tuple(c.heading for c in marked))
+        if not self.is_form and len(lists) > 1 and self._have_unknown_marks(plain):
+            return _Question("", "candidates", plain, tuple(column.heading for column in plain))
         return self._choose_list(lists)
+
+    def _have_unknown_marks(self, columns: Sequence[Column]) -> bool:
+        """Return whether columns of text name nobody, but hold marks that we cannot read.
+
+        Such marks are signs, numbers with a unit, or words that a ballot repeats.
+        """
+        texts = {cell for column in columns for cell in column.cells if self._cells[cell] is None}
+        words = [text for text in texts if any(map(str.isalnum, text)) and not is_rank(text)]
+        numbers = [int(found[1]) for word in words if (found := _WITH_UNIT.match(word))]
+        if len(numbers) == len(words) and min(numbers, default=0) <= 1:
+            return True
+        if self._cells.question.counting_method.is_motion:
+            return False  # each column may be a motion
+        sample = self._ballots[:_SAMPLE_ROWS]
+        repeating = 0
+        for row in sample:
+            unread = [row[column.at] for column in columns if row[column.at] in texts]
+            repeating += len(set(unread)) < len(unread)
+        return 2 * repeating > len(sample)
+
+    def _rank_columns(self, columns: Sequence[Column]) -> list[Column]:
+        """Return those of the columns that are ranks, which name the same few candidates.
+
+        Raises BallotFileError for one that could also be something else, such as a branch.
+        """
+        shared = self._sharing(columns)
+        apart = [column for column in columns if column not in (*shared, *self._kept)]
+        personal = [column for column in apart if self._all_differ(column)]
+        ranks = [column for column in columns if column not in personal]
+        if not ranks:
+            return list(columns)
+        self._warn_left_out(personal)
+        stems = {_stem(column) for column in shared}
+        for before, column in pairwise([None, *ranks]):
+            if not shared or column not in apart or not column.cells or _stem(column) in stems:
+                continue
+            follows = before is not None and all(
+                row[before.at] for row in self._ballots if row[column.at]
+            )
+            if not follows:
+                title = quote(column.title)
+                raise self._error(
+                    f"the column {excerpt(column.title)} names none of the other columns' "
+                    f"candidates; if it is not a rank, add --ignore {title}, or else --keep {title}"
+                )
+        return ranks
+
+    def _without_side_questions(self, marked: list[Column]) -> list[Column]:
+        """Leave out columns that say "Oui" and "Non" beside candidates with other marks.
+
+        English and German words among such marks have always been counted.
+        """
+        worded = {column for column in marked if any(map(_is_yes_or_no, column.cells))}
+        ticked = [column for column in marked if column.cells and column not in worded]
+        if self._cells.question.kind != "choosing" or len(ticked) <= 1:
+            return marked
+        side = {
+            column
+            for column in worded.difference(self._kept)
+            if all(_is_yes_or_no(cell) and cell not in _FIRST_ANSWERS for cell in column.cells)
+        }
+        return [column for column in marked if column not in side]
 
     def _are_candidates(self, marked: Sequence[Column], plain: Sequence[Column]) -> bool:
         """Return whether the columns with marks are the ballot, and no list in another column."""
@@ -368,9 +470,9 @@ class LayoutFinder:
         if self._cells.question.kind == "scoring":
             return any(column.cells for column in marked) or len(marked) == len(plain)
         filled = [column for column in marked if column.cells]
-        if len(filled) == 1 and (self._is_form or len(marked) == 1):
+        if len(filled) == 1 and (self.is_form or len(marked) == 1):
             is_answer = any(
-                fold(cell) in ANSWER_WORDS or not (self._cells[cell] or _NUMERIC.fullmatch(cell))
+                _is_yes_or_no(cell) or not (self._cells[cell] or _NUMERIC.fullmatch(cell))
                 for cell in filled[0].cells
             )
             return len(marked) == len(plain) and not is_answer
@@ -383,15 +485,30 @@ class LayoutFinder:
                 "no column holds votes; if one is a candidate, name it with --keep COLUMN"
             )
         answers = [each for each in lists if _has_answers(each.columns[0])]
-        self._check_is_header([each.columns[0] for each in lists])
-        if self._is_form and (len(lists) == 1 or len(answers) == 1):
+        columns = [each.columns[0] for each in lists]
+        self._check_is_header(columns)
+        shared = self._sharing(columns)
+        if shared and self._cells.question.kind == "ranking" and not _has_lists(shared):
+            raise self._error(
+                f"the columns {listing(column.title for column in shared)} name the same "
+                "candidates; if they are the ranks, the best first, add --columns ranks"
+            )
+        if self.is_form and (len(lists) == 1 or len(answers) == 1):
             chosen = (answers or lists)[0]
             self._warn_left_out(each.columns[0] for each in lists if each is not chosen)
             return chosen
         if len(lists) == 1 and (answers or self._options.weight):
             return lists[0]
-        if self._is_form:
+        if self.is_form:
             return self._only(lists, lists)
+        if not shared and len(lists) > 1 and len(self._ballots) > 1:
+            named = [
+                each for each in lists if not all(map(_NUMERIC.fullmatch, each.columns[0].cells))
+            ]
+            titles = listing(each.title for each in answers or named or lists)
+            raise self._error(
+                f"choose the column with the votes with --question TEXT: there are {titles}"
+            )
         column = lists[0].columns[0]
         raise self._error(
             f"{excerpt(next(iter(column.cells)))} in the column {excerpt(column.title)} should be "
@@ -411,12 +528,12 @@ class LayoutFinder:
         """Return the questions that have a column for each rank."""
         if self._options.columns == "candidates":
             return []
-        found = [(c, rank) for c in columns if (rank := rank_in_heading(_split(c)[1]))]
+        found = [(c, rank) for c in columns if (rank := self._rank_of(c))]
         if len(found) == 1 and any(re.search("[;>]", cell) for cell in found[0][0].cells):
             return []  # a list, under a question such as "Put your first choice at the top"
         is_one = len({rank[0] for _, rank in found}) == len(found)
         groups = dict[str, list[tuple[int, bool, Column]]]()
-        for column, (number, rest, is_sure) in found:
+        for column, (number, rest, is_sure, _) in found:
             title = _split(column)[0] or ("" if is_one else rest)
             groups.setdefault(title, []).append((number, is_sure, column))
         questions = list[_Question]()
@@ -443,6 +560,14 @@ class LayoutFinder:
             questions.append(_Question(title or ranks[0].title, "ranks", ranks))
         return questions
 
+    def _rank_of(self, column: Column) -> RankHeading | None:
+        rank = rank_in_heading(_split(column)[1])
+        if rank is None or not rank.is_weak or self._options.columns:
+            return rank
+        marks = sum(times for cell, times in column.cells.items() if self._cells[cell])
+        names = column.cells.total() - self._readable(column)
+        return rank if names > marks else None
+
     def _are_ticks_or_scores(self, columns: Sequence[Column]) -> bool:
         is_open = not self._options.columns and self._cells.question.kind != "ranking"
         return (
@@ -464,7 +589,7 @@ class LayoutFinder:
         groups = {title: group for title, group in groups.items() if len(group) > 1}
         taken = {column for group in groups.values() for column in group}
         has_others = any(c not in taken and c.cells and not self._is_text(c) for c in columns)
-        if has_others and not self._is_form and not any("!!" in c.heading for c in taken):
+        if has_others and not self.is_form and not any("!!" in c.heading for c in taken):
             return []  # the brackets are part of the names
         return [
             _Question(title, "candidates", group, tuple(_split(column)[1] for column in group))
@@ -486,7 +611,7 @@ class LayoutFinder:
                 "the header must name the choices, but this line looks like a ballot; a BLT file "
                 "begins with two numbers; if these are names, add --columns candidates"
             )
-        if all(_NUMBERED_BALLOT.fullmatch(heading_key(name)) for name in names):
+        if all(name in _NUMBERED_BALLOT for name in names):
             raise self._error(
                 "each column seems to be a ballot; transpose the table, so that each row is one"
             )
@@ -507,6 +632,7 @@ class LayoutFinder:
             if column in self._kept:
                 continue
             if doubt := self._doubt(column, len(names) + ignored):
+                self._check_are_ranks(question.columns, len(names) + ignored)
                 raise self._doubtful(column, doubt)
             if column in unlikely:
                 self._check_unlikely(column, question.columns)
@@ -516,6 +642,15 @@ class LayoutFinder:
             self._warnings.append(
                 f"the column {excerpt(names[0])} may number the rows; if it is not a candidate, "
                 "leave it out with --ignore"
+            )
+
+    def _check_are_ranks(self, columns: Sequence[Column], ranks: int) -> None:
+        """Raise BallotFileError if most columns have numbers too high for ranks."""
+        high = [cells[0] for column in columns if (cells := self._beyond(column, ranks))]
+        if len(high) > 1 and 2 * len(high) > len(columns):
+            raise self._error(
+                f"there are numbers such as {high[0]}, but only {ranks} ranks; if they are points, "
+                "add --best highest"
             )
 
     def _check_unlikely(self, column: Column, columns: Sequence[Column]) -> None:
@@ -557,13 +692,26 @@ class LayoutFinder:
         is_ranked = self._cells.question.kind == "ranking"
         return self._numbers_the_rows(first) and (has_ties or not is_ranked)
 
-    def _doubtful(self, column: Column, doubt: str) -> BallotFileError:
+    def _doubtful(self, column: Column, doubt: str, *, may_ignore: bool = True) -> BallotFileError:
+        """Return the error that asks what a column is. It offers only what the cells allow."""
         title = quote(column.title)
-        return self._error(
-            f"the column {excerpt(column.title)} {doubt}; leave it out with --ignore {title}, take "
-            f"it as the ballots' weight with --weight {title}, or count it as a candidate with "
-            f"--keep {title}"
-        )
+        answers = list[str]()
+        is_serial = len(self._ballots) >= _MIN_SERIAL_ROWS and self._numbers_the_rows(column)
+        if any(map(_NUMERIC.fullmatch, column.cells)) and not (is_serial and may_ignore):
+            answers.append(f"if it has the ballots' weights, add --weight {title}")
+        if may_ignore:
+            answers.append(f"if it has no part in the count, add --ignore {title}")
+        has_marks = self._readable(column) == column.cells.total()
+        if has_marks and not self._beyond(column, len(self._all)):
+            answers.append(f"if it is a candidate, add --keep {title}")
+        return self._error(f"the column {excerpt(column.title)} {doubt}; {'; '.join(answers)}")
+
+    def _beyond(self, column: Column, ranks: int) -> list[str]:
+        """Return the cells that are too high for a rank."""
+        if self._cells.question.kind != "ranking" or self._cells.zero == (0,):
+            return []
+        numbers = (cell for cell in column.cells if not has_points(cell))
+        return [cell for cell in numbers if max(self._cells[cell] or (0,)) > ranks]
 
     def _doubt(self, column: Column, ranks: int) -> str:
         """Return why a column may not be a candidate, or ""."""
@@ -572,13 +720,9 @@ class LayoutFinder:
             return "seems to number the rows"
         if len(cells) == total == len(self._ballots) >= max(_MIN_DISTINCT_ROWS, ranks + 1):
             return "has another value in every row"
-        is_ranked = self._cells.question.kind == "ranking" and self._cells.zero != (0,)
-        beyond = [cell for cell in cells if is_ranked and max(self._cells[cell] or (0,)) > ranks]
+        beyond = self._beyond(column, ranks)
         if len(beyond) > 1 and 4 * sum(map(cells.__getitem__, beyond)) >= total:
-            return (
-                f"has numbers such as {beyond[0]}, but there are only {ranks} ranks (for points, "
-                "add --best highest)"
-            )
+            return f"has numbers such as {beyond[0]}, but there are only {ranks} ranks"
         return ""
 
     def _warn_left_out(self, columns: Iterable[Column]) -> None:
@@ -594,7 +738,7 @@ class LayoutFinder:
 
 def is_identifier(heading: str) -> bool:
     """Return whether a heading is usual for the numbers of ballots or voters."""
-    return heading in ("#", "No.") or _IDENTIFIER.fullmatch(heading_key(heading)) is not None
+    return heading in ("#", "No.", "N°", "Nº", "N.") or heading in _IDENTIFIER
 
 
 def is_bookkeeping(heading: str) -> bool:
@@ -621,7 +765,9 @@ def _numbered_headings_warning(names: Sequence[str]) -> Iterator[str]:
     """Warn of headings such as `1. Stimme` and `P1`, which may be ranks in unknown words."""
     found = [each for name in names if (each := _NUMBERED_HEADING.fullmatch(fold(name)))]
     are_counted = [int(each[1] or each[4]) for each in found] == list(range(1, len(names) + 1))
-    if len(names) > 1 and are_counted and len({each.group(2, 3) for each in found}) == 1:
+    are_alike = are_counted and len({each.group(2, 3) for each in found}) == 1
+    ranks = [rank.number for name in names if (rank := rank_in_heading(name)) and rank.is_weak]
+    if len(names) > 1 and (are_alike or ranks == list(range(1, len(names) + 1))):
         yield (
             f"{excerpt(names[0])} is counted as a candidate; if the columns are ranks, and the "
             "cells are the candidates' numbers, add --columns ranks"
@@ -634,11 +780,14 @@ def _spoiling_cells(column: Column) -> set[str]:
     is_valid, is_invalid = _VALID.fullmatch(key), _INVALID.fullmatch(key)
     if not (is_valid or is_invalid or _STATUS.fullmatch(key) or _COMMENT.fullmatch(key)):
         return set()
-    answers = {cell: CHOSEN.get(fold(cell), plain_number(cell)) for cell in column.cells}
+    answers = {
+        cell: plain_number(cell) if is_ticked(cell) is None else is_ticked(cell)
+        for cell in column.cells
+    }
     return {
         cell
         for cell, answer in answers.items()
-        if fold(cell) in SPOILT or (is_valid and answer == 0) or (is_invalid and answer)
+        if cell in SPOILT or (is_valid and answer == 0) or (is_invalid and answer)
     }
 
 
@@ -648,6 +797,20 @@ def _split(column: Column) -> tuple[str, str]:
     if found is None:
         return "", column.heading
     return found[1] or found[3] or "", (found[2] or found[4]).strip()
+
+
+def _stem(column: Column) -> str:
+    """Return a heading's last word, which `Val 1` and `Val 2` have in common."""
+    words = re.findall(r"[^\W\d_]+", fold(column.heading))
+    return words[-1] if words else ""
+
+
+def _is_yes_or_no(cell: str) -> bool:
+    return meaning_of(cell) in {"Yes", "No"}
+
+
+def _has_lists(columns: Iterable[Column]) -> bool:
+    return any(re.search("[;>]", cell) for column in columns for cell in column.cells)
 
 
 def _has_names(column: Column) -> bool:
@@ -662,8 +825,8 @@ def _has_answers(column: Column) -> bool:
 
 
 def _identifies_ballots(column: Column) -> bool:
-    is_address = "email" in column.key or column.key == "username"
-    is_person = column.key in ("name", "yourname", "fullname", "votername")
+    is_address = "email" in column.key or column.heading in _ADDRESS
+    is_person = column.heading in _PERSON
     return (
         bool(_IDENTIFIER.fullmatch(column.key))
         or is_person

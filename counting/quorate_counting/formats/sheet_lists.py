@@ -6,7 +6,9 @@ other cells decide, because a list's names occur there too, and in other places.
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
+
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row
 
 COMMA = (
     r",(?! ?(?:[JS]n?r|II|III|Ph\.?D|Inc|Ltd)\b)"  # "Ben Birch, Jr."
@@ -21,9 +23,34 @@ _SEPARATORS = {
 }
 _EQUALS = r"(?<![<>])=(?!>)"
 _COMPARISON = re.compile(r"[^\W\d]\s*>\s*[$£€]?[0-9]")  # "Age > 65"
+_SAMPLE_ROWS = 1000
 
 Entries = list[tuple[str, ...]]
 """The entries of a list, each with the names that share it."""
+
+
+def is_one_column(rows: Sequence[Row]) -> bool:
+    """Return whether the rows below a heading are lists, whose separator was taken for the file's.
+
+    The first row of several cells would then be the header, but other rows have its names too.
+    """
+    wide = [index for index, row in enumerate(rows[:MAX_HEADER_ROW]) if len(row.filled) > 1]
+    if not wide or wide[0] == 0:
+        return False
+    first = rows[wide[0]]
+    if not all(any(map(str.isalpha, cell)) for cell in first.filled):
+        return False
+    others = [row for row in rows[1:_SAMPLE_ROWS] if row.cells != first.cells]
+    elsewhere = {cell for row in others for cell in row.filled}
+    recurring = [cell for cell in first.filled if cell in elsewhere]
+    if 2 * len(recurring) > len(first.filled):
+        return True
+    # Short lists may share no name, but a form ends each with its separator.
+    end_with_separator = all(len(row.cells) > 1 and not row.cells[-1] for row in rows[1:])
+    have_no_gaps = all(row.cells[: len(row.filled)] == row.filled for row in others)
+    are_ragged = len({len(row.cells) for row in others}) > 1 or not others
+    are_names = all(len(cell) > 1 for cell in elsewhere)
+    return end_with_separator and have_no_gaps and are_ragged and are_names
 
 
 def split_cells(texts: Collection[str], *, expects_several: bool) -> tuple[dict[str, Entries], str]:

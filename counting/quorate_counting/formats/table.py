@@ -11,14 +11,17 @@ import io
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import NamedTuple
 
+from quorate_counting.folding import fold as fold  # noqa: PLC0414
+from quorate_counting.folding import heading_key as heading_key  # noqa: PLC0414
 from quorate_counting.formats.table_limits import TableLimits
 from quorate_counting.formats.text import InputError, as_utf8, refuse_other_formats
 from quorate_counting.formats.workbook import LIMITS, is_workbook, read_workbook
+from quorate_counting.vocabulary import Words
 
 MAX_LINES = LIMITS.lines
 MAX_HEADER_ROW = 30
@@ -32,30 +35,13 @@ _SEPARATOR_LINE = re.compile(r'"?sep=(.)"?[ ,;\t]*(?:\r\n?|\n)', re.IGNORECASE) 
 _SAMPLE_CHARS, _SAMPLE_LINES = 1 << 20, 200
 _MAX_SHARED_ROWS = 50_000
 
-_COUNTED = (
-    r"(?:ballots?(?: papers)?(?: cast| counted| received| returned)?|votes(?: cast)?"
-    r"|responses?|members?|contacts?|records?|rows?|voters|entries|stimmzettel|mitglieder|datensätze|einträge)"
-)
-_TOTAL = re.compile(
-    r"(?:(?:grand |sub-?)?totals?|sum|(?:gesamt|zwischen)?summe|gesamt(?:ergebnis)?|insgesamt)"
-    rf"(?: {_COUNTED})?(?:\s*[:=(].*|\s+[0-9].*)?",
-    re.IGNORECASE,
-)
-_REMARK = re.compile(
-    r"(?:(?:report |list |data )?(?:exported|generated|printed|created|downloaded|(?:last )?updated"
-    r"|exportiert|erstellt|gedruckt)(?: (?:on|at|by|from|with|am|von|aus|mit)\b|:| [0-9]|$)"
-    r"|(?:page|seite) [0-9]|as of |stand:? [0-9]|(?:notes?|source|quelle|filters?|date|datum):"
-    r"|(?:count|average|anzahl)(?::|$)|end of (?:report|list|file)|confidential|copyright|©"
-    r"|[-=_`*]{3}|# )",
-    re.IGNORECASE,
-)
-_STATED_COUNT = re.compile(
-    rf"(?:total:? |gesamt:? )?([0-9]{{1,9}}) {_COUNTED}"
-    r"(?: (?:found|exported|selected|in total))?\.?"
-    r"|(?!(?:ballot|response|member|contact|record|row) [0-9])"  # `Member 7` names one
-    rf"(?:total |number of |anzahl (?:der )?)?{_COUNTED}(?: count)?\s*[:=]? ([0-9]{{1,9}})"
-    r"|(?:total|count|anzahl): ([0-9]{1,9})",
-    re.IGNORECASE,
+_TOTAL = r"<rows.total>(?: <rows.counted>)?(?:\s*[:=(].*|\s+[0-9].*)?"
+_REMARK = r"<rows.remark>|©|[-=_`*]{3}|# "
+_STATED_COUNT = (
+    r"(?:<rows.in_all>:? )?([0-9]{1,9}) <rows.counted>(?: <rows.found>)?\.?"
+    r"|(?!<rows.single> [0-9])"  # `Member 7` names one
+    r"(?:<rows.number_of> )?<rows.counted>(?: <rows.after_counted>)?\s*[:=]? ([0-9]{1,9})"
+    r"|<rows.count>: ([0-9]{1,9})"
 )
 
 
@@ -125,16 +111,6 @@ def read_tables(  # noqa: PLR0913 - the file, and how to read it
     return [table for table in tables if table.rows] or [Table()]
 
 
-def fold(text: str) -> str:
-    """Return a text for comparing: case, width and the kind of spaces do not matter."""
-    return " ".join(unicodedata.normalize("NFKC", text).casefold().split())
-
-
-def heading_key(title: str) -> str:
-    """Return a heading's letters and digits, so that `First_Name` equals `first name`."""
-    return re.sub(r"[\W_]+", "", fold(title).replace("#", "no"))
-
-
 def plain_digits(cell: str) -> str:
     """Return a folded cell without a number's formatting, as in `3.0`, `1 200` and `1.20E+02`.
 
@@ -148,24 +124,36 @@ def plain_digits(cell: str) -> str:
     return re.sub(r"(?<=[0-9])[.,]00?$", "", text)
 
 
-def is_total(row: Row) -> bool:
-    """Return whether a row begins with a label such as `Total`."""
-    return _TOTAL.fullmatch(next(filter(None, row.cells), "")) is not None
+class RowLabels:
+    """Recognises the titles, totals and footers of a table. `words` says in which languages."""
+
+    def __init__(self, words: Callable[[str], Words]) -> None:
+        self._total = words(_TOTAL)
+        self._remark = words(_REMARK)
+        self._stated_count = words(_STATED_COUNT)
+
+    def is_total(self, row: Row) -> bool:
+        """Return whether a row begins with a label such as `Total`."""
+        return next(filter(None, row.cells), "") in self._total
+
+    def is_remark(self, row: Row) -> bool:
+        """Return whether a row is about the table, such as `Exported on ...` or `12 members`."""
+        filled = row.filled
+        if self.is_total(row) or self.stated_count(row) is not None:
+            return True
+        return bool(self._remark.match(filled[0])) and (len(filled) <= 2 or ":" in filled[0])  # noqa: PLR2004
+
+    def stated_count(self, row: Row) -> int | None:
+        """Return the number of rows that a title or a footer claims, as in `Total: 12 members`."""
+        text = " ".join(row.filled)
+        found = self._stated_count.fullmatch(re.sub(r"(?<=[0-9])[,.](?=[0-9]{3}\b)", "", text))
+        return int(found[1] or found[2] or found[3]) if found else None
 
 
-def is_remark(row: Row) -> bool:
-    """Return whether a row is about the table, such as `Exported on ...` or `12 members`."""
-    filled = row.filled
-    if is_total(row) or stated_count(row) is not None:
-        return True
-    return bool(_REMARK.match(filled[0])) and (len(filled) <= 2 or ":" in filled[0])  # noqa: PLR2004
-
-
-def stated_count(row: Row) -> int | None:
-    """Return the number of rows that a title or a footer claims, as in `Total: 12 members`."""
-    text = " ".join(row.filled)
-    found = _STATED_COUNT.fullmatch(re.sub(r"(?<=[0-9])[,.](?=[0-9]{3}\b)", "", text))
-    return int(found[1] or found[2] or found[3]) if found else None
+_IN_ANY_LANGUAGE = RowLabels(Words)
+is_total = _IN_ANY_LANGUAGE.is_total
+is_remark = _IN_ANY_LANGUAGE.is_remark
+stated_count = _IN_ANY_LANGUAGE.stated_count
 
 
 def _read_csv(

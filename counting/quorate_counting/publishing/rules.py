@@ -7,6 +7,7 @@ a share of a named base.
 from collections.abc import Iterator, Sequence
 from math import gcd
 
+from quorate_counting.answer_words import readings
 from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Base, Headcount, Majority, Quorum, Threshold
@@ -109,6 +110,24 @@ def describe_rules(  # noqa: PLR0913 - all but the question are optional
     elif question.weighted is False:
         sentences.append(gettext("Each voter has one vote."))
     return sentences
+
+
+def describe_reading(
+    question: Question, gettext: Translate = untranslated, name: Translate = untranslated
+) -> list[str]:
+    """Return what the officer's own words count as, where their position decides that.
+
+    `name` formats a word for use in a sentence.
+    """
+    if question.grades and not question.counting_method.yes_or_no:
+        sentence = gettext("The worst grade is “{worst}”, and the best is “{best}”.")
+        return [sentence.format(worst=name(question.grades[0]), best=name(question.grades[-1]))]
+    sentence = gettext("{word} counts as {answer}.")
+    return [
+        sentence.format(word=name(reading.name), answer=gettext(reading.counts_as))
+        for reading in readings(question)
+        if reading.name != reading.counts_as
+    ]
 
 
 def describe_tie_rule(question: Question, gettext: Translate = untranslated) -> list[str]:

@@ -18,6 +18,7 @@ from quorate_counting.questions import (
 from quorate_counting.registry import RoundStep
 from quorate_counting.result import Result, Round, Tie
 from quorate_counting.shares import WeightUnit
+from quorate_counting.vocabulary import Words
 
 Translate = Callable[[str], str]
 
@@ -40,7 +41,7 @@ _NOTHING_DECIDED = {
 }
 _MAX_TIED_IN_HEADLINE = 3
 _REMARK = re.compile(r"[,(:]| [-\u2013] ")
-_ASKS_WHO = re.compile(r"(^|[.:?] )(who|whom|elect|wer|wen)\b", re.IGNORECASE | re.MULTILINE)
+_ASKS_WHO = Words(r"(?:^|[.:?] )¿?<questions.who>\b")
 _BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
 """The names that a definition has by default, listed here for the translation catalogues."""
 
@@ -77,6 +78,10 @@ def offers_things(question: Question) -> bool:
         for words in names
     ]
     return 2 * sum(things) >= len(things) > 0
+
+
+def _asks_who(question: Question) -> bool:
+    return any(map(_ASKS_WHO.search, question.text.splitlines()))
 
 
 def capitalized(text: str) -> str:
@@ -167,7 +172,7 @@ class CountWording:
         self.grades = [name(gettext(each) if is_built_in else each) for each in question.grades]
         self._decimals = decimals
         self._says_chosen = (
-            not (_ASKS_WHO.search(question.text) or question.counting_method.lists)
+            not (_asks_who(question) or question.counting_method.lists)
             if neutral
             else offers_things(question)
         )

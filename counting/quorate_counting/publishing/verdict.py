@@ -9,6 +9,7 @@ from a method's name.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from quorate_counting.answer_words import misplaced
 from quorate_counting.decision import missed_majorities
 from quorate_counting.publishing.figures import with_measures
 from quorate_counting.publishing.rules import majority_share, share
@@ -43,7 +44,12 @@ def verdict(words: CountWording) -> Verdict:
         return Verdict(headline, (*quorum_reasons(words), *_withdrawals(words), *_doubts(words)))
     if result.decision == "undecided":
         return Verdict(headline, (*_doubts(words), *_withdrawals(words), *quorum_reasons(words)))
+    if misplaced(words.question):  # in the headline, since lists of votes show nothing else
+        headline += " " + words.gettext(
+            "Warning: the answers were in the wrong order, so this result may be wrong."
+        )
     reasons = (
+        *_misplaced_answers(words),
         *_weighting(words),
         *(_both_majorities(words) if result.heads else _majority(words)),
         *_motion_tie(words),
@@ -67,7 +73,7 @@ def announcement(words: CountWording) -> str:
     """Return the headline, with any standing tie and the votes that were not counted."""
     ties = (words.tie(tie) for tie in words.result.ties if not tie.chosen)
     more = (*_weighting(words), *_missed(words), *ties, *_withdrawals(words), *_doubts(words))
-    return " ".join((verdict(words).headline, *more))
+    return " ".join((verdict(words).headline, *_misplaced_answers(words), *more))
 
 
 def caveats(words: CountWording) -> list[list[str]]:
@@ -77,7 +83,7 @@ def caveats(words: CountWording) -> list[list[str]]:
     said = [_weighting, _missed, _motion_tie, _doubts, _withdrawals]
     if words.result.decision not in {"adopted", "elected"}:  # as in "Rejected: 30 yes, 20 no"
         said[1:1] = [_majority, _vacancies] if words.question.majority else [_vacancies]
-    topics = (topic(words) for topic in said)
+    topics = (topic(words) for topic in (_misplaced_answers, *said))
     return [[each for each in topic if each in reasons] for topic in (quorum, *topics)]
 
 
@@ -92,6 +98,19 @@ def outcome_json(
         "elected": [question.choices[choice] for choice in result.elected],
         "sentence": str(verdict(words or CountWording(question, result, question.choices))),
     }
+
+
+def _misplaced_answers(words: CountWording) -> Iterator[str]:
+    """Yield what answers in the wrong order count as. Releases up to 0.5 accepted most."""
+    question, gettext = words.question, words.gettext
+    is_motion = question.counting_method.is_motion
+    names = question.choices if is_motion else question.grades
+    shown = words.names if is_motion else words.grades
+    for reading in misplaced(question):
+        word = shown[names.index(reading.name)]
+        yield gettext("{word} counts as {answer}.").format(
+            word=word, answer=gettext(reading.counts_as)
+        )
 
 
 def quorum_reasons(words: CountWording) -> Iterator[str]:

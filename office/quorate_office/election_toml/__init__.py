@@ -20,7 +20,9 @@ from quorate_office.election_toml.keys import ACCESS_FIELDS, SEALED_FIELDS, TERM
 from quorate_office.election_toml.lines import line_of
 from quorate_office.election_toml.parsing import (
     USUAL_PAPER_DAYS,
+    parse_draft_table,
     parse_election_table,
+    read_draft_file,
     read_election_file,
     read_time,
     read_toml_file,
@@ -43,9 +45,11 @@ __all__ = [
     "example",
     "format_election_file",
     "line_of",
+    "parse_draft_table",
     "parse_election_table",
     "question_settings",
     "read_attachment",
+    "read_draft_file",
     "read_election_file",
     "read_sealed_terms",
     "read_time",

@@ -4,9 +4,11 @@ from collections.abc import Mapping
 from datetime import date
 from typing import cast
 
-FLAG_WORDS = {
-    **dict.fromkeys(("true", "yes", "on", "ja", "wahr"), "true"),
-    **dict.fromkeys(("false", "no", "off", "nein", "falsch"), "false"),
+from quorate_counting.vocabulary import Words
+
+_FLAG_WORDS = {
+    "true": Words("<marks.on>|<answers.yes>"),
+    "false": Words("<marks.off>|<answers.no>"),
 }
 _MAX_QUOTED_CHARS = 30
 
@@ -22,6 +24,11 @@ class ElectionFileError(ValueError):
     def __init__(self, place: FieldPath, reason: str) -> None:
         super().__init__(reason)
         self.place = place
+
+
+def meant_flag(text: str) -> str:
+    """Return "true" or "false" for a word that somebody wrote in its place, or else ""."""
+    return next((flag for flag, words in _FLAG_WORDS.items() if text in words), "")
 
 
 def describe_error(table: Table, problem: ElectionFileError) -> str:
@@ -42,7 +49,7 @@ def describe_error(table: Table, problem: ElectionFileError) -> str:
     elif isinstance(value, date):
         shown = f" ({value.isoformat()})"
     is_quoted = isinstance(value, str) and (
-        (value.lower() in FLAG_WORDS and "true or false" in str(problem))
+        (bool(meant_flag(value)) and "true or false" in str(problem))
         or (value.isdecimal() and "whole number" in str(problem))
     )
     return f"{', '.join(words)}{shown}: {problem}{', without quotation marks' * is_quoted}"

@@ -14,8 +14,9 @@ from quorate_client.models import DAY_S
 from quorate_client.validation import parse_duration, parse_time
 from quorate_common.files.parsing import ParseError, decode_text, parse_toml
 from quorate_common.messages import Message, message_of
+from quorate_counting.answer_words import answers_field, check_answer_order
 from quorate_counting.definition import MAX_PAPER_S, Definition, DefinitionError
-from quorate_counting.questions import Question
+from quorate_counting.questions import Question, QuestionError
 from quorate_office.election_toml.details import AttachmentCollector
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table, describe_error
 from quorate_office.election_toml.keys import (
@@ -41,6 +42,27 @@ USUAL_PAPER_DAYS = 7
 def read_election_file(path: Path) -> WrittenElection:
     """Read an election file. Raises LocalError with the line, the value and the limit."""
     return read_toml_file(path, lambda table: parse_election_table(table, path.parent))
+
+
+def read_draft_file(path: Path) -> WrittenElection:
+    """Like `read_election_file`, with the checks of `parse_draft_table`."""
+    return read_toml_file(path, lambda table: parse_draft_table(table, path.parent))
+
+
+def parse_draft_table(table: Table, folder: Path | None = None) -> WrittenElection:
+    """Like `parse_election_table`, for an election that is not announced yet.
+
+    It also refuses answers in the wrong order, which the file of an older election may have.
+    """
+    written = parse_election_table(table, folder)
+    for number, question in enumerate(written.definition.questions):
+        try:
+            check_answer_order(question)
+        except QuestionError as problem:
+            place = ("questions", number, answers_field(question))
+            reason = str(problem).partition(": ")[2]
+            raise ElectionFileError(place, Message(reason, problem.code)) from None
+    return written
 
 
 def read_toml_file(path: Path, parse: Callable[[Table], T]) -> T:

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from quorate_office.election_toml.errors import FLAG_WORDS
+from quorate_office.election_toml.errors import meant_flag
 from quorate_office.election_toml.keys import (
     DETAILS_HEADING,
     ELECTION_FIELDS,
@@ -111,8 +111,8 @@ def _value_hint(key: str, value: str) -> str:
         return f"{key} needs a value after the equals sign, on the same line"
     if value.endswith((",", ";")) and not value.startswith("["):
         return f"remove the {value[-1]!r} at the end of the line"
-    if key in _FLAGS or (key in ("none_of_the_above", "runoff") and value.lower() in FLAG_WORDS):
-        word = FLAG_WORDS.get(value.lower(), "true or false")
+    if key in _FLAGS or (key in ("none_of_the_above", "runoff") and meant_flag(value)):
+        word = meant_flag(value) or "true or false"
         return f"write {word} in small letters, without quotation marks"
     if key in ("opens", "ends"):
         return _time_hint(value)

@@ -11,6 +11,7 @@ from quorate_client import (
     LocalError,
     NotFound,
     WrittenElection,
+    validation,
 )
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
@@ -100,6 +101,7 @@ def save_draft(
     `replaces` is the hash of the draft that the officer has seen. Any other one stays, and the
     outcome is DRAFT_CHANGED. None replaces whichever there is.
     """
+    validation.answer_order(written.definition.questions)  # also if this draft is there already
     require_future_end(client, written.definition)
     if written.ignores_weights:
         written = state_weighting(written, count_weights(client, written.definition.groups, folder))
@@ -124,6 +126,7 @@ def save_sealed(
     client: Client, folder: Path, written: WrittenElection, table: Table, *, file: str = ""
 ) -> Path:
     """Write a sealed election's file as `save_election` does, and keep its attachments with it."""
+    validation.answer_order(written.definition.questions)
     require_future_end(client, written.definition)
     require_free_name(client, written.name)
     with_list_unit(written, lambda: codes_in(folder))  # what it refuses is not saved
@@ -180,6 +183,7 @@ def _announce_with_electorate(
 ) -> ActionResult:
     """Write a new electorate, and announce with it. After a kill, the next attempt drops it."""
     definition, electorate_id = definition_of(draft), token_bytes(ID_BYTES)
+    validation.answer_order(definition.questions)  # before the electorate is written
     require_future_end(client, definition)
     make_secret(codes, electorate_id, draft=draft.name)
     groups, kind = definition.groups, definition.codes or LASTING_CODES

@@ -18,6 +18,7 @@ from quorate_client import (
     Meeting,
     NotDone,
     NotFound,
+    validation,
 )
 from quorate_client.errors import local_error
 from quorate_common.data_format import NEEDS_FORMAT_6, NEEDS_FORMAT_7, DataFormat
@@ -144,7 +145,8 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
     if (count := len(votes.keys() | changed.keys())) > MAX_MEETING_VOTES:
         reason = f"the meeting would have {count} votes, and {MAX_MEETING_VOTES} are allowed"
         raise _refusal(ActionOutcome.MEETING_FULL, reason)
-    for name in changed:
+    for name, draft in changed.items():
+        validation.answer_order(draft.questions)
         if name not in votes:
             with suppress(NotFound):
                 client.get_election(name)

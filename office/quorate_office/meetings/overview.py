@@ -11,7 +11,7 @@ from quorate_client import (
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
+from quorate_counting.publishing.rules import describe_reading, describe_rules, describe_tie_rule
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
@@ -80,6 +80,7 @@ def describe_vote(
             names=display_names(each, gettext),
         )
         + describe_tie_rule(each, gettext)
+        + describe_reading(each, gettext)
     ]
     label = vote.draft.title
     if len(vote.draft.questions) == 1:

@@ -15,7 +15,8 @@ from quorate_client import LocalError, NotFound
 from quorate_counting.answers import SPOILT
 from quorate_counting.formats.model import listing
 from quorate_counting.formats.rank_rules import name_lines
-from quorate_counting.formats.sheet_cells import CHOSEN, CellReader
+from quorate_counting.formats.sheet_cells import SPOILT as SPOILT_WORDS
+from quorate_counting.formats.sheet_cells import CellReader, has_points, is_ticked
 from quorate_counting.formats.table import Row, Table, fold, is_remark, plain_digits, read_tables
 from quorate_counting.formats.text import InputError
 from quorate_counting.questions import Question
@@ -189,7 +190,8 @@ def _read_row(poll: Poll, columns: Columns, row: Row) -> list[Papers]:
             raise LocalError(f"{question.id}: {error}") from None
     if _is_marked("blank", cell("blank")) and any(vote):
         raise LocalError("it is marked as blank, but has an answer; correct it")
-    if SPOILT not in vote and any(typed.is_spoilt(row.text([at])) for at in columns.unread):
+    notes = [row.text([place]) for place in columns.unread]
+    if SPOILT not in vote and any(note == "/" or note in SPOILT_WORDS for note in notes):
         raise LocalError("a note calls this paper spoilt; write spoilt in place of its answers")
     count = typed.read_count(plain_digits(cell("count")) or "1")
     if poll.definition.roll_call:
@@ -202,9 +204,9 @@ def _read_row(poll: Poll, columns: Columns, row: Row) -> list[Papers]:
 
 def _is_marked(column: str, cell: str) -> bool:
     text = fold(plain_digits(cell))
-    if text not in {"", "-", "0", "1", *CHOSEN}:
+    if text not in {"", "-", "0", "1"} and is_ticked(text) is None:
         raise LocalError(f"the column {column} should have x or nothing; for totals, use --total")
-    return bool(CHOSEN.get(text, text == "1"))
+    return text == "1" or bool(is_ticked(text))
 
 
 def _read_cell(question: Question, text: str, withdrawn: Sequence[int]) -> typed.Given:
@@ -246,8 +248,11 @@ def _from_ranks(
 
 def _read_marks(question: Question, cells: Sequence[str], withdrawn: Sequence[int]) -> typed.Given:
     """Return the answer that has a cell for each choice."""
+    cells = [typed.as_sign(question, cell) for cell in cells]
     if any(map(typed.is_spoilt, cells)):
         return SPOILT
+    if question.kind == "ranking" and any(map(has_points, cells)):
+        raise LocalError("it has points, but the question asks for ranks; write 1 for the first")
     if question.grades:  # the paper numbers them from 1, and `quorate count` from 0
         numbers = {fold(name): str(at) for at, name in enumerate(question.grades, 1)}
         words = [fold(_unformatted(each)) for each in cells]

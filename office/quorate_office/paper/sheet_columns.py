@@ -8,32 +8,30 @@ A question has one of three layouts, as in the sheets of `quorate count`:
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Collection, Container, Iterator, Sequence
 from dataclasses import dataclass, field
 from difflib import get_close_matches
 from itertools import compress, count
 from typing import Literal, NamedTuple
 
 from quorate_client import LocalError
+from quorate_counting import vocabulary
 from quorate_counting.formats.model import excerpt
 from quorate_counting.formats.sheet_cells import CellReader, rank_in_heading
 from quorate_counting.formats.sheet_layout import is_bookkeeping
-from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key, plain_digits
 from quorate_counting.questions import Question
 from quorate_office.paper import typed
 
 _ROLES = {
-    word: role
-    for role, words in {
-        "weight": "weight share shares gewicht stimmgewicht anteil anteile",
-        "member": "member name mitglied",
-        "count": "count papers anzahl",
-        "blank": "blank leer",
-        "spoilt": "spoilt spoiled invalid void ungültig",
-        "unread": "no number note notes remark remarks comment comments bemerkung teller",
-    }.items()
-    for word in words.split()
+    "weight": vocabulary.Headings("<paper_headings.weight>"),
+    "member": vocabulary.Headings("<paper_headings.member>"),
+    "count": vocabulary.Headings("<paper_headings.count>"),
+    "blank": vocabulary.Headings("<marks.blank>|<marks.blank_or_name>"),
+    "spoilt": vocabulary.Headings("<marks.spoilt>|<marks.spoilt_or_name>"),
+    "unread": vocabulary.Headings("<paper_headings.unread>|<ballot_headings.comment>"),
 }
+_VOTE = vocabulary.Headings("<paper_headings.vote>")
 Shape = Literal["cell", "choices", "names"]
 
 
@@ -78,9 +76,6 @@ class Headings:
                 self._known[text] = _Heading(at, "cell")
         self._known |= {heading_key(it.id): _Heading(at, "cell") for at, it in enumerate(questions)}
         self._known.pop("", None)
-        for word in ("vote", "answer", "ranking", "stimme") * (len(questions) == 1):
-            if word not in map(heading_key, questions[0].choices):
-                self._known.setdefault(word, _Heading(0, "cell"))
         keys = [list(map(heading_key, each.choices)) for each in questions]
         self._names = [
             {key: at for at, key in enumerate(each) if key and each.count(key) == 1}
@@ -132,7 +127,7 @@ class Headings:
         titles = header.cells + [""] * (max(filled, default=0) + 1 - len(header.cells))
         columns, headings = Columns(), self._read(titles)
         for place, title in enumerate(titles):
-            role = _role(title)
+            role = _role(title, filled[place])
             if not title:
                 cells = filled[place]
                 headings[place] = self._read_untitled(place, cells, headings)
@@ -155,7 +150,7 @@ class Headings:
 
     def _read(self, titles: Sequence[str]) -> list[_Heading | None]:
         """Return a row's headings. A bare name or rank is of a question that has no other."""
-        found = [self._known.get(heading_key(title)) for title in titles]
+        found = [self._read_known(title) for title in titles]
         taken = {each.question for each in found if each and each.shape == "cell"}
         for place, title in enumerate(titles):
             if title and not found[place]:
@@ -165,6 +160,14 @@ class Headings:
             if is_first_of_two and heading_key(title) == "no":
                 found[place] = None
         return found
+
+    def _read_known(self, title: str) -> _Heading | None:
+        """Return the question that a title names. "Vote" names a ballot's only one."""
+        key = heading_key(title)
+        if key in self._known or len(self._questions) > 1 or title not in _VOTE:
+            return self._known.get(key)
+        is_choice = key in map(heading_key, self._questions[0].choices)
+        return None if is_choice else _Heading(0, "cell")
 
     def _read_choice(self, title: str, taken: Container[int] = ()) -> _Heading | None:
         found = list[_Heading]()
@@ -179,8 +182,8 @@ class Headings:
     def _read_rank(self, title: str, taken: Container[int]) -> _Heading | None:
         if title.isdigit() or (rank := rank_in_heading(title)) is None:
             return None
-        number, rest, _ = rank
-        if (named := self._known.get(heading_key(rest))) and named.shape == "cell":
+        number, rest = rank.number, rank.rest
+        if (named := self._read_known(rest)) and named.shape == "cell":
             return _Heading(named.question, "names", number - 1)
         for kind in () if heading_key(rest) else ("ranking", "choosing"):
             free = [
@@ -230,8 +233,12 @@ class Headings:
                     yield cell
 
 
-def _role(title: str) -> str:
-    return _ROLES.get(heading_key(title), "unread" * is_bookkeeping(title))
+def _role(title: str, cells: Collection[str] = ()) -> str:
+    """Return what a column beside the answers holds, or "" for an unknown heading."""
+    roles = [role for role, headings in _ROLES.items() if title in headings]
+    if roles == ["member", "count"]:  # "Nombre" is a name in Spanish, and a number in French
+        return "count" if all(plain_digits(cell).isdecimal() for cell in cells) else "member"
+    return roles[0] if roles else "unread" * is_bookkeeping(title)
 
 
 def _is_meant_as_choice(question: Question, cell: str) -> bool:

@@ -15,12 +15,15 @@ from typing import Literal
 
 from quorate_client import LocalError
 from quorate_client.errors import local_error
+from quorate_counting.answer_words import meaning_of, meaning_of_initial
 from quorate_counting.answers import SPOILT, Answer, check
+from quorate_counting.folding import without_accents
 from quorate_counting.formats import sheet_cells
 from quorate_counting.formats.table import fold, plain_digits
 from quorate_counting.naming import find_choice, find_grade
 from quorate_counting.paper import complete, offered
 from quorate_counting.questions import Question
+from quorate_counting.vocabulary import Words
 from quorate_office.paper.poll import Poll
 from quorate_office.roll.shares.reading import find_weight
 from quorate_proto.signing.encoding import to_json
@@ -30,47 +33,35 @@ Given = Answer | Literal[0]
 """An answer, or `SPOILT`."""
 MAX_TYPED_CHARS = 2000
 _NUMBER = re.compile(r"[0-9]{1,9}")
-_USUAL_ANSWERS = {
-    fold(word): answer
-    for answer, words in {
-        "Yes": "y,j,pour,oui,sí,sì,si,sim,a favor,voor,za,tak",
-        "No": "n,contre,non,não,nao,contra,en contra,nee,tegen,przeciw,nie",
-        "Abstain": "a,e,abstención,abstenção,astensione,onthouding,wstrzymuję się",
-    }.items()
-    for word in words.split(",")
-}
-"""English and German initials, and the words on papers in the other languages."""
-_PHRASES = "|".join(each for each in _USUAL_ANSWERS if " " in each)
-_ENTRY = re.compile(rf"(?:{_PHRASES})(?![^\s,;+])|[^\s,;+]+")
-_SIGNS = {
-    word: sign
-    for sign, words in {
-        "-": "blanc,blanco,en blanco,branco,em branco,bianco,bianca,in bianco,pusty,pusta",
-        "/": "nul,nulo,nula,nullo,nulla,ongeldig,nieważny,nieważna,niewazny,niewazna",
-    }.items()
-    for word in words.split(",")
-}
+_MAX_ANSWER_WORDS = 4
+_ANSWER = Words("<answers.yes>|<answers.no>|<answers.abstain>")
+_BLANK = Words("<marks.blank>")
+_VALID = Words("<paper_headings.valid>")
+_SPOILT = Words("/|<marks.spoilt>")
+_SIGNS = {"-": sheet_cells.BLANK_OR_NAME, "/": Words("<marks.spoilt_or_name>")}
 
 
 def as_sign(question: Question, text: str) -> str:
-    """Return `-` or `/` for another language's word for blank or spoilt, or else the text.
+    """Return `-` or `/` for a word for blank or spoilt that is also a name, or else the text.
 
     A word that begins like a name on the ballot stays: "Blanc" may mean Marie Blanc, or Blanca.
     """
-    if (word := fold(text)) not in _SIGNS:
+    sign = next((sign for sign, words in _SIGNS.items() if text in words), None)
+    if sign is None:
         return text
-    names = map(fold, (*question.choices, *question.grades))
-    return text if any(re.search(rf"\b{word[:4]}", name) for name in names) else _SIGNS[word]
+    start = without_accents(fold(text))[:4]
+    names = (without_accents(fold(name)) for name in (*question.choices, *question.grades))
+    return text if any(re.search(rf"\b{start}", name) for name in names) else sign
 
 
 def is_blank(text: str) -> bool:
     """Return whether a text stands for no answer, unless it is the name of one."""
-    return fold(text) in sheet_cells.NO_MARK
+    return text in sheet_cells.NO_MARK
 
 
 def is_spoilt(text: str) -> bool:
     """Return whether a text calls an answer spoilt."""
-    return text == "/" or fold(text) in sheet_cells.SPOILT
+    return text in _SPOILT
 
 
 def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) -> Given:
@@ -78,7 +69,7 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
     word = fold(as_sign(question, text[:MAX_TYPED_CHARS]))
     if is_spoilt(word):
         return SPOILT
-    parts = _ENTRY.findall(word)
+    parts = _entries(word)
     if not parts:
         raise local_error(
             "type the answer, or - for blank, or / for spoilt", code="paper-no-answer"
@@ -91,6 +82,24 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
     if question.kind == "choosing":
         return checked(question, _read_choices(question, parts), withdrawn)
     return read_boxes(question, parts, withdrawn)
+
+
+def _entries(text: str) -> list[str]:
+    """Split what is typed at spaces and commas, but not inside an answer such as "a favor"."""
+    entries = list[str]()
+    for part in re.split("[,;+]", text):
+        words = part.split()
+        while words:
+            lengths = range(min(_MAX_ANSWER_WORDS, len(words)), 1, -1)
+            length = next((n for n in lengths if " ".join(words[:n]) in _ANSWER), 1)
+            entries.append(" ".join(words[:length]))
+            del words[:length]
+    return entries
+
+
+def _usual_word(text: str, names: Sequence[str]) -> str:
+    """Return "Yes", "No" or "Abstain" for a word or an initial that means it, or else the text."""
+    return meaning_of(text) or meaning_of_initial(fold(text), names) or text
 
 
 def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[int]) -> Answer:
@@ -158,7 +167,7 @@ def named_grade(question: Question, text: str) -> int | None:
     if not question.grades or _NUMBER.fullmatch(text):
         return None
     same = [at for at, name in enumerate(question.grades) if fold(name) == fold(text)]
-    return same[0] if len(same) == 1 else find_grade(question, _USUAL_ANSWERS.get(fold(text), text))
+    return same[0] if len(same) == 1 else find_grade(question, _usual_word(text, question.grades))
 
 
 def _number(text: str, least: int, most: int) -> int:
@@ -176,9 +185,7 @@ def read_count(text: str) -> int:
 def named_choice(question: Question, text: str) -> int | None:
     """Return the choice that has this name, in any case. Yes and no have usual words too."""
     same = [at for at, name in enumerate(question.choices) if fold(name) == fold(text)]
-    return (
-        same[0] if len(same) == 1 else find_choice(question, _USUAL_ANSWERS.get(fold(text), text))
-    )
+    return same[0] if len(same) == 1 else find_choice(question, _usual_word(text, question.choices))
 
 
 def named_choices(question: Question, text: str) -> list[list[int]]:
@@ -193,6 +200,16 @@ def named_choices(question: Question, text: str) -> list[list[int]]:
         if known == found:
             return known
     return []
+
+
+def total_label(question: Question, text: str) -> str:
+    """Return "blank", "spoilt" or "valid" for a total's label that is no choice, or else ""."""
+    word = as_sign(question, text.strip())
+    if word == "-" or word in _BLANK:
+        return "blank"
+    if is_spoilt(word):
+        return "spoilt"
+    return "valid" if word in _VALID else ""
 
 
 def read_weight(poll: Poll, text: str) -> int:

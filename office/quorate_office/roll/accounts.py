@@ -16,28 +16,17 @@ from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import excerpt
 from quorate_counting.formats.table import SPREADSHEET_ERROR, Row, heading_key
+from quorate_counting.vocabulary import ExactHeadings, ExactWords, in_order
 from quorate_office.roll.columns import ACCOUNT, Columns, find_column
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.findings import Finding, note
 
 MAX_ACCOUNT_CHARS = 255  # OpenID Connect's limit for `sub`
-HEADINGS = (
-    *("account", "user account", "sign in account", "user name", "user principal name", "upn"),
-    *("login", "login name", "account name", "net id", "sso id", "uid", "object id", "github"),
-    *("github user name", "github user", "github login", "github handle", "github account"),
-    *("github id", "google account", "microsoft account", "university account", "benutzerkonto"),
-    *("benutzername", "nutzername", "anmeldename", "benutzerkennung", "nutzerkennung", "kennung"),
-    *("uni kennung", "rz kennung", "uni account", "hochschulaccount", "nutzerkonto", "konto"),
-    *("handle", "user handle", "github name", "github profile", "github url"),
-)
-_MAYBE_BANK = frozenset({"account", "konto"})
+HEADINGS = in_order("import.account")
+_MAYBE_BANK = ExactHeadings("<import.maybe_bank>")
 _BANK_ACCOUNT = re.compile("[0-9]{6,}|[A-Z]{2}[0-9]{2}[0-9A-Z]{11,}")
 _HANDLE = re.compile(r"@(.*)|(?:https?://)?(?:www\.)?github\.com/@?([^?#]*[^?#/]|)/*(?:[?#].*)?")
-_NO_ACCOUNT = re.compile(
-    r"[\W_]*+(?:none|null|nil|n[./ ]*a|0|no|yes|true|false|unknown|tb[acd]|no account"
-    r"|(?:not|nicht) \w*[^\W_]|kein(?:e[rs]?)?(?: account| konto)?|k\. ?a|nein|ja|unbekannt"
-    r"|entfällt)?[\W_]*"
-)
+_NO_ACCOUNT = ExactWords(r"[\W_]*+(?:0|<import.no_account>)?[\W_]*")
 _SAMPLE_ROWS = 200
 
 

@@ -2,6 +2,9 @@
 
 Headings are compared by their letters and digits alone, so `First_Name` is `first name`. Where
 they leave a doubt, the cells below them decide.
+
+Scripts rely on what an import reads unasked, so that comes only from the vocabulary's frozen table
+`import`. `suggestions.py` offers the columns that have other headings.
 """
 
 import re
@@ -12,108 +15,61 @@ from pathlib import Path
 from quorate_client import LocalError
 from quorate_common.messages import Message
 from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key, plain_digits
+from quorate_counting.vocabulary import ExactHeadings, ExactWords, Headings, in_order
 from quorate_office.roll.shares.notation import is_share
 from quorate_office.roll.similarity import first_name
 from quorate_proto.signing.confusables import name_key
 
-_FURTHER_WEIGHTS = ("voting weight", "vote weight", "voter weight", "number of votes")
-_FURTHER_EMAILS = ("courriel", "adresse courriel", "adresse email")
+_FURTHER_WEIGHTS = in_order("import.guessed_weight")
+_FURTHER_EMAILS = in_order("import.guessed_email")
 """Version 0.3 ignored these headings, so reading them counts as a guess."""
 FIELDS: Mapping[str, Sequence[str]] = {
-    "name": (
-        *("name", "full name", "voter name", "member name", "display name", "contact name"),
-        *("vollständiger name", "vor und nachname", "mitgliedsname", "name vorname", "your name"),
-        *("last name first name", "nachname vorname", "voter", "member", "mitglied"),
-        *("nom complet", "nom et prénom", "nom prénom", "nom"),
-    ),
-    "first name": (
-        *("first name", "given name", "forename", "vorname", "first names", "given names"),
-        *("forenames", "vornamen", "first", "fname", "member first name", "contact first name"),
-        *("christian name", "name first", "prénom"),
-    ),
-    "last name": (
-        *("last name", "surname", "family name", "nachname", "familienname", "zuname", "last"),
-        *("lname", "member last name", "contact last name", "name last", "nom de famille"),
-    ),
-    "group": ("group", "voter group", "gruppe", "wählergruppe"),
-    "weight": (
-        *("weight", "votes", "shares", "gewicht", "stimmgewicht", "stimmen", "anteile"),
-        *_FURTHER_WEIGHTS,
-    ),
-    "email": (
-        *("email", "email address", "primary email", "member email", "contact email", "mail"),
-        *("email 1", "email 1 value", "email adresse", "mailadresse", "user email", "home email"),
-        *("email home", "email primary", "your email", "your email address", "email privat"),
-        *_FURTHER_EMAILS,
-    ),
-    "member number": (
-        *("member number", "member no", "member id", "membership number", "membership no"),
-        *("membership id", "mitgliedsnummer", "mitglieds nr", "mitglied nr", "mitgl nr"),
-        *("mem no", "memb no", "member nr", "member ref", "membership ref", "card number"),
-        *("mitglieds id", "user id", "contact id", "id", "number", "no", "nr"),
-    ),
+    "name": in_order("import.name"),
+    "first name": in_order("import.first_name"),
+    "last name": in_order("import.last_name"),
+    "group": in_order("import.group"),
+    "weight": (*in_order("import.weight"), *_FURTHER_WEIGHTS),
+    "email": (*in_order("import.email"), *_FURTHER_EMAILS),
+    "member number": in_order("import.member_number"),
     "key": ("key", "key file"),
     "login key": ("login key",),
     "ballot key": ("ballot key",),
     "roll number": ("roll number",),
     "language": (),  # only the officer can map it
 }
-"""The accepted headings of each field, in English and German, the preferred one first."""
+"""The accepted headings of each field, the preferred one first."""
 ACCOUNT = "account"
 """A further field, whose column `roll.accounts` finds after all others."""
 NAME_PARTS = ("first name", "last name")
-_NAME_OR_NUMBER = frozenset({"voter", "member", "mitglied"})
-_MAYBE_OTHER_NAME = _NAME_OR_NUMBER | {"displayname", "contactname", "nom"}
+_NAME_OR_NUMBER = ExactHeadings("<import.name_or_number>")
+_MAYBE_OTHER_NAME = ExactHeadings("<import.name_or_number>|<import.maybe_other_name>")
 """Headings that yield to a first and a last name, unless their cells have these."""
-_MAYBE_ROW_NUMBER = frozenset({"number", "no", "nr"})
+_MAYBE_ROW_NUMBER = ExactHeadings("<import.maybe_row_number>")
 _USER_NAME = re.compile("[a-z0-9._]+")
-_REQUIRED = re.compile(r"\((?:required|optional|pflichtfeld)\)", re.IGNORECASE)
+_REQUIRED = ExactWords(r"\(<import.required>\)")
 _ANY_OF_SEVERAL = frozenset({"email", "member number"})
 """Fields for which the first of two columns with one heading will do."""
 _SAMPLE_ROWS = 200
 _SPARSEST = 4
 """A column with an address in fewer than one of so many rows is taken for remarks."""
-_ALSO_VALUES = _NAME_OR_NUMBER | {"no", "mail", "email", "first", "last"}
+_ALSO_VALUES = ExactHeadings("<import.name_or_number>|<import.also_values>")
 """Headings that a member's row may have too, under Status, Paid or Delivery."""
 _ADDRESS = re.compile(r"[^\s@]@[\w-]+\.\w")
 _NUMBER = re.compile(r"(?!(?:19|20)[0-9]{2}$)[0-9]+")  # a year can be a heading
-_OF_ANOTHER_PERSON = re.compile(
-    "emergency|kin$|ofkin|parent|guardian|partner|spouse|sponsor|proxy|manager|coach|agent|tenant"
-    "|billing|edby|notfall|eltern|verwalter|mieter|rechnung|mother|father|mutter|^vater|vater$"
-    "|^old|mailold|former|previous|^alte?e?mail|mailalt$"  # it may have passed to a stranger
-)
-_OWN_ADDRESS = re.compile(
-    "(?:e?mails?|add?ress?(?:e[ns]?)?|addr|e?post|courriel|correo|electr[oó]nico|électronique"
-    "|indirizzo|posta|elettronica|de|[0-9]|id|value|your|my|own|ihre|deine|votre|user|name"
-    "|members?(?:hip)?|mitglieds?|voters?|owners?|eigentümer|students?|staff|employees?|contact"
-    "|kontakt|primary|main|preferred|default|current|new|neue?|registered|official|haupt|personal"
-    "|personnel(?:le)?|persönliche?|private?|home|work|business|dienstliche?|geschäftliche?"
-    "|uni(?:versity)?|campus|college|school|hochschul|institutional|login|account|konto|benutzer"
-    "|userprincipal|upn|signin|google|microsoft|for|voting|ballot|required|optional"
-    "|household|alternat(?:iv)?e|secondary){1,8}"
-)
+_DATE = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}|[0-9]{1,2}([-./])[0-9]{1,2}\1[0-9]{2}")
+_OF_ANOTHER_PERSON = ExactHeadings("<import.of_another_person>")
+_OWN_ADDRESS = ExactHeadings("(?:<import.own_address>|[0-9]){1,8}")
 """Headings whose every word leaves the addresses below them the members' own."""
-_WEIGHT = re.compile(
-    "(?:(?:no|number)of|total|voting|vote|ballot|anzahl(?:der)?|nombrede)?"
-    "(?:votes?|shares?|weights?|weighting|stimmen|(?:geschäfts|miteigentums)?anteile?|voix|parts)"
-    "(?:held|owned|count)?|voting(?:power|rights|strength|units)|shareholding|gewichtung"
-    "|stimm(?:en)?(?:rechte?|anteile?|(?:an)?zahl|kraft|gewicht(?:ung)?)|tantièmes|votos"
-)
+_VOTES = "<import.before_votes>?<import.votes><import.after_votes>?|<import.voting_power>"
+_WEIGHT = ExactHeadings(_VOTES)
 """Headings that mean a weight if whole numbers stand below them."""
-_SHARES = re.compile(
-    rf"(?:{_WEIGHT.pattern}|mea|millièmes|wertquote|(?:ownership|unit)(?:share|entitlement))"
-    "(?:in)?(?:percent|prozent|[0-9]*)"
-)
-_MAYBE_WEIGHT = re.compile(
-    "vot|share|weight|units|entitlement|stimm|anteil|gewicht|voix|poids|^mea$"
-)
+_SHARES = ExactHeadings(f"(?:{_VOTES}|<import.shares>)(?:in)?(?:<import.percent>|[0-9]*)")
+_MAYBE_WEIGHT = Headings("<member_headings.maybe_weight>")
+_NO_WEIGHT = Headings("<member_headings.no_weight>")
 _HEADINGS_0_2 = (
-    (
-        *("name", "full name", "voter", "voter name", "member", "member name"),
-        *("vollständiger name", "vor und nachname", "mitglied", "mitgliedsname"),
-    ),
-    ("first name", "given name", "forename", "vorname"),
-    ("last name", "surname", "family name", "nachname", "familienname", "zuname"),
+    in_order("import.name_0_2"),
+    in_order("import.first_name_0_2"),
+    in_order("import.last_name_0_2"),
 )
 """Version 0.2's headings of the name and its halves. It took the first, whatever the cells had."""
 
@@ -243,7 +199,7 @@ def is_guess(field: str, title: str) -> bool:
     if field not in {"email", "weight"}:
         return field == ACCOUNT
     plain = set(FIELDS[field]).difference(_FURTHER_EMAILS, _FURTHER_WEIGHTS)
-    return heading_key(_REQUIRED.sub("", title)) not in map(heading_key, plain)
+    return heading_key(_REQUIRED.pattern.sub("", title)) not in map(heading_key, plain)
 
 
 def find_shares(header: Row, rows: Sequence[Row], columns: Columns, *, whole_too: bool) -> Columns:
@@ -260,9 +216,12 @@ def _are_weights(cells: Iterable[str]) -> bool:
 
 
 def possible_weights(header: Row, rows: Sequence[Row], columns: Columns) -> Iterator[str]:
-    """Yield the headings of unused columns that may be weights."""
+    """Yield the headings of unused columns that may be weights, unlike `Voter ID`."""
     for place, key, cells in _unused(header, rows, columns):
-        if _MAYBE_WEIGHT.search(key) and 2 * sum(c[0].isdecimal() for c in cells) > len(cells):
+        if not _MAYBE_WEIGHT.search(key) or _NO_WEIGHT.search(key):
+            continue
+        amounts = [cell for cell in cells if cell[0].isdecimal() and not _DATE.match(cell)]
+        if 2 * len(amounts) > len(cells):
             yield header.cells[place]
 
 
@@ -303,7 +262,7 @@ def find_column(header: Row, title: str) -> int | None:
 
 
 def _match(row: Row, named: Mapping[str, str]) -> Columns:
-    keys, columns = [heading_key(_REQUIRED.sub("", cell)) for cell in row.cells], Columns()
+    keys, columns = [heading_key(_REQUIRED.pattern.sub("", cell)) for cell in row.cells], Columns()
     for field, text in named.items():
         if field == ACCOUNT:
             continue

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date
+from functools import partial
 from pathlib import Path
 from shlex import quote
 from types import MappingProxyType
@@ -24,12 +25,12 @@ from quorate_counting.formats.model import excerpt, listing
 from quorate_counting.formats.table import (
     SPREADSHEET_ERROR,
     Row,
+    RowLabels,
     Table,
     is_remark,
-    is_total,
-    stated_count,
 )
 from quorate_counting.shares import WeightUnit
+from quorate_counting.vocabulary import FIRST_LANGUAGES, ExactWords, Words
 from quorate_office.roll.accounts import account_key, find_account_column, read_accounts
 from quorate_office.roll.columns import FIELDS as FIELDS  # noqa: PLC0414
 from quorate_office.roll.columns import (
@@ -41,6 +42,7 @@ from quorate_office.roll.columns import (
     find_columns,
     find_shares,
     former_name_columns,
+    guess_header,
     has_header,
     is_guess,
     possible_weights,
@@ -56,6 +58,7 @@ from quorate_office.roll.memberships import one_row_each, rows_by_owner
 from quorate_office.roll.shares.column import ColumnScale, Weights
 from quorate_office.roll.shares.reading import MAX_WEIGHT as MAX_WEIGHT  # noqa: PLC0414
 from quorate_office.roll.shares.reading import Scale, ShareColumn
+from quorate_office.roll.suggestions import map_options, suggest_columns, suggestion_notes
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, legibility_error, tidy, visual_form
 from quorate_proto.signing.ed25519 import is_voter_key
 
@@ -70,7 +73,9 @@ _EMAIL = re.compile(r"""(?![=+-])[^\s@<>(),;:"\\]+@[\w-]+(?:\.[\w-]+)+""")
 _NO_NAME = re.compile(r".*(?::|[0-9][-./][0-9]+[-./][0-9]).*|[\W\d_]+|(?i:n/a)")
 _GARBLED = re.compile("\ufffd|[ÃÂ][\x80-\xbf\u0152-\u2122]|[?]|</[a-z]+>|&#?[a-z0-9]+;")
 """Traces of a wrong encoding or of HTML from an earlier program."""
-_LABEL_WORDS = frozenset({"members", "mitglieder", "prepared", "vacant", "unknown", "tbc", "tbd"})
+_LABEL = Words(r"(?<!\S)<statuses.label>(?!\S)")
+_SKIPPED = RowLabels(partial(ExactWords, only=FIRST_LANGUAGES))
+"""The rows that imports have always skipped. A total in another language only gets a note."""
 _ADDRESS_SEPARATOR = re.compile(r"[\s,;/|<>()]+")
 _NAME_WITH_ADDRESS = re.compile(r"([^<>@]*[^<>@ ]) ?<([^<>@ ]+@[^<>@ ]+)>")
 
@@ -220,7 +225,7 @@ def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
 
 
 def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> WholeList:
-    at, columns = find_columns(rows, path, options.named)
+    at, columns = _find_or_suggest_columns(rows, path, options.named)
     header, findings = rows[at], list[Finding]()
     members = without_remarks(rows, at, columns, findings)
     columns |= _guess_columns(header, members, columns, options)
@@ -278,6 +283,25 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
         findings = list(map(_offering_sum, findings))
     entries = Entries(voters, findings, titles, header.filled, left_out, guessed, reasons)
     return WholeList(entries, weights.scale, accounts)
+
+
+def _find_or_suggest_columns(
+    rows: Sequence[Row], path: Path, named: Mapping[str, str]
+) -> tuple[int, Columns]:
+    """Like `find_columns`. Its error names the columns that the headings suggest."""
+    try:
+        return find_columns(rows, path, named)
+    except HeaderError as error:
+        index = guess_header(rows) if rows and not named.get("name") else None
+        if index is None:
+            raise
+        suggested = suggest_columns(rows[index], rows[index + 1 :], {})
+        if "name" not in suggested:
+            raise
+        unnamed = {name: places for name, places in suggested.items() if name not in named}
+        options = map_options(rows[index], unnamed)
+        text = f"{error}; if the headings mean what they seem to, add {options}"
+        raise HeaderError(text, error.titles) from None
 
 
 def _unused_note(
@@ -422,7 +446,11 @@ def _column_notes(
             "members' own"
         )
         yield Finding(header.line, Message(text, code="email-column-unclear", column=title))
-    for title in () if "weight" in columns else possible_weights(header, rows, columns):
+    suggested = suggest_columns(header, rows, columns)
+    yield from suggestion_notes(header, suggested, options.named)
+    weights = [] if "weight" in columns else list(possible_weights(header, rows, columns))
+    weights += (header.cells[place] for place in suggested.get("weight", ()))
+    for title in dict.fromkeys(weights):
         text = (
             f"{title!r} may have weights, but is not read, so new voters get one vote each; to "
             f"use it, add --map {quote(f'weight={title}')}"
@@ -450,7 +478,11 @@ def without_remarks(
 ) -> list[Row]:
     """Return the rows that are members. Titles, totals and footers get a note."""
     end, email = len(rows), columns.get("email", ())
-    while end > header + 1 and is_remark(rows[end - 1]) and "@" not in rows[end - 1].text(email):
+    while (
+        end > header + 1
+        and _SKIPPED.is_remark(rows[end - 1])
+        and "@" not in rows[end - 1].text(email)
+    ):
         end -= 1
     members, remarks = list[Row](), [*rows[:header], *rows[end:]]
     for row in rows[header + 1 : end]:
@@ -460,12 +492,13 @@ def without_remarks(
             )
             findings.append(note(row.line, message))
         else:
-            (remarks if is_total(row) and "@" not in row.text(email) else members).append(row)
+            is_total = _SKIPPED.is_total(row) and "@" not in row.text(email)
+            (remarks if is_total else members).append(row)
     for row in remarks:
         text = excerpt(", ".join(row.filled))
         message = Message(f"{text} is not a member and is skipped", code="csv-remark", text=text)
         findings.append(note(row.line, message))
-        if (stated := stated_count(row)) not in (None, len(members)):
+        if (stated := _SKIPPED.stated_count(row)) not in (None, len(members)):
             message = Message(
                 f"this line says {stated:,}, but the list has {len(members):,}; check that the "
                 "file is complete",
@@ -693,7 +726,7 @@ def _check_are_people(voters: Sequence[Entry], column: str) -> Iterator[Finding]
 
 
 def _is_unlikely(name: str) -> bool:
-    if not _LABEL_WORDS.isdisjoint(name.lower().split()) or "NULL" in name.split():
+    if _LABEL.search(name) or "NULL" in name.split():
         return True
     has_signs = not name.replace(" ", "").isalpha()
     return has_signs and bool(

@@ -17,97 +17,43 @@ from quorate_client import LocalError
 from quorate_common.messages import Message
 from quorate_counting.formats.model import listing
 from quorate_counting.formats.table import Row, fold, heading_key
+from quorate_counting.vocabulary import ExactWords, Headings, Words, position_in
 from quorate_office.roll.columns import find_column
 from quorate_office.roll.findings import Finding, note
 
-_YES = frozenset({"yes", "y", "true", "1", "x", "ja", "j", "wahr"})
-_NO = frozenset({"no", "n", "false", "0", "nein", "falsch"})
-_LAPSED = re.compile(
-    r"(?:lapsed|expired|deceased|dead|died|inactive|resigned|cancell?ed|suspended|terminated|former"
-    r"|archived|expelled|unpaid|overdue|in arrears|not paid|non-?member|non-?voting|ex-member"
-    r"|verstorben|ausgetreten|gekündigt|inaktiv|ehemalig|ausgeschlossen|ruhend)\b(?!.*@).{0,20}"
-    r"|left|pending(?: - (?:new|renewal))?|ex member|past (?:member|due)|not (?:active|renewed)"
-    r"|removed|dormant|withdrawn|applicant|deactivated|disabled|ended|rip|left the \w+.*"
-)
-_MENTION = re.compile(
-    r"(?!.*@).*(?:\b(?:deceased|died|passed away|lapsed|resigned|expelled|verstorben|ausgetreten"
-    r"|estate of|the late)\b|†).*"
-)
+_FILTER_YES = ExactWords("1|x|<import.yes>")
+_FILTER_NO = ExactWords("0|<import.no>")
+"""A script's filter must keep leaving out the same members, so these words are frozen."""
+_YES = Words("1|x|<import.yes>|<answers.yes>|<marks.ticked>")
+_NO = Words("0|<import.no>|<answers.no>|<marks.unticked>")
+_LAPSED = Words(r"<statuses.lapsed_start>\b(?!.*@).{0,20}|<statuses.lapsed>")
+_MENTION = Words(r"(?!.*@).*(?:\b<statuses.mention>\b|†).*")
 """Words that mark a former member anywhere in a remark, or in the name."""
-# Headings, as `heading_key` writes them.
-_SHOULD_BE_YES = re.compile(
-    r"(?:is|has|dues|fees?|subs(?:cription)?|membership|beitrag)?(?:paid(?:up)?|active|current|eligible|member|voting|canvote"
-    r"|voting(?:rights?|member)|(?:eligible|entitled|right)tovote|mayvote|(?:in)?goodstanding"
-    r"|membershipenabled|bezahlt|aktiv|(?:stimm|wahl)(?:berechtigt|recht))[0-9]*"
-)
-_SHOULD_BE_NO = re.compile(
-    r"(?:is|date)?(?:deceased|lapsed|expired|archived|suspended|resigned|left|cancell?ed)(?:on|date)?"
-    r"|dateofdeath|verstorben(?:am)?|sterbedatum|ausgetreten(?:am)?"
-)
-_END_DATE = re.compile(
-    r"(?:membership)?(?:expir(?:es|y|ation)|end(?:ed|s)?|renewaldue|(?:valid|paid)(?:until|through|to))"
-    r"(?:date|on)?|austritt(?:sdatum)?|gültigbis"
-)
-_LEFT_HEADING = re.compile(
-    r"(?:is|has|date(?:of)?)?(?:deceased|dead|died|death|resigned|resignation|left|leaving|exit"
-    r"|expelled|lapsed|inactive|former(?:member)?)(?:on|date)?|(?:sterbe|todes)(?:datum|tag)"
-    r"|(?:verstorben|gestorben|ausgetreten|ausgeschieden|ausgeschlossen|austritt|ehemalig)"
-    r"(?:am|zum|seit|sdatum)?"
-)
-_ACTIVE_HEADING = re.compile("(?:is)?(?:active(?:member)?|(?:current)?member)|mitglied")
-"""Not "aktiv": the passive members of German clubs usually vote."""
-_STATUS_HEADING = re.compile(
-    r"(?:current|members?(?:hip)?|mitglied(?:s|er|schafts?)?)?(?:status|state|standing|type?|kind"
-    r"|category|kategorie|class|level|art|group|gruppe|notes?|remarks?|comments?|active|aktiv"
-    r"|(?:be|an)merkung(?:en)?|notiz(?:en)?|kommentar|hinweis|info)?"
-)
-_OF_SOMETHING_ELSE = re.compile(
-    "spouse|partner|parent|father|mother|board|committee|office|vorstand|^amt|eltern|vater|mutter"
-    "|wife|husband|ehefrau|ehemann|^role|treasurer|secretary|chair"
-)
-_WHEN = (
-    r"(?:[\W\d]|\b(?:on|in|since|as of|am|im|zum|seit|per|member|mitglied"
-    r"|(?:jan|feb|m[aä]r|apr|ma[iy]|ju[nl]|aug|sep|o[ck]t|nov|de[cz])"
-    r"(?:r?uary?|ch|z|il|[eiyt]|ust|t?ember|ober)?)\b){0,30}"
-)
-_DEAD = "deceased|died|passed away|verstorben|gestorben|†"
-_LEFT = re.compile(
-    rf"{_WHEN}(?:{_DEAD}|resigned|expelled|(?:former|ex|past|no longer a)[- ]member|ausgetreten"
-    rf"|left (?:the )?(?:club|society|association)|ausgeschlossen){_WHEN}(?:(?<=[-,;:(] )\w.*"
-    rf"|(?<=\()\w.*)?|†{_WHEN}"
+_SHOULD_BE_YES = Headings("<status_headings.should_be_yes>[0-9]*")
+_SHOULD_BE_NO = Headings("<status_headings.should_be_no>")
+_END_DATE = Headings("<status_headings.end_date>")
+_LEFT_HEADING = Headings("<status_headings.left>")
+_ACTIVE_HEADING = Headings("<status_headings.active>")
+_STATUS_HEADING = Headings("<status_headings.status>")
+_OF_SOMETHING_ELSE = Words("<statuses.of_something_else>")
+_WHEN = r"(?:[\W\d]|\b(?:<statuses.when>|<numbers.months>)\b){0,30}"
+_DEAD = Words("<statuses.dead>|†")
+_LEFT = Words(
+    rf"{_WHEN}(?:<statuses.dead>|†|<statuses.left>){_WHEN}(?:(?<=[-,;:(] )\w.*|(?<=\()\w.*)?"
+    rf"|†{_WHEN}"
 )
 """A cell that says it of the member. "Resigned as treasurer" and "wife died" do not."""
-_LEFT_STATUS = re.compile(
-    r"(?:membership )?(?:left|former|inactive|not active|lapsed|expired|cancell?ed|terminated|ended"
-    r"|removed|withdrawn|archived|quit|dead|rip|ehemalig(?:es)?|ausgeschieden|austritt"
-    rf"|beendet|tot){_WHEN}"
-)
+_LEFT_STATUS = Words(f"<statuses.ended>{_WHEN}")
 """Under another heading, these may describe a flat or a newsletter."""
-_RETURNED = re.compile("re-?join|reinstat|readmit|returned|wieder")
-_DEAD_NAME = re.compile(rf"(?!.*(?:estate|heirs|erben|nachlass)).*(?:†|[-,(] ?(?:{_DEAD})\b).*")
+_RETURNED = Words("<statuses.returned>")
+_DEAD_NAME = Words(r"(?!.*<statuses.heirs>).*(?:†|[-,(] ?<statuses.dead>\b).*")
+_MONTH_OF_YEAR = Words(
+    r"\b(?:(<numbers.months>)|([0-9]{1,2})(?=[./]))\W+"
+    r"(?:[0-9]{1,2}\W+|<statuses.when> )?([0-9]{4})"
+)
 _ISO_DATE = re.compile(r"([0-9]{4})[-/]([0-9]{2})[-/]([0-9]{2})(?![0-9])")
 _LOCAL_DATE = re.compile(r"([0-9]{1,2})([-./])([0-9]{1,2})\2([0-9]{4})\b")
 _DATED = re.compile(r"\b(?:19(?!00)|20)[0-9]{2}\b|\b0?[1-9][0-9]?[./][0-9]{1,2}[./][0-9]{2}\b")
-_MONTHS = [
-    f"{name}|0?{number}(?=[./])"
-    for number, name in enumerate(
-        (
-            "jan",
-            "feb",
-            "m[aä]r",
-            "apr",
-            "ma[iy]",
-            "jun",
-            "jul",
-            "aug",
-            "sep",
-            "o[ck]t",
-            "nov",
-            "de[cz]",
-        ),
-        1,
-    )
-]
 _MAX_VALUES_SHOWN = 8
 
 
@@ -216,12 +162,14 @@ def find_lapsed(
         has_left = former_test(title, today, is_name=at in name)
         lapsed = {cell for cell in cells if is_lapsed(text := fold(cell)) or has_left(text)}
         is_about_leaving = _SHOULD_BE_NO.fullmatch(key) or _LEFT_HEADING.fullmatch(key)
+        # `--where Left=` would also leave out whoever has "no" or a later day there.
+        has_only_leavers = is_about_leaving and cells.keys() - lapsed == {""}
         for row in rows if lapsed else ():
             cell = row.text([at])
             if cell not in lapsed or row.line in flagged:
                 continue
             flagged.add(row.line)
-            is_dated = is_about_leaving and fold(cell) not in _YES and "" in cells
+            is_dated = has_only_leavers and cell not in _YES
             option = quote(f"{title}=" if is_dated else f"{title}!={cell}")
             if _END_DATE.fullmatch(key) and not _LAPSED.fullmatch(fold(cell)):
                 message = Message(
@@ -263,7 +211,7 @@ def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[
     heading = heading_key(title)
     is_flag, is_active = _LEFT_HEADING.fullmatch(heading), _ACTIVE_HEADING.fullmatch(heading)
     is_status = is_flag or _STATUS_HEADING.fullmatch(heading)
-    is_own = not _OF_SOMETHING_ELSE.search(heading)
+    is_own = not _OF_SOMETHING_ELSE.search(title)
 
     def has_left(cell: str) -> bool:
         is_marked = (
@@ -274,7 +222,7 @@ def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[
         )
         if not is_marked or _RETURNED.search(cell):
             return False
-        return bool(re.search(_DEAD, f"{heading} {cell}")) or not _is_ahead(cell, today)
+        return bool(_DEAD.search(f"{title} {cell}")) or not _is_ahead(cell, today)
 
     return _DEAD_NAME.fullmatch if is_name else has_left
 
@@ -283,9 +231,10 @@ def _is_ahead(cell: str, today: date) -> bool:
     """Return whether a cell may name a day that is not over."""
     cell = re.sub(r"\b([0-9]{1,2}[./][0-9]{1,2}[./])([0-4][0-9])\b", r"\g<1>20\2", cell)
     days = [day for at in re.finditer(r"\b[0-9]", cell) for day in _readings(cell[at.start() :])]
-    months = "|".join(_MONTHS[today.month - 1 :])
-    if not days and re.search(rf"\b(?:{months})[a-z]*\W+(?:[0-9]+\W+)?{today.year}", cell):
-        return True
+    if not days and (month := _MONTH_OF_YEAR.search(cell)) and int(month[3]) == today.year:
+        number = int(month[2]) if month[2] else position_in("numbers.months", month[1])
+        if number >= today.month:
+            return True
     years = map(int, re.findall(r"\b[0-9]{4}\b", cell))
     return any(day >= today for day in days) or any(year > today.year for year in years)
 
@@ -320,4 +269,4 @@ def _column_of(header: Row, condition: Filter, path: Path) -> int:
 def comparable(value: str) -> str:
     """Return a value for comparing. A workbook's checkbox is TRUE, where a user types yes."""
     folded = fold(value)
-    return "yes" if folded in _YES else "no" if folded in _NO else folded
+    return "yes" if folded in _FILTER_YES else "no" if folded in _FILTER_NO else folded

@@ -3,11 +3,10 @@
 It lets an officer map and filter the columns by choosing from what the file has.
 """
 
-import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import date
 from itertools import islice
 from pathlib import Path
@@ -15,9 +14,10 @@ from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_client.errors import local_error
-from quorate_counting.formats.table import Table, fold, read_tables
+from quorate_counting.formats.table import Row, Table, fold, read_tables
 from quorate_counting.formats.table_limits import TableLimits
 from quorate_counting.formats.text import InputError
+from quorate_counting.vocabulary import Headings
 from quorate_office.roll.accounts import find_account_column
 from quorate_office.roll.columns import (
     ACCOUNT,
@@ -37,6 +37,7 @@ from quorate_office.roll.csv_import import without_remarks
 from quorate_office.roll.csv_table import parse_rows, parse_tables
 from quorate_office.roll.eligibility import Filter, comparable, former_test, lapsed_test
 from quorate_office.roll.languages import parse_language
+from quorate_office.roll.suggestions import suggest_columns
 
 SAMPLE_ROWS = 5
 MAX_VALUES = 12
@@ -48,7 +49,7 @@ HOSTED_LIMITS = TableLimits(
     lines=120_000, cells=1_200_000, unpacked_bytes=80 << 20, text_bytes=16 << 20
 )
 """A hosted desk's container has 1 GiB."""
-_LANGUAGE = re.compile(r"langu|\blang\b|sprache|idioma|l[ií]ngua|\btaal|j[eę]zyk|locale")
+_LANGUAGE = Headings("<member_headings.language>")
 
 
 class Value(NamedTuple):
@@ -72,7 +73,7 @@ class Column(NamedTuple):
         """Whether its heading says so, or it names several."""
         cells = (*self.sample, *(each.spellings[0] for each in self.values))
         found = set(map(parse_language, cells)) - {""}
-        return bool(_LANGUAGE.search(self.title.lower())) or len(found) > 1
+        return bool(_LANGUAGE.search(self.title)) or len(found) > 1
 
     def without(self, values: Iterable[Value]) -> list[Filter]:
         """Return the filters that leave out the rows with these values."""
@@ -93,6 +94,7 @@ class ListOverview:
         fields: the headings that each field would be read from. It lacks unrecognised names.
         is_plain: it has no weights or accounts, and neither its sheet nor a column is a guess.
         may_have_weights: a column has weights, or looks as if it might.
+        suggested: like `fields`, for headings that are read only if the officer agrees.
     """
 
     sheet: str
@@ -102,6 +104,7 @@ class ListOverview:
     fields: Mapping[str, Sequence[str]]
     is_plain: bool = False
     may_have_weights: bool = False
+    suggested: Mapping[str, Sequence[str]] = field(default_factory=dict[str, Sequence[str]])
 
     def left_out(self, filters: Iterable[Filter]) -> dict[Filter, tuple[int, int]]:
         """Return the filters that leave out an offered value, with its column and place."""
@@ -141,8 +144,10 @@ def inspect_member_list(
     if are_row_numbers(header, rows, fields.get("member number", ())):
         del fields["member number"]
     fields |= find_account_column(header, rows, fields, {}, path)
-    personal = {at for f in ("email", "member number", ACCOUNT) for at in fields.get(f, ())}
-    names = fields.get("name", ())
+    suggested = suggest_columns(header, rows, fields)
+    likely = fields | suggested
+    personal = {at for f in ("email", "member number", ACCOUNT) for at in likely.get(f, ())}
+    names = likely.get("name", ())
     columns = [
         Column(
             title,
@@ -154,18 +159,31 @@ def inspect_member_list(
         for place, title in enumerate(header.cells)
         if find_column(header, title) == place
     ]
-    titles = {name: [header.cells[at] for at in places] for name, places in fields.items()}
     sheets = [each.sheet for each in tables if each.sheet]
-    has_weights = "weight" in fields or any(possible_weights(header, rows, fields))
+    has_weights = "weight" in likely or any(possible_weights(header, rows, fields))
     is_unsure = (
         len(lists) != 1
         or has_weights
+        or suggested
         or any(is_guess(name, header.text(places)) for name, places in fields.items())
         or unclear_addresses(header, rows, fields)
         or any(2 * sum(v.rows for v in it.values if v.has_left) > len(rows) for it in columns)
     )
     has_weights |= any(v.spellings[0].isdecimal() for it in columns for v in it.values)
-    return ListOverview(table.sheet, sheets, len(rows), columns, titles, not is_unsure, has_weights)
+    return ListOverview(
+        table.sheet,
+        sheets,
+        len(rows),
+        columns,
+        _titles(header, fields),
+        is_plain=not is_unsure,
+        may_have_weights=has_weights,
+        suggested=_titles(header, suggested),
+    )
+
+
+def _titles(header: Row, fields: Columns) -> dict[str, list[str]]:
+    return {name: [header.cells[at] for at in places] for name, places in fields.items()}
 
 
 def exceeds_hosted_limits(data: bytes) -> bool:

@@ -5,14 +5,12 @@ from collections.abc import Sequence
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_counting.formats.table import Row, fold, heading_key
+from quorate_counting.vocabulary import in_order
 from quorate_office.roll.columns import Columns
 from quorate_office.roll.findings import Finding, note
 from quorate_proto.signing.confusables import tidy
 
-_PERSONAL = (
-    *("contactid", "personid", "individualid", "constituentid", "userid", "kontaktid"),
-    *("dateofbirth", "birthdate", "dob", "geburtsdatum"),
-)
+_PERSONAL = tuple(map(heading_key, in_order("import.person")))
 """Headings of values that all of a person's memberships share, and that namesakes do not."""
 _MAX_NAMESAKES = 100
 

@@ -5,6 +5,7 @@ from difflib import SequenceMatcher
 from functools import partial
 from itertools import permutations
 
+from quorate_counting.vocabulary import in_order
 from quorate_proto.signing.folding import fold
 
 MIN_RESEMBLANCE = 0.75
@@ -15,10 +16,10 @@ UMLAUTS = {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "ae", "Ö": "oe", "Ü": "ue
 UMLAUTS |= {"ø": "oe", "Ø": "oe"}
 NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
 _MIN_SHORT_FORM = 3  # Rob for Robert
-_GENERATIONS = frozenset({"jr", "jnr", "jun", "junior", "sr", "snr", "sen", "senior", "ii", "iii"})
+_GENERATIONS = frozenset(in_order("import.generations"))
 _MIN_FIRST_NAME_LENGTH = 5  # in a shorter one, another letter makes another person: Tim and Tom
 _MAX_WORDS, _PREFIX_CHARS = 4, 3
-_TITLES = frozenset({"mr", "mrs", "ms", "dr", "prof", "herr", "frau"})
+_TITLES = frozenset(in_order("import.titles"))
 _SPELT_OUT = str.maketrans(UMLAUTS)
 
 

@@ -8,6 +8,7 @@ from quorate_client import LocalError
 from quorate_office.paper import counting
 from quorate_office.paper.sheet import read_sheet
 from quorate_proto.signing.encoding import from_json
+from support.languages import SAMPLES
 from support.paper_polls import asking, poll_of
 from support.workbooks import xlsx
 
@@ -139,3 +140,16 @@ def test_the_summary_has_the_total_of_each_answer():
     found = read(EACH, "Ann,Ben,Cy\n1,3,2\n3,3,\n")
     assert "1 is No, 2 is Abstain, 3 is Yes" in found.warnings
     assert counting.totals_of(0, EACH, found.papers).votes == ((1, 0, 1), (0, 0, 2), (0, 1, 0))
+
+
+@pytest.mark.parametrize("words", SAMPLES.values(), ids=SAMPLES)
+def test_a_sheet_is_read_in_every_language(words):
+    yes, no, _ = words.answers.split(";")
+    rows = [words.paper, f"{no};2", f"{yes};1", f"{words.blank};1", f"{words.spoilt};1"]
+    assert read(ROOF, "\n".join([*rows, f"{words.total};5"])).answers == [NO, NO, YES, [], 0]
+    assert read(CHAIR, f"{words.ranks}\nCy;Ann;Ben\n").answers == [[[2], [0], [1]]]
+
+
+def test_points_are_not_taken_for_ranks():
+    with pytest.raises(LocalError, match="it has points"):
+        read(CHAIR, "Ann,Ben,Cy\n3 points,2 points,1 point\n")

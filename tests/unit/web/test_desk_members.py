@@ -493,3 +493,15 @@ def test_languages_are_mapped_once_corrected_exported_and_erased(desk, tmp_path)
     assert stored() == {"Ada Ash": "pl"}
     StoredPeople(tmp_path, ["letters.csv"], ()).erase("Ada Ash")
     assert not stored()
+
+
+def test_headings_of_another_language_are_proposed_and_former_members_left_out(desk):
+    members = "Nº socio;Nombre;Apellidos;Estado\n7;Ana;Ruiz;Alta\n8;Luis;Gil;Baja\n9;Eva;Sol;Alta\n"
+    columns = desk.post("/roll/upload", files={"file": ("socios.csv", members)})
+    filled = form(columns, "/roll/look")
+    assert (filled["column-name"], filled["column-name-2"]) == (["Nombre"], ["Apellidos"])
+    assert filled["column-number"] == ["Nº socio"]
+    apply(desk, desk.post("/roll/look", data=filled))
+    exported = desk.get("/roll.csv").text
+    assert "Ana Ruiz" in exported
+    assert "Luis" not in exported

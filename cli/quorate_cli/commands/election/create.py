@@ -67,7 +67,7 @@ from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.questions import Question
 from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import example as written_example
-from quorate_office.election_toml import format_election_file, read_election_file
+from quorate_office.election_toml import format_election_file, read_draft_file, read_election_file
 from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of, draft_or_empty
 from quorate_office.elections.refusals import EndPassedError
@@ -104,7 +104,7 @@ def draft(
         return
     if file is None:
         raise typer.BadParameter("give the election's file; --example prints one to start from")
-    wanted = read_election_file(file)
+    wanted = read_draft_file(file)
     with settings.client() as client, _about(file):
         if wanted.sealed is not None:
             drafting.require_future_end(client, wanted.definition)

@@ -24,7 +24,7 @@ from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, VoteResult
 from quorate_counting import Question, QuestionError
-from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
+from quorate_counting.publishing.rules import describe_reading, describe_rules, describe_tie_rule
 from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for
@@ -328,7 +328,8 @@ def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb
         *(
             f"  {rule}"
             for question in vote.draft.questions
-            for rule in describe_rules(question, weight_unit=meeting.terms.weight_unit)
+            for rule in describe_reading(question)
+            + describe_rules(question, weight_unit=meeting.terms.weight_unit)
             + describe_tie_rule(question)
         ),
         as_json=settings.json,

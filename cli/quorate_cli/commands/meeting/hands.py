@@ -21,9 +21,10 @@ from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json
 from quorate_cli.output.results import result_lines
 from quorate_client import Client, LocalError, validation
+from quorate_counting.answer_words import meaning_of
 from quorate_counting.display import quoted
+from quorate_counting.naming import find_choice
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.questions import MOTION_CHOICES
 from quorate_counting.shares import WeightUnit
 from quorate_office.meetings.hands import (
     HandsPlan,
@@ -39,7 +40,6 @@ from quorate_office.roll.shares.reading import Scale
 from quorate_proto.signing.confusables import name_key
 from quorate_record.offline_votes import Hands
 
-_MOTION_WORDS = ("for", "against", "abstain")
 _NO_VOTE = "none"
 _SECOND = {"heads": "--heads", "weights": "--weight"}
 
@@ -112,7 +112,7 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
     with settings.client() as client, repeat_hint(settings, name):
         which = vote_name(client, name, which, asks=False)
         plan = plan_hands(client, name, which, held_us=held_us)
-        given = zip(_MOTION_WORDS, (in_favour, against, abstain), strict=True)
+        given = zip(("for", "against", "abstain"), (in_favour, against, abstain), strict=True)
         first = [*(f"{word}={text}" for word, text in given if text is not None), *(total or ())]
         if not member and others is None:
             seconds = {"heads": heads or [], "weights": weight or []}
@@ -224,12 +224,12 @@ def _add_up(
 def _place(plan: HandsPlan, choice: str, problem: str, more: dict[str, int]) -> int:
     """Return a choice's place in the totals. `more` has further words."""
     choices = plan.question.choices
-    places = more | {"abstain": len(choices)}
-    if plan.question.counting_method.is_motion:
-        for words in (MOTION_CHOICES, _MOTION_WORDS):
-            places |= {name_key(word): at for at, word in enumerate(words)}
-    places |= {name_key(choice): at for at, choice in enumerate(choices)}
+    places = more | {name_key(name): at for at, name in enumerate(choices)}
     at = choices.index(choice) if choice in choices else places.get(name_key(choice))
+    if at is None:
+        at = find_choice(plan.question, choice)
+    if at is None and meaning_of(choice) == "Abstain":
+        at = len(choices)
     if at is None:
         raise typer.BadParameter(f"{problem}; the choices are {', '.join(map(quoted, choices))}")
     return at

@@ -1,5 +1,6 @@
 """Creating, showing and deleting a meeting."""
 
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated
 
@@ -24,9 +25,11 @@ from quorate_cli.output.meetings import (
 )
 from quorate_cli.output.results import truncate
 from quorate_client import Meeting, MeetingVote
+from quorate_counting.publishing.rules import describe_reading
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file, save_meeting
+from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import describe_weighting
 
 _TITLE_WIDTH = 60
@@ -137,7 +140,15 @@ def _overview(meeting: Meeting) -> list[str]:
     first = int(all(place == number for place, number, *_ in rows))  # one column does for both
     shown = [row[first:] for row in rows]
     table = console.format_table(columns[first:], shown, numbers=columns[first:2])
-    return [*meeting_lines(meeting), *(["", *table] if rows else [])]
+    return [*meeting_lines(meeting), *(["", *table] if rows else []), *_readings(meeting)]
+
+
+def _readings(meeting: Meeting) -> Iterator[str]:
+    """Yield what the words of each unopened vote count as, where their position decides."""
+    for vote in filter(is_unopened, meeting.votes):
+        for question in vote.draft.questions:
+            if sentences := describe_reading(question):
+                yield f"{vote.name}: {' '.join(sentences)}"
 
 
 @with_settings

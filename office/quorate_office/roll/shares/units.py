@@ -15,6 +15,7 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, Client, ElectionState, Meeting, MeetingState
 from quorate_client.errors import LocalError, local_error
 from quorate_common.messages import Message
+from quorate_counting.answer_words import misplaced
 from quorate_counting.definition import Definition
 from quorate_counting.formats.model import listing
 from quorate_counting.rules import Quorum
@@ -183,6 +184,7 @@ def spread_unit(client: Client, unit: WeightUnit) -> None:
         client.put_draft(it.name, replace(old, weight_unit=unit.text), replaces=it.definition_hash)
         for it, old in _weighted_drafts(client)
         if old.weight_unit != unit.text
+        if not any(map(misplaced, old.questions))  # it gets the unit when it is corrected
     ]
     acts += (
         client.put_meeting(

@@ -200,7 +200,7 @@ def test_one_spoilt_ballot_is_void_and_many_are_a_misreading() -> None:
     assert found.count(b"").void == 2
     assert "line 5: '?' under 'Birch' should be a rank" in found.warnings[-1]
     assert "line 5" in refusal(CLEAN + "1,?,2\n", unreadable="refuse")
-    assert "--unreadable void" in refusal(CLEAN + "1,?,2\n1,?,2\n")
+    assert "add --empty '?'; otherwise correct" in refusal(CLEAN + "1,?,2\n1,?,2\n")
     assert held(CLEAN + "1,?,2\n1,?,2\n", unreadable="void").void == 2
     result = held("A,B\nx,\nx,x\n,x\nx,\n", "plurality").count(b"")
     assert (result.counts, result.void) == ((2, 1), 1)

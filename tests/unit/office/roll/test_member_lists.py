@@ -299,3 +299,46 @@ def test_a_guessed_column_is_read_with_a_warning_that_names_its_map(heading, cel
     assert cell in (found.voters[0].email, str(found.voters[0].weight))
     assert flag in told(found)
     assert not any(each.wrong for each in found.findings)
+
+
+@pytest.mark.parametrize(
+    ("header", "row", "advice"),
+    [
+        ("Nombre;Apellidos", "Ana;Ruiz", "--map name=Nombre+Apellidos"),
+        ("Cognome;Nome", "Ruiz;Ana", "--map name=Nome+Cognome"),
+        ("Naam;Voornaam", "Ruiz;Ana", "--map name=Voornaam+Naam"),
+        ("Nombre;Adhérent", "12;Ana Ruiz", "--map 'name=Adhérent'"),
+    ],
+)
+def test_the_advised_columns_give_the_whole_name(header, row, advice):
+    with pytest.raises(LocalError) as caught:
+        listed(f"{header}\n{row}\n")
+    assert str(caught.value).endswith(advice)
+    titles = advice.strip("'").partition("=")[2]
+    assert names(listed(f"{header}\n{row}\n", named={"name": titles})) == ["Ana Ruiz"]
+
+
+@pytest.mark.parametrize("heading", ["Voter ID", "Voting since", "Stimmkarte Nr.", "Last voted"])
+def test_numbers_and_dates_are_not_advised_as_weights(heading):
+    cell = "2026-03-01" if heading == "Last voted" else "2019"
+    assert "weight" not in told(listed(f"Name,{heading}\nAnn,{cell}\n"))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Name,Deceased\nAnn,\nBen,2020-01-01\nCy,no\n",
+        "Name,Date de sortie\nAnn,\nBen,01/02/2020\nCy,01/02/2099\n",
+        "Name,Estado\nAnn,Alta\nBen,Baja desde marzo de 2020\nCy,\n",
+    ],
+)
+def test_the_advised_filter_leaves_out_only_the_former_member(text):
+    [note] = [finding.text for finding in listed(text).findings if finding.code == "member-lapsed"]
+    condition = note.partition("--where ")[2].strip("'")
+    assert names(listed(text, condition)) == ["Ann", "Cy"]
+
+
+def test_words_of_further_languages_change_no_import():
+    entries = listed("Name,Payé\nAnn,Oui\nBen,Non\nTotaal,\n", "Payé!=no")
+    assert names(entries) == ["Ann", "Ben", "Totaal"]
+    assert "'Totaal' is imported as a voter, but does not look like a name" in told(entries)

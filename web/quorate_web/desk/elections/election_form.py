@@ -30,7 +30,7 @@ from quorate_office.election_toml import (
     ElectionFileError,
     Table,
     common_quorum,
-    parse_election_table,
+    parse_draft_table,
     read_sealed_terms,
 )
 from quorate_record.formats.definition import OFFICER, SMALL_CLASS_POLICIES
@@ -265,7 +265,7 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
     if errors := list(_inapplicable(filled)):
         raise FormError(*errors)
     try:
-        election = parse_election_table(table)
+        election = parse_draft_table(table)
     except ElectionFileError as error:
         field = _field(filled, error.place)
         field = "title" if field == "name" and "sealed" not in table else field

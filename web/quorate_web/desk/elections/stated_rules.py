@@ -5,7 +5,12 @@ from typing import NamedTuple
 
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
-from quorate_counting.publishing.rules import describe_quorum, describe_rules, describe_tie_rule
+from quorate_counting.publishing.rules import (
+    describe_quorum,
+    describe_reading,
+    describe_rules,
+    describe_tie_rule,
+)
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
 from quorate_counting.rules import Headcount
@@ -38,6 +43,7 @@ def stated_rules(ctx: DeskContext, definition: Definition, voters: int | None) -
                 sentences.append(f"{gettext(method.summary)}.")
             sentences.append(gettext("Seats: {}.").format(question.seats))
             sentences += map(localizer.render, instructions(question))
+        sentences += describe_reading(question, gettext, isolated)
         sentences += describe_rules(
             replace(question, quorum=None) if quorum else question,
             weighted=definition.is_weighted(question),

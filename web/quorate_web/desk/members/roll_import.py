@@ -63,7 +63,13 @@ FIELDS = {
 """The form field that names the column of each field."""
 MAX_SHOWN = 200
 """The most lines of one kind that are listed. The rest are counted."""
-_CHOSEN = ("csv-unused-columns", "sheet-chosen", "filter-value-unknown", "group-default")
+_CHOSEN = (
+    "column-suggested",
+    "csv-unused-columns",
+    "sheet-chosen",
+    "filter-value-unknown",
+    "group-default",
+)
 """Notes that repeat what the officer has just chosen."""
 _ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "weights-summed"})
 """Notes that need no checking."""
@@ -112,7 +118,9 @@ class _Upload:
         overview, last = self.inspect(desk)
         filled = {"group": [groups[0] if len(groups) == 1 else "" if groups else DEFAULT_GROUP]}
         filled["column-group"] = [overview.column_with(groups)]
-        for key, titles in {**overview.fields, **last.columns(overview)}.items():
+        # A list that was imported before is read as it was then.
+        suggested = {} if is_familiar(desk.codes(), overview) else overview.suggested
+        for key, titles in {**overview.fields, **suggested, **last.columns(overview)}.items():
             if name := FIELDS.get(key):
                 filled |= {name: list(titles[:1]), f"{name}-2": list(titles[1:2]) or [""]}
         left_out = overview.left_out([*last.filters, *overview.without_former()])

@@ -56,6 +56,11 @@ TEXTS = {
         "Leave this empty for the usual answers. Your own words must keep their order: yes, no, "
         "abstain for a motion; no, abstain, yes for candidates."
     ),
+    "answers-misplaced": lazy(
+        "“%(choice)s” is in the wrong position, so its votes would be counted wrongly. Edit the "
+        "question, and keep this order: yes, no, abstain for a motion; no, abstain, yes for "
+        "candidates."
+    ),
     "casting-vote-majority": lazy(
         "A casting vote decides only where the majority is more than 1/2."
     ),
@@ -109,6 +114,10 @@ TEXTS = {
     "yes-no-elected": lazy(
         "Question %(number)s is counted as an election between Yes and No. To have it adopted or "
         "rejected, choose “Motion” under “How it is counted”."
+    ),
+    "answer-doubtful": lazy(
+        "In question %(number)s, “%(choice)s” may be in the wrong position. Check what it counts "
+        "as, and change the order if that is wrong."
     ),
     "abstain-elected": lazy(
         "In question %(number)s, “%(choice)s” is counted like a candidate and could be elected. "

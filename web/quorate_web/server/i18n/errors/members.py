@@ -89,6 +89,7 @@ TEXTS = {
         "The addresses under %(column)s may be other people's, who would get the codes. Go back, "
         "and choose the column with the members' own addresses, or none."
     ),
+    "column-suggested": lazy("If your list should be read from %(column)s, go back and choose it."),
     "weights-unused": lazy(
         "The column %(column)s is not used, so new members get one vote each. If it has their "
         "numbers of votes, go back and choose it."

@@ -1,0 +1,130 @@
+"""The words for yes, no and abstain, and whether a question has them in the right positions.
+
+A motion's choices, and the grades of `yes-no-abstain`, count by their position. Nodes refuse only
+the misplaced words of `questions.meaning_of`. Whoever signs a definition checks all languages.
+"""
+
+import re
+from collections.abc import Iterable, Sequence
+from functools import cache
+from typing import NamedTuple
+
+from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question, QuestionError
+from quorate_counting.vocabulary import FIRST_LANGUAGES, Words, languages
+
+_SURE = "<answers.{answer}>"
+_LIKELY = "<answers.likely_{answer}>"
+_INITIALS = "<answers.{answer}_initials>"
+_CLAUSE_END = re.compile(r"[,:;(/]| [-\N{EN DASH}\N{EM DASH}] ")
+_BEFORE_WORDS = re.compile(r"[\W\d_]*(?:[A-Ca-c][.)] )?")  # a number, a letter or an emoji
+_UP_TO_LAST_LETTER = re.compile(r".*[^\W\d_]", re.DOTALL)
+
+
+class Reading(NamedTuple):
+    """A choice or a grade, and the answer that its position makes it."""
+
+    name: str
+    counts_as: str
+
+
+def meaning_of(text: str) -> str:
+    """Return "Yes", "No" or "Abstain" for a word that has just that meaning, else ""."""
+    return _only(_meanings(_SURE, text.strip(" .!¡\N{NO-BREAK SPACE}")))
+
+
+def likely_meaning(name: str) -> str:
+    """Like `meaning_of`, also for choices such as "Yes, raise it" and "Approve"."""
+    clause = _first_clause(name)
+    return meaning_of(clause) or _only(_meanings(_LIKELY, clause, answers=("Yes", "No")))
+
+
+def meaning_of_initial(letter: str, names: Sequence[str]) -> str:
+    """Return the answer that a teller means by one letter, or "".
+
+    T is yes in Polish and no in Dutch, so the language of the ballot's `names` settles it.
+    """
+    if len(letter) != 1:
+        return ""
+    own = tuple(language for language in languages() if _knows_all(language, names))
+    for candidates in (own or FIRST_LANGUAGES, FIRST_LANGUAGES, languages()):
+        if meanings := _meanings(_INITIALS, letter, only=candidates):
+            return _only(meanings)
+    return ""
+
+
+def readings(question: Question) -> list[Reading]:
+    """Return what each answer counts as, if its position decides that."""
+    method = question.counting_method
+    if method.is_motion:
+        return list(map(Reading, question.choices, MOTION_CHOICES))
+    if method.yes_or_no:
+        return list(map(Reading, question.grades, YES_NO_GRADES))
+    return []
+
+
+def misplaced(question: Question) -> list[Reading]:
+    """Return the answers that count as something other than they say.
+
+    One loose word is not enough: "Reject" may be the yes to "Shall we reject the appeal?".
+    """
+    doubted = doubtful(question)
+    if len(doubted) > 1:
+        return doubted
+    return [reading for reading in doubted if meaning_of(_first_clause(reading.name))]
+
+
+def doubtful(question: Question) -> list[Reading]:
+    """Return the answers that may count as something other than they say."""
+    return [
+        reading
+        for reading in readings(question)
+        if likely_meaning(reading.name) not in {"", reading.counts_as}
+    ]
+
+
+def answers_field(question: Question) -> str:
+    """Return the name of the field that has the answers."""
+    return "choices" if question.counting_method.is_motion else "grades"
+
+
+def check_answer_order(question: Question) -> None:
+    """Raise QuestionError if an answer would count as something other than it says."""
+    wrong = misplaced(question)
+    if not wrong:
+        return
+    field = answers_field(question)
+    order = MOTION_CHOICES if question.counting_method.is_motion else YES_NO_GRADES
+    raise QuestionError(
+        f"{field}: must be the words for {', '.join(order)}, in this order, but "
+        f"{wrong[0].name!r} would count as {wrong[0].counts_as}; leave {field} out to have these",
+        code="yes-no-order",
+    )
+
+
+def _first_clause(name: str) -> str:
+    lead = _BEFORE_WORDS.match(name)
+    clause = _CLAUSE_END.split(name[lead.end() if lead else 0 :])[0]
+    if any(map(str.isdigit, clause)):
+        return clause  # "No 5" is no answer
+    words = _UP_TO_LAST_LETTER.match(clause)
+    return words[0] if words else ""
+
+
+def _knows_all(language: str, names: Iterable[str]) -> bool:
+    return all(_meanings(_SURE, _first_clause(name), only=(language,)) for name in names)
+
+
+def _meanings(
+    template: str, text: str, only: tuple[str, ...] = (), answers: Sequence[str] = MOTION_CHOICES
+) -> list[str]:
+    return [answer for answer in answers if text in _words(template, answer, only)]
+
+
+@cache
+def _words(template: str, answer: str, only: tuple[str, ...]) -> Words:
+    return Words(template.format(answer=answer.lower()), only)
+
+
+def _only(meanings: Sequence[str]) -> str:
+    """Return the one meaning. A word with two is treated like an unknown one."""
+    return meanings[0] if len(meanings) == 1 else ""

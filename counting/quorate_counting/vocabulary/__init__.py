@@ -1,0 +1,146 @@
+"""Every word that we give a meaning, read from one TOML file for each language.
+
+1. A file has lists of regular expressions, named `table.key`. `en.toml` has and explains them all.
+2. All languages apply at once, since a file or a ballot does not say which one it is in.
+3. No verdict of a node or an audit depends on these words: those use `questions.meaning_of`.
+4. The files are read, and the patterns compiled, on first use.
+"""
+
+import re
+import tomllib
+from collections.abc import Sequence
+from functools import cache, cached_property
+from itertools import zip_longest
+from pathlib import Path
+
+from quorate_counting.folding import fold, heading_key, without_accents
+
+FOLDER = Path(__file__).parent
+FIRST_LANGUAGES = ("en", "de")
+"""The languages that every release has read. They take precedence."""
+_LIST_NAME = re.compile(r"<([a-z_]+\.[a-z_0-9]+)>")
+_NOTHING = "(?!)"
+
+
+@cache
+def languages() -> tuple[str, ...]:
+    """Return the languages that have a file, in their order of precedence."""
+    found = {file.stem for file in FOLDER.glob("*.toml")}
+    return (*FIRST_LANGUAGES, *sorted(found.difference(FIRST_LANGUAGES)))
+
+
+@cache
+def lists_of(language: str) -> dict[str, list[str]]:
+    """Return a language's lists by name."""
+    tables = tomllib.loads((FOLDER / f"{language}.toml").read_text(encoding="utf-8"))
+    return {f"{table}.{key}": tables[table][key] for table in tables for key in tables[table]}
+
+
+def entries(name: str, language: str) -> list[str]:
+    """Return one list of one language, which may lack it. Raises KeyError if English does."""
+    if name not in lists_of("en"):
+        raise KeyError(name)
+    return lists_of(language).get(name, [])
+
+
+def in_order(name: str) -> tuple[str, ...]:
+    """Return a list's plain words: those in each language's first entry, then in the second."""
+    ordered = list[str]()
+    for same_position in zip_longest(*(entries(name, language) for language in languages())):
+        for entry in filter(None, same_position):
+            ordered += entry.split("|")
+    return tuple(ordered)
+
+
+class Words:
+    """Matches texts in any case, with or without accents. `text in words` matches a whole text.
+
+    Args:
+        template: a regular expression, in which `<table.key>` stands for any entry of that list.
+        only: the languages, if not all.
+    """
+
+    def __init__(self, template: str, only: Sequence[str] = ()) -> None:
+        self._template = template
+        self._only = only
+
+    def __contains__(self, text: str) -> bool:
+        return self.fullmatch(text) is not None
+
+    def fullmatch(self, text: str) -> re.Match[str] | None:
+        """Match the whole text."""
+        return self.pattern.fullmatch(self.comparable(text))
+
+    def match(self, text: str) -> re.Match[str] | None:
+        """Match the beginning of the text."""
+        return self.pattern.match(self.comparable(text))
+
+    def search(self, text: str) -> re.Match[str] | None:
+        """Match any part of the text."""
+        return self.pattern.search(self.comparable(text))
+
+    def comparable(self, text: str) -> str:
+        """Return the form of a text that is matched, and that a match's groups come from."""
+        return without_accents(fold(text))
+
+    @cached_property
+    def pattern(self) -> re.Pattern[str]:
+        """The template with its lists filled in."""
+        return self._compile(_LIST_NAME.sub(self._alternatives, self._template))
+
+    def _compile(self, expression: str) -> re.Pattern[str]:
+        return re.compile(without_accents(expression))
+
+    def _alternatives(self, name: re.Match[str]) -> str:
+        found = dict[str, None]()
+        for language in self._only or languages():
+            found |= dict.fromkeys(entries(name[1], language))
+        return f"(?:{_LIST_NAME.sub(self._alternatives, '|'.join(found)) or _NOTHING})"
+
+
+class Headings(Words):
+    """Matches headings by their letters and digits alone."""
+
+    def comparable(self, text: str) -> str:
+        """Return the heading's key, without accents."""
+        return without_accents(heading_key(text))
+
+    def _compile(self, expression: str) -> re.Pattern[str]:
+        return super()._compile(expression.replace(" ", ""))
+
+
+class ExactWords(Words):
+    """Matches texts in any case, but only with their accents and spaces, as imports always have."""
+
+    def comparable(self, text: str) -> str:
+        """Return the text unchanged."""
+        return text
+
+    def _compile(self, expression: str) -> re.Pattern[str]:
+        return re.compile(expression, re.IGNORECASE)
+
+
+class ExactHeadings(Words):
+    """Matches headings by their letters and digits, and only with their accents."""
+
+    def comparable(self, text: str) -> str:
+        """Return the heading's key."""
+        return heading_key(text)
+
+    def _compile(self, expression: str) -> re.Pattern[str]:
+        return re.compile(expression.replace(" ", ""))
+
+
+def position_in(name: str, word: str, only: Sequence[str] = ()) -> int:
+    """Return the number of a word in a list such as the months. It is 0 unless there is one."""
+    numbers = set[int]()
+    for language in only or languages():
+        for number, entry in enumerate(_numbered_entries(name, language), 1):
+            if word in entry:
+                numbers.add(number)
+    return numbers.pop() if len(numbers) == 1 else 0
+
+
+@cache
+def _numbered_entries(name: str, language: str) -> list[Words]:
+    return [Words(entry) for entry in entries(name, language)]

@@ -1,0 +1,203 @@
+"""Each option that an error or a warning advises leads to the right winner."""
+
+import re
+import shlex
+
+import pytest
+
+from quorate_counting.formats import BallotFileError, CountOptions, ReadOptions, read
+
+STARS = "Ballot,Alder,Birch,Cedar\n1,1,2,3\n2,1,3,2\n3,1,2,3\n4,*,1,*\n5,*,1,2\n6,2,1,*\n7,2,1,3\n"
+ON_ITS_SIDE = "Ada,Bo,Cal,Di,Eli\nAlder,2,2,3,1,3\nBirch,1,1,1,2,2\nCedar,3,3,2,3,1\n"
+RANKS = ["Birch,Alder", "Birch,Cedar", "Alder,Birch", "Cedar,Birch", "Birch,Alder"]
+_OPTION = re.compile(r"(?:add|use) --([a-z-]+) ('[^']*'|[^\s,;]+)")
+
+
+def numbered(heading, template):
+    return "\n".join([heading, *(template.format(n, ranks) for n, ranks in enumerate(RANKS, 1))])
+
+
+def counted(text, method="irv", **how):
+    return read(text.encode(), CountOptions(method), how=ReadOptions(**how))
+
+
+def winner(ballots):
+    [elected] = ballots.count(b"").elected
+    return ballots.question.choices[elected]
+
+
+def refusal(text, method="irv", **how):
+    with pytest.raises(BallotFileError) as caught:
+        counted(text, method, **how)
+    return str(caught.value)
+
+
+def winners_after_advice(text, method, how):
+    """Follow every advised option, and those of the errors that it leads to."""
+    try:
+        return {winner(counted(text, method, **how))}
+    except BallotFileError as error:
+        advised = _OPTION.findall(str(error))
+    winners = set()
+    for option, quoted in advised:
+        [value] = shlex.split(quoted)
+        if option in {"ignore", "keep", "empty"}:
+            value = (*how.get(option, ()), value)
+        if how.get(option) != value:
+            winners |= winners_after_advice(text, method, {**how, option: value})
+    return winners
+
+
+@pytest.mark.parametrize(
+    ("text", "method"),
+    [
+        (STARS, "irv"),
+        (STARS.replace("*", "x"), "schulze"),
+        ("Alder,Birch\n5,4\n.,5\n.,3\n", "score"),
+        ("Alder,Birch\nx,o\no,x\no,x\n", "plurality"),
+        ("Alder,Birch\nJa,Nej\nNej,Ja\nNej,Ja\n", "approval"),
+        (numbered("Aika,Paras,Toinen", "2.11.2026 9:10:0{},{}"), "irv"),
+        (numbered("Aika,Paras,Toinen", "2026-11-02 0{}:00,{}"), "irv"),
+        (numbered("Päivä,Paras,Toinen", "{}.11.2026,{}"), "irv"),
+        (numbered("Nimi,Paras,Toinen", "Member {}x,{}"), "irv"),
+        (numbered("Timestamp,Paras,Toinen", "t{},{}"), "irv"),
+        ("Alder,Birch,Cedar\n10,12,8\n8,12,10\n12,10,8\n10,12,8\n", "irv"),
+        ("Candidate,Votes\nAlder,12\nBirch,30\n", "plurality"),
+        ("Name,Ada,Bo,Cal\nAlder,2,2,1\nBirch,1,1,2\n", "irv"),
+        ("Candidate," + ON_ITS_SIDE, "irv"),
+        ("Name," + ON_ITS_SIDE, "schulze"),
+        ("," + ON_ITS_SIDE, "irv"),
+        ("Ehdokas," + ON_ITS_SIDE, "irv"),
+        ("Nr,Candidate,Ada,Bo,Cal\n1,Alder,,,x\n2,Birch,x,x,\n", "plurality"),
+        ("Name,Ada,Bo,Cal,Di\nAlder,x,,,\nBirch,,x,x,x\nCedar,,,,\n", "plurality"),
+        ("Candidat,Ada,Bo,Total\nAlder,1,2,3\nBirch,5,4,9\n", "score"),
+        (",Voter 1,Voter 2\nAlder,2,2\nBirch,1,1\n", "irv"),
+        ("Rang,Ada,Bo,Cal\n1,Birch,Birch,Alder\n2,Alder,Alder,Birch\n", "irv"),
+        (",Ada,Bo,Cal\n1er choix,Birch,Birch,Alder\n2e choix,Alder,Alder,Birch\n", "irv"),
+    ],
+)
+def test_every_advised_option_elects_the_right_candidate(text, method):
+    refusal(text, method)
+    assert winners_after_advice(text, method, {}) == {"Birch"}
+
+
+@pytest.mark.parametrize(
+    ("text", "method", "cause"),
+    [
+        ("Alder,Birch\n1,2\n,x\n,x\n", "irv", "correct such cells"),
+        ("Alder,Birch\n1,2\n2,*\n2,*\n", "irv", "correct such cells"),
+        ("Alder,Birch\nx,\n,*\n,*\n", "plurality", "correct such cells"),
+        ("Alder,Birch\n*,***\n*,**\n", "score", "correct such cells"),
+        ("Alder,Birch\n5,4\n1,9\n1,8\n", "score", "see --top"),
+        ("Alder,Birch\n1,2\n2,1\n2,1\n", "plurality", "choose a --method"),
+        ("Alder,Birch\n2e,1er\n2e,1er\n", "score", "--method for rankings"),
+        ("Alder,Birch\n1 poäng,2 poäng\n2 poäng,1 poäng\n", "irv", "should be a rank"),
+        ("Elm,Oak,Ash\nKyllä,Eipä,Eipä\nEipä,Kyllä,Kyllä\n", "approval", "correct such cells"),
+        ("Alder,Birch\n3 points,1st choice\n", "irv", "mix points and ranks"),
+        ("Alder,Birch\n1,2\nOak,Elm\n2,1\n", "irv", "keep one table"),
+    ],
+)
+def test_cells_that_may_be_votes_get_no_option_that_drops_them(text, method, cause):
+    error = refusal(text, method)
+    assert cause in error
+    assert not _OPTION.search(error)
+
+
+def test_a_column_that_may_not_be_a_rank_is_asked_about():
+    text = numbered("Osasto,Paras,Toinen", "North,{1}")
+    assert "--ignore Osasto" in refusal(text, columns="ranks")
+    assert winner(counted(text, columns="ranks", ignore=("Osasto",))) == "Birch"
+
+
+def test_voters_names_beside_their_votes_are_not_offered_as_ranks():
+    error = refusal("Nimi,Ääni\nAda,Birch\nBo,Birch\nCal,Alder\n", "plurality")
+    assert error.endswith("--question TEXT: there are 'Ääni'")
+
+
+def test_a_scale_whose_best_end_is_high_is_not_read_as_ranks():
+    assert "add --best highest" in refusal("Alder,Birch\n1 - Poor,2 - Excellent\n")
+
+
+def test_ranks_in_words_cannot_be_turned_upside_down():
+    assert "omit --best" in refusal("Alder,Birch\n2e,1er\n", best="highest")
+
+
+def test_a_table_that_was_transposed_by_hand_keeps_its_corner():
+    assert winner(counted("Candidate,Alder,Birch,Cedar\nAda,2,1,3\nBo,3,1,2\n")) == "Birch"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Ranking\nBirch;Alder;\nAlder;Birch;\nBirch;Alder;\n",
+        "Ranking\nBirch;Alder;\n",
+        "Ranking;;\nBirch;Alder;\nAlder;Birch;\nBirch;Alder;\n",
+        "Qui préside ?\nBirch\nAlder;Birch\nBirch;Cedar;Alder\n",
+        "Rank 1,Rank 2,Rank 3\nBirch;Alder;\nAlder;Birch;\nBirch;Alder;\n",
+    ],
+)
+def test_one_column_of_lists_is_read(text):
+    assert winner(counted(text)) == "Birch"
+
+
+@pytest.mark.parametrize(
+    ("text", "method", "warning"),
+    [
+        ("Alder,Birch\n2,1\n-,-\n", "irv", "line 3: the row has only dashes"),
+        ("Alder,Birch\n2,1\n2,1\n*,1\n", "irv", "add --empty '*'"),
+        ("Vote\nBlanc\nBlanc\nAulne\n", "plurality", "'Blanc' is counted as a candidate"),
+        ("Rank 1,Rank 2\nBirch,*\nAlder,Birch\n", "irv", "'*' is counted as a candidate"),
+        ("Points [Alder],Points [Birch]\n1,2\n", "irv", "the headings speak of points"),
+        ("Choix 1,Choix 2\n2,1\n", "irv", "add --columns ranks"),
+        (
+            "Name,Ada,Bo,Cal,Di\nElm,1,2,3,4\nOak,5,5,5,5\nAsh,0,1,0,1\n",
+            "score",
+            "--columns voters",
+        ),
+    ],
+)
+def test_a_doubtful_reading_gets_a_warning(text, method, warning):
+    assert warning in "\n".join(counted(text, method).warnings)
+
+
+def test_a_line_is_named_once_however_often_a_remark_applies():
+    ballots = counted("A,B,C,D,E\n1,3,5,,\n")
+    assert any(note.startswith("line 2: a rank is skipped") for note in ballots.notes)
+
+
+@pytest.mark.parametrize(
+    ("text", "method", "choices"),
+    [
+        ("Segunda,Quarta,Sexta\n1,2,3\n", "irv", ("Segunda", "Quarta", "Sexta")),
+        ("1a,2a\n2,1\n", "irv", ("1a", "2a")),
+        ("Opción 1,Opción 2\n2,1\n", "irv", ("Opción 1", "Opción 2")),
+        ("Blanc,Data,NOTA\nx,x,\n", "approval", ("Blanc", "Data", "NOTA")),
+        ("Alder,Birch,Repas\nx,,Oui\n,x,Non\n", "approval", ("Alder", "Birch")),
+        ("Partia\nRazem\nRazem\nInna\n", "plurality", ("Inna", "Razem")),
+        ("ID,When\n1,9:00\n2,9:00\n3,18:45\n", "plurality", ("18:45", "9:00")),
+    ],
+)
+def test_candidates_that_are_words_of_another_language_stay(text, method, choices):
+    assert counted(text, method).question.choices == choices
+
+
+def test_a_last_rank_that_few_voters_use_is_read():
+    ballots = counted("Choix 1,Choix 2\nAlder,-\nBirch,-\nCedar,Birch\n")
+    assert b"\2\1" in ballots.profile
+
+
+def test_times_in_a_table_of_results_are_candidates():
+    assert winner(counted("Slot,N\n9h00,2\n12h00,7\n18h00,3\n", "plurality", weight="N")) == "12h00"
+
+
+def test_nombre_is_a_weight_or_a_name_by_its_cells():
+    assert "--weight Nombre" in refusal("Nombre,Alder,Birch\n12,x,\n30,,x\n", "approval")
+    assert counted("Nombre,Alder,Birch\nAna,x,\n", "approval").question.choices == (
+        "Alder",
+        "Birch",
+    )
+
+
+def test_grades_in_the_wrong_order_are_refused():
+    with pytest.raises(ValueError, match="'Voor' would count as No"):
+        CountOptions("yes-no-abstain", grades=("Voor", "Tegen", "Onthouding"))

@@ -1,0 +1,78 @@
+"""Answers that count by their position are refused, shown or warned of."""
+
+import pytest
+
+from quorate_counting import Question, count
+from quorate_counting.answer_words import doubtful, meaning_of_initial, misplaced
+from quorate_counting.naming import find_choice
+from quorate_counting.publishing.rules import describe_reading
+from quorate_counting.publishing.sentences import CountWording
+from quorate_counting.publishing.verdict import announcement, brief_verdict, caveats, verdict
+
+
+def motion(*choices):
+    return Question.from_json({"id": "q", "text": "?", "method": "motion", "choices": choices})
+
+
+@pytest.mark.parametrize(
+    ("choices", "wrong"),
+    [
+        (("Non, je refuse", "Oui, j'approuve"), 2),
+        (("1. Contre", "2. Pour"), 2),
+        (("❌ Nee", "✅ Ja!"), 2),
+        (("Tegen / Against", "Kyllä"), 1),
+        (("Voor", "Onthouding", "Tegen"), 2),
+        (("NAO", "Si"), 2),
+        (("Rejeter", "Approuver"), 2),
+        (("Reject", "Uphold"), 0),
+        (("No 5", "No 6"), 0),
+        (("Ei", "Kyllä"), 0),
+    ],
+)
+def test_a_known_word_in_another_position_is_misplaced(choices, wrong):
+    assert len(misplaced(motion(*choices))) == wrong
+
+
+def test_one_loose_word_is_only_doubted():
+    assert doubtful(motion("Reject", "Uphold")) == [("Reject", "Yes")]
+
+
+def test_the_reading_names_what_the_officers_own_words_count_as():
+    assert describe_reading(motion("Ei", "Kyllä")) == ["Ei counts as Yes.", "Kyllä counts as No."]
+    assert describe_reading(motion("Yes", "No", "Abstain")) == []
+    graded = Question("q", "?", ("Ann",), "majority-judgment", grades=("Bien", "Passable", "Nul"))
+    assert describe_reading(graded) == ["The worst grade is “Bien”, and the best is “Nul”."]
+
+
+def test_an_older_election_is_counted_as_before_and_its_verdict_warns():
+    question = motion("Contre", "Pour")
+    result = count(question, {b"\0": 3, b"\1": 1}, b"")
+    words = CountWording(question, result, question.choices)
+    assert result.decision == "adopted"
+    assert verdict(words).headline.endswith("so this result may be wrong.")
+    assert ["Contre counts as Yes.", "Pour counts as No."] in caveats(words)
+    for text in (brief_verdict(words), announcement(words)):
+        assert "this result may be wrong. Contre counts as Yes. Pour counts as No." in text
+
+
+def test_a_voter_of_an_older_election_gets_the_choice_that_says_yes():
+    assert find_choice(motion("Contre", "Pour"), "oui") == 1
+
+
+@pytest.mark.parametrize(
+    ("letter", "names", "meaning"),
+    [
+        ("t", ("Voor", "Tegen"), "No"),
+        ("t", ("Tak", "Nie"), "Yes"),
+        ("t", ("Yes", "No"), ""),
+        ("p", ("Pour", "Contre"), "Yes"),
+        ("p", ("Za", "Przeciw"), "No"),
+        ("e", ("Yes", "No", "Abstain"), "Abstain"),
+        ("a", ("A favor", "En contra", "Abstención"), ""),
+        ("e", ("A favor", "En contra", "Abstención"), "No"),
+    ],
+)
+def test_an_initial_with_two_meanings_is_settled_by_the_ballot_or_not_at_all(
+    letter, names, meaning
+):
+    assert meaning_of_initial(letter, names) == meaning
