@@ -14,7 +14,7 @@ from google.protobuf import descriptor_pool
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha import reflection
 
-from quorate_common.address import split_address
+from quorate_common.address import format_address, split_address
 from quorate_common.batching import BATCHED_METHODS
 from quorate_common.connection_limiter import ConnectionLimits
 from quorate_node.admission import limits
@@ -340,13 +340,29 @@ def check_bindable(address: str, purpose: str) -> None:
             probe.bind(where)
 
 
-def _bind(server: grpc.aio.Server, address: str, tls: grpc.ServerCredentials | None) -> None:
+def _numeric_addresses(address: str) -> list[str]:
+    """Ask the system for a name's addresses, since gRPC's own resolver lacks `.local`."""
     try:
-        if tls is None:
-            port = server.add_insecure_port(address)
-        else:
-            port = server.add_secure_port(address, tls)
-    except RuntimeError:
-        port = 0
-    if port == 0:
+        records = socket.getaddrinfo(*split_address(address), type=socket.SOCK_STREAM)
+    except OSError as error:
+        raise TransientSetupError(f"cannot listen for clients on {address}: {error}") from None
+    addresses: set[str] = set()
+    for *_, socket_address in records:
+        host, port = socket.getnameinfo(
+            socket_address, socket.NI_NUMERICHOST | socket.NI_NUMERICSERV
+        )
+        addresses.add(format_address(host, int(port)))
+    return sorted(addresses)
+
+
+def _bind(server: grpc.aio.Server, address: str, tls: grpc.ServerCredentials | None) -> None:
+    is_bound = False
+    for numeric in _numeric_addresses(address):
+        with suppress(RuntimeError):  # a name may also have addresses that this machine lacks
+            if tls is None:
+                port = server.add_insecure_port(numeric)
+            else:
+                port = server.add_secure_port(numeric, tls)
+            is_bound = is_bound or port != 0
+    if not is_bound:
         raise TransientSetupError(f"cannot listen for clients on {address}: is the port in use?")

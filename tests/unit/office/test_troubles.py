@@ -14,6 +14,7 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import LocalError
+from quorate_client.survey import merge_views
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_office.troubles import probes
@@ -36,6 +37,7 @@ from quorate_office.troubles.settings import AlertSettings, alerts_change, load_
 from quorate_office.troubles.wording import compose_alert, notices
 from quorate_proto.v1.cluster_pb2 import DiskSpace, LastBackup, NodeStatus
 from support.pages.https import write_certificate
+from support.views import view
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)
 DAY, HOUR, GB = timedelta(days=1), timedelta(hours=1), 10**9
@@ -314,3 +316,10 @@ def test_the_sites_certificate_is_read_even_if_it_is_not_trusted(tmp_path):
     assert paths == []
     assert probes.site_validity(f"https://127.0.0.1:{port}") is None
     assert find_troubles(replace(WELL, site=probes.site_validity("http://127.0.0.1"))) == []
+
+
+def test_node_that_is_cut_off_is_reported_as_running_and_voting_goes_on():
+    survey = merge_views([view("n1", "?--"), view("n2", "-rr")], {})
+    [trouble] = find_troubles(Facts(now=NOW, nodes=survey.nodes))
+    assert trouble.key == Key(Kind.NODE_NOT_READY, "n1")
+    assert "cut off" in trouble.reason

@@ -1,14 +1,19 @@
 """A name that the system resolves works, and one that it does not is named."""
 
+import asyncio
 import socket
 import threading
 from datetime import UTC, datetime
 
+import grpc
 import pytest
-from quorate_operations.pki.ca import CertificateAuthority
 
 from quorate_client import AsyncClient, LocalError, Node, NotDone, Profile
+from quorate_node.commands import health
+from quorate_node.services.server import _bind
+from quorate_operations.pki.ca import CertificateAuthority
 from support.client_fakes import FakeCluster, FakeNode, State
+from support.cluster import free_ports
 
 
 @pytest.fixture
@@ -90,3 +95,21 @@ async def test_name_without_an_address_is_named(host, reason):
     async with AsyncClient(profile, timeout_s=0.9) as client:
         with pytest.raises((LocalError, NotDone), match=reason):
             await client.list_elections()
+
+
+async def test_node_listens_on_such_a_name_and_its_health_command_finds_it(names, tmp_path, capsys):
+    address = f"pi1.local:{free_ports(1)}"
+    config = tmp_path / "node.toml"
+    config.write_text(f'name = "n1"\nlab = true\nlisten.client = "{address}"\n')
+    assert health.main(["--config", str(config)]) == 1
+    assert f"{address} does not resolve" in capsys.readouterr().out
+
+    names["pi1.local"] = ["127.0.0.1"]
+    server = grpc.aio.server()
+    _bind(server, address, None)
+    await server.start()
+    try:
+        await asyncio.to_thread(health.main, ["--config", str(config)])
+    finally:
+        await server.stop(None)
+    assert "UNIMPLEMENTED" in capsys.readouterr().out  # the empty server's own answer
