@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 MOTION = '[[questions]]\ntext = "Les comptes ?"\nmethod = "motion"\nchoices = {}\n'
 WRONG = '["Contre", "Pour"]'
 UNKNOWN = '["Kyllä", "Ei"]'
-PLAIN = "sealed = false\n"
+PLAIN = 'title = "Comptes"\nsealed = false\n'
 WARNING = "the answers were in the wrong order"
 
 
@@ -63,7 +63,7 @@ def as_older_release():
 
 def election_file(name, choices, terms=PLAIN):
     ends = (datetime.now(UTC) + timedelta(days=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
-    head = f'name = "{name}"\ntitle = "Comptes"\ngroups = ["members"]\nends = {ends}\n'
+    head = f'name = "{name}"\ngroups = ["members"]\nends = {ends}\n'
     head += f"close_by_hand = true\n{terms}"
     file = Path(f"{name}.toml")
     file.write_text(head + MOTION.format(choices), encoding="utf-8")
