@@ -7,8 +7,10 @@ not block each other.
 import asyncio
 import logging
 import random
+import sys
 import threading
 import time
+import traceback
 from collections.abc import Callable, Coroutine, Generator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -68,7 +70,6 @@ class RaftEngine(Generic[S]):
         metrics: MetricsHooks | None = None,
     ) -> None:
         self._metrics = metrics or MetricsHooks()
-        self._is_syncing = False
         self._loop = uvloop.new_event_loop()
         self._background = _Worker(self._loop, options.data, self._job_done, on_failure)
         self._descriptors = DescriptorReserve(RESERVED_DESCRIPTORS)
@@ -97,7 +98,7 @@ class RaftEngine(Generic[S]):
         hang_s = time.monotonic() - self._driver.last_step_at
         if hang_s <= timeout_s:
             return status
-        slow_sync_s = hang_s if self._is_syncing else status.slow_sync_s
+        slow_sync_s = hang_s if self._is_at_disk() else status.slow_sync_s
         return replace(
             status, role=Role.FOLLOWER, leader="", caught_up=False, slow_sync_s=slow_sync_s
         )
@@ -146,6 +147,14 @@ class RaftEngine(Generic[S]):
         if not self._driver.send(peer, message) and self._rpc is not None:
             self._rpc.unsent(message)
 
+    def _is_at_disk(self) -> bool:
+        """Return whether the thread is in a call to its disk. Any can hang, not only a sync."""
+        frame = sys._current_frames().get(self._thread.ident or 0)  # noqa: SLF001 - documented
+        if frame is None:
+            return False
+        modules = {caller.f_globals.get("__name__") for caller, _ in traceback.walk_stack(frame)}
+        return OsDisk.__module__ in modules
+
     @contextmanager
     def _sync_timing(self) -> Generator[None]:
         """Time log syncs. Snapshot syncs run in another thread and are skipped."""
@@ -153,11 +162,7 @@ class RaftEngine(Generic[S]):
             yield
             return
         began = time.perf_counter()
-        self._is_syncing = True
-        try:
-            yield
-        finally:
-            self._is_syncing = False
+        yield
         self._metrics.synced(time.perf_counter() - began)
 
     # ------------------------------------------------------------------ the thread

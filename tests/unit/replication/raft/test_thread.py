@@ -296,6 +296,27 @@ async def test_a_sync_that_hangs_is_reported_as_a_slow_one(alone: Alone, monkeyp
     await engine.stop()
 
 
+async def test_a_write_that_hangs_is_reported_as_a_slow_sync(alone: Alone, monkeypatch) -> None:
+    engine = await alone.start_only()
+    await until(lambda: engine.status.leader == "n1")
+    go_on = threading.Event()
+    write = os.write
+
+    def frozen_write(descriptor, data):
+        if threading.current_thread().name == "raft":
+            go_on.wait()
+        return write(descriptor, data)
+
+    monkeypatch.setattr("os.write", frozen_write)
+    engine.submit(batch(), lambda _result: None)
+    try:
+        await until(lambda: not engine.status.leader)
+        assert engine.status.slow_sync_s > 0
+    finally:
+        go_on.set()
+        await engine.stop()
+
+
 async def test_a_new_disk_that_no_majority_is_left_to_fill_says_so_once(
     alone: Alone, caplog: pytest.LogCaptureFixture
 ) -> None:
