@@ -118,9 +118,9 @@ simulate: .venv/ready  ## crashes, cuts and clocks under virtual time: SEEDS=100
 
 CHAOS = --seconds $(or $(SECONDS),60) $(if $(SEED),--seed $(SEED)) $(if $(NODES),--nodes $(NODES))
 CHAOS += $(if $(KINDS),--kinds $(KINDS)) $(if $(BREAK),--break $(BREAK)) $(if $(OUT),--out $(OUT))
-CHAOS += $(if $(LIGHT),--light)
+CHAOS += $(if $(LASTING),--lasting $(LASTING)) $(if $(LIGHT),--light) $(if $(IMPATIENT),--impatient)
 
-chaos: .venv/ready  ## real nodes under real faults, judged: SECONDS=600, or SEED=7 NODES=5 KINDS=kill-all,latency
+chaos: .venv/ready  ## real nodes under real faults, judged: SECONDS=600, or SEED=7 NODES=5 KINDS=kill-all,latency, or LASTING=dead-name
 	@PYTHONPATH=tests .venv/bin/python -m chaos.run $(CHAOS)
 
 LIFECYCLE = $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),200) --first $(or $(FIRST),1))

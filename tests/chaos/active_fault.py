@@ -43,12 +43,12 @@ class Deed:
         try:
             return await self.stage.leader(LEADER_WAIT_S)
         except TimeoutError:
-            names = self.stage.names
+            names = self.stage.healthy
             return self.rng.choice([name for name in names if self.stage.running(name)] or names)
 
     async def nodes(self) -> tuple[str, ...]:
         """Decide whom the target's rule means now, claim them, and note the harm to them."""
-        rule, names, leader = self.planned.target, self.stage.names, await self.leader()
+        rule, names, leader = self.planned.target, self.stage.healthy, await self.leader()
         free = [name for name in names if name not in self._claimed] or [*names]
         match rule.split():
             case ["all"]:

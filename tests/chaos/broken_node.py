@@ -7,11 +7,14 @@ Everything else is the real node. `BROKEN` tells which promises can be broken, a
 
 import asyncio
 import os
+import socket
 import sys
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
+from quorate_common.address import split_address
+from quorate_common.resolver import ResolvedAddress
 from quorate_node.__main__ import main
 from quorate_node.sealed.comparison import BoardComparer
 from quorate_node.sealed.record import documents
@@ -24,8 +27,10 @@ from quorate_replication.state.office_store import OfficeStore
 from quorate_replication.state.roll import voters
 from quorate_replication.state.roll.voters import Voter
 from quorate_replication.storage import disk
+from quorate_replication.transport.dialer import Dialer
 
 T = TypeVar("T")
+RESOLVE_S = 3.0
 
 
 def acknowledge_before_commit() -> None:
@@ -132,6 +137,19 @@ def no_fencing() -> None:
     OfficeStore._holds = lambda *_: True  # noqa: SLF001
 
 
+def shared_resolver() -> None:
+    """Look all peers up in the event loop's few threads, which an unanswered name uses up."""
+
+    async def resolve(self: Dialer) -> list[ResolvedAddress]:
+        host, port = split_address(self._address)
+        async with asyncio.timeout(RESOLVE_S):
+            records = await self._loop.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+        return [(family, address) for family, _, _, _, address in records]
+
+    assert hasattr(Dialer, "_resolve")
+    Dialer._resolve = resolve  # noqa: SLF001
+
+
 BROKEN: dict[str, Callable[[], None]] = {
     "acknowledge-before-commit": acknowledge_before_commit,
     "no-dedup": no_dedup,
@@ -140,6 +158,7 @@ BROKEN: dict[str, Callable[[], None]] = {
     "forgetful-board": forgetful_board,
     "everybody-entitled": everybody_entitled,
     "no-fencing": no_fencing,
+    "shared-resolver": shared_resolver,
 }
 
 

@@ -38,14 +38,14 @@ class Company(Crew):
         return await self._views.status(name, include_digest=include_digest, timeout_s=timeout_s)
 
     async def wait_ready(self, *names: str, timeout_s: float = 30.0) -> None:
-        """Wait until these nodes (or all) are ready at once, and follow one leader in one term.
+        """Wait until these nodes (or the healthy ones) are ready, and follow one leader in a term.
 
         Raises NodeEnded, with its last line, if one ends or does not become ready.
         """
         said: dict[str, str] = {}
 
         async def at_one() -> bool:
-            waiting = names or self.names
+            waiting = names or self.healthy
             for name in waiting:
                 if not self.running(name):
                     raise NodeEnded(self.ending(name))
@@ -56,6 +56,8 @@ class Company(Crew):
                 for name, view in zip(waiting, answers, strict=True)
             )
             leaders = {(view.term, view.leader_name) for view in views}
+            if any(leader in self.faulty for _, leader in leaders):  # they have yet to notice
+                return False
             return len(leaders) == 1 and [view.ready for view in views] == [True] * len(waiting)
 
         try:
@@ -68,10 +70,10 @@ class Company(Crew):
 
     async def find_leader(self) -> str:
         """Return whom a majority takes for the leader now; empty if there is none."""
-        answers = await asyncio.gather(*(self.status(name, timeout_s=0.5) for name in self.names))
+        answers = await asyncio.gather(*(self.status(name, timeout_s=0.5) for name in self.healthy))
         views = [answer for answer in answers if answer is not None]
         leader = agreed_leader(views, len(self.names))
-        return leader if leader in self.names and self.running(leader) else ""
+        return leader if leader in self.healthy and self.running(leader) else ""
 
     async def leader(self, timeout_s: float = 30.0) -> str:
         """Return the leader, waiting for one. Raises TimeoutError."""

@@ -10,7 +10,7 @@ import contextlib
 import os
 import signal
 import subprocess
-from collections.abc import Sequence
+from collections.abc import AsyncGenerator, Sequence
 from functools import cache
 from pathlib import Path
 
@@ -33,6 +33,8 @@ while [ $# -gt 1 ]; do
     shift 2
 done
 """
+# $0: the mount point. It is frozen from the first line of output until the input ends.
+_FREEZE_UNTIL_END_OF_INPUT = 'fsfreeze -f "$0" && echo frozen && { read -r _; fsfreeze -u "$0"; }'
 
 
 @cache
@@ -105,6 +107,23 @@ class Disk:
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGTERM)
+            await process.wait()
+
+    @contextlib.asynccontextmanager
+    async def frozen(self) -> AsyncGenerator[None]:
+        """Let every write wait until the block ends. Raises ToolError."""
+        process = await asyncio.create_subprocess_exec(
+            *("sh", "-c", _FREEZE_UNTIL_END_OF_INPUT, str(self._point)),
+            stdin=asyncio.subprocess.PIPE,
+            stdout=asyncio.subprocess.PIPE,
+            start_new_session=True,
+        )
+        try:
+            if not await process.stdout.readline():
+                raise ToolError(f"fsfreeze -f {self._point} failed")
+            yield
+        finally:
+            process.stdin.close()
             await process.wait()
 
     def fill(self) -> None:

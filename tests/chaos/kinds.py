@@ -13,8 +13,8 @@ Need = Literal["disks", "packets", "clocks", "history"]
 """Disks that can be cut, filled and frozen; packets that can be dropped; clocks that bend; and an
 earlier version of the program."""
 
-Role = Literal["lasting", "sudden", "alone"]
-"""Of two faults at once, the first lasts and the second is sudden; `alone` is never combined."""
+Role = Literal["held", "sudden", "alone"]
+"""Of two faults at once, the first is held and the second is sudden; `alone` is never combined."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,13 +46,31 @@ def _partitions(prefix: str, needs: frozenset[Need]) -> Iterator[Kind]:
         ("one-way", ("leader to follower", "leader from follower", "leader to all")),
         ("flapping", ("leader", "follower 1")),
     ):
-        yield Kind(f"{prefix}-{name}", targets, (1.0, 3.5), needs, "lasting")
+        yield Kind(f"{prefix}-{name}", targets, (1.0, 3.5), needs, "held")
 
 
 _DISKS: frozenset[Need] = frozenset({"disks"})
 _PACKETS: frozenset[Need] = frozenset({"packets"})
 _CLOCKS: frozenset[Need] = frozenset({"clocks"})
 _HISTORY: frozenset[Need] = frozenset({"history"})
+
+LASTING_NEEDS: dict[str, frozenset[Need]] = {
+    "dead-name": _PACKETS,
+    "cut-off": _PACKETS,
+    "silent-port": _PACKETS,
+    "stalled-disk": _PACKETS | _DISKS,
+}
+"""The faults that can stay for a whole run. The nodes' names need the same network as packets."""
+
+RESTARTS = (
+    "kill-follower",
+    "kill-leader",
+    "kill-all",
+    "restart-storm",
+    "rolling-restart",
+    "leader-transfer",
+)
+"""The kinds that befall the healthy nodes beside a lasting fault."""
 
 
 def kinds_for(nodes: int) -> dict[str, Kind]:
@@ -70,14 +88,14 @@ def kinds_for(nodes: int) -> dict[str, Kind]:
         Kind("leader-transfer", ("leader",), (0.1, 0.8)),
         *_partitions("partition", frozenset()),
         *_partitions("packets", _PACKETS),
-        Kind("packet-loss", ("links", *one), (1.5, 4.0), _PACKETS, "lasting"),
-        Kind("latency", ("links", *one), (1.5, 4.0), role="lasting"),
+        Kind("packet-loss", ("links", *one), (1.5, 4.0), _PACKETS, "held"),
+        Kind("latency", ("links", *one), (1.5, 4.0), role="held"),
         Kind("connection-resets", ("links", *one), (0.8, 3.0)),
-        Kind("clock-jump", one, (1.5, 4.0), _CLOCKS, "lasting"),
-        Kind("clock-skew", one, (2.0, 4.0), _CLOCKS, "lasting"),
-        Kind("slow-disk", one, (1.5, 4.0), _DISKS, "lasting", harms_disk=True),
-        Kind("stalled-disk", one, (1.0, 4.0), _DISKS, "lasting", harms_disk=True),
-        Kind("full-disk", one, (1.0, 3.0), _DISKS, "lasting", harms_disk=True),
+        Kind("clock-jump", one, (1.5, 4.0), _CLOCKS, "held"),
+        Kind("clock-skew", one, (2.0, 4.0), _CLOCKS, "held"),
+        Kind("slow-disk", one, (1.5, 4.0), _DISKS, "held", harms_disk=True),
+        Kind("stalled-disk", one, (1.0, 4.0), _DISKS, "held", harms_disk=True),
+        Kind("full-disk", one, (1.0, 3.0), _DISKS, "held", harms_disk=True),
         Kind("truncated-tail", followers, (0.1, 1.0), role="alone"),
         Kind("power-cut-one", one, (0.1, 1.5), _DISKS),
         Kind("power-cut-all", ("all",), (0.1, 1.0), _DISKS),

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from chaos.active_fault import Deed
-from chaos.availability import majority_can_work
+from chaos.availability import majority_can_work, to_nodes
 from chaos.faults import FAULTS
 from chaos.nodes import NodeEnded
 from chaos.records import Fault
@@ -52,9 +52,9 @@ class Nemesis:
     async def run(self, until: float) -> None:
         """Make faults until the schedule, or the time `until` on the run's clock, is over.
 
-        After each, all nodes run and are ready before the next begins. Raises NodeEnded, with the
-        node's last line, if one does not come back. Everything is mended at the end, also on
-        cancellation; then nodes that were down are started, and not waited for.
+        After each, all healthy nodes run and are ready before the next begins. Raises NodeEnded,
+        with the node's last line, if one does not come back. All but a lasting fault is mended at
+        the end, also on cancellation; then nodes that were down are started, and not waited for.
         """
         try:
             for planned in self._schedule:
@@ -110,6 +110,7 @@ class Nemesis:
 
     def _fault(self, one: _Made, made: list[_Made]) -> Fault:
         harms = [one.deed.harms, *(other.deed.harms for other in made if one.overlaps(other))]
+        harms.append([to_nodes(*self._stage.faulty)])
         return Fault(
             kind=one.deed.planned.kind,
             target=one.deed.target,

@@ -11,6 +11,7 @@ import random
 from collections.abc import Iterable
 from itertools import permutations
 
+from chaos.name_server import host_of
 from chaos.packets import Packets
 from chaos.relays import HOST, Door, Relay
 
@@ -26,7 +27,9 @@ def between(some: Iterable[str], others: Iterable[str]) -> list[Link]:
 class Network:
     """All links; whatever is done to them is undone by `heal`."""
 
-    def __init__(self, rng: random.Random) -> None:
+    def __init__(self, rng: random.Random, *, by_name: bool = False) -> None:
+        self.by_name = by_name
+        """Whether nodes are found by their names in `name_server.py`, and not by an address."""
         self._rng = rng
         self._homes: dict[str, str] = {}
         self._doors: dict[str, Door] = {}
@@ -44,7 +47,8 @@ class Network:
 
     def door(self, name: str) -> str:
         """Where the others find it."""
-        return f"{HOST}:{self._doors[name].port}"
+        host = host_of(name) if self.by_name else HOST
+        return f"{host}:{self._doors[name].port}"
 
     def add(self, name: str, home: str) -> None:
         """Open a node's door, and let it call at those of the others."""

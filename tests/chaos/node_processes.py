@@ -24,10 +24,17 @@ class Crew:
     ) -> None:
         self.names = tuple(names)
         """The members; a new tuple whenever somebody comes or goes."""
+        self.faulty: tuple[str, ...] = ()
+        """The members that have a lasting fault."""
         self.clocks = Clocks(folder / "clocks")
         self._logs = folder / "logs"
         self._command = command
         self._nodes = {name: NodeProcess(name, self._logs / f"{name}.log") for name in names}
+
+    @property
+    def healthy(self) -> tuple[str, ...]:
+        """The members without a lasting fault; in most runs, all."""
+        return tuple(name for name in self.names if name not in self.faulty)
 
     def log(self, name: str) -> Path:
         """Where a node's output goes."""
@@ -46,8 +53,8 @@ class Crew:
         await self._nodes[name].start(self._command(name), self.clocks.environment(name))
 
     async def start_all(self) -> None:
-        """Start every member that does not run; none is waited for."""
-        await self.each(self.start, [name for name in self.names if not self.running(name)])
+        """Start every healthy member that does not run; none is waited for."""
+        await self.each(self.start, [name for name in self.healthy if not self.running(name)])
 
     async def kill(self, name: str) -> None:
         """SIGKILL a node, and wait until it is gone; nothing if it has ended."""

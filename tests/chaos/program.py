@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from chaos.broken_node import BROKEN
 from quorate_operations.processes.process_table import node_command
 from quorate_operations.provision import Plan, provision
 from support.former_program import FormerProgram
@@ -28,9 +29,16 @@ class Origin:
 
 
 @contextmanager
-def origin_of(broken: str, *, former: bool) -> Generator[Origin]:
-    """Yield the origin of nodes that break a promise (see `broken_node`); of `former` ones, too."""
-    command = _broken(broken) if broken else node_command
+def origin_of(broken: str, *, former: bool, impatient: bool) -> Generator[Origin]:
+    """Yield the origin of nodes that break a promise (see `broken_node`); of `former` ones, too.
+
+    Nodes that break none may be `impatient`; see `impatient_node`.
+    """
+    command = node_command
+    if broken in BROKEN:
+        command = _module("chaos.broken_node", broken)
+    elif impatient:
+        command = _module("chaos.impatient_node")
     if not former:
         yield Origin(command=command)
         return
@@ -41,6 +49,6 @@ def origin_of(broken: str, *, former: bool) -> Generator[Origin]:
         )
 
 
-def _broken(promise: str) -> Command:
-    program = [sys.executable, "-m", "chaos.broken_node", promise, "--config"]
+def _module(name: str, *arguments: str) -> Command:
+    program = [sys.executable, "-m", name, *arguments, "--config"]
     return lambda config: [*program, str(config)]

@@ -15,6 +15,7 @@ from typing import Any
 import tomli_w
 
 from chaos.disks import Disk
+from chaos.name_server import host_of
 from chaos.network import Network
 from chaos.program import Origin
 from chaos.tools import eventually, finish
@@ -55,6 +56,9 @@ class Folder:
         plan = plan_cluster(
             nodes=count, client_port=first, officer_port=first + count, peer_port=first + 2 * count
         )
+        if self._network.by_name:
+            named = [replace(node, host=host_of(node.name)) for node in plan.nodes]
+            plan = replace(plan, nodes=tuple(named))
         await asyncio.to_thread(origin.make, self.path, replace(plan, voters_create=True))
         for node in plan.nodes:
             self._network.add(node.name, node.peer)

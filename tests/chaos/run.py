@@ -17,9 +17,11 @@ from pathlib import Path
 from rich.console import Console
 
 from chaos import namespace
+from chaos.broken_client import BROKEN_CLIENTS, break_client
 from chaos.broken_node import BROKEN
+from chaos.capabilities import why_not_lasting
 from chaos.checker import check
-from chaos.kinds import kinds_for
+from chaos.kinds import LASTING_NEEDS, RESTARTS, kinds_for
 from chaos.nodes import NodeEnded
 from chaos.records import Run, Verdict, Violation, write_ops
 from chaos.report import document, page, show
@@ -36,17 +38,21 @@ def main() -> int:
     options, out, as_json = _options()
     namespace.enter()  # may start this program again: nothing is begun yet
     console = Console(stderr=as_json)
+    if options.lasting and (reason := why_not_lasting(options.lasting)):
+        console.print(f"error: this machine cannot make {options.lasting}: {reason}", markup=False)
+        return LOCAL_TROUBLE
+    break_client(options.broken)
     console.print(f"chaos for {options.seconds:g} s; to replay the schedule: {options.command}")
     out.mkdir(parents=True, exist_ok=True)
     try:
-        run, unexpected = asyncio.run(play(options, out, console))
+        run, seen = asyncio.run(play(options, out, console))
     except KeyboardInterrupt:
         console.print("interrupted: everything is mended and ended; no report was made")
         return INTERRUPTED
     except (NodeEnded, ToolError, LocalError) as flaw:
         console.print(f"error: this machine could not make the run: {flaw}", markup=False)
         return LOCAL_TROUBLE
-    verdict = judge(run, unexpected)
+    verdict = judge(run, seen)
     write(run, verdict, out)
     if as_json:
         sys.stdout.write(json.dumps(document(run, verdict), indent=2) + "\n")
@@ -56,15 +62,17 @@ def main() -> int:
     return 0 if verdict.good else FAILED
 
 
-def judge(run: Run, unexpected: list[str]) -> Verdict:
+def judge(run: Run, seen: list[Violation]) -> Verdict:
     """Return the checker's verdict, and what the run itself saw go wrong."""
     verdict = check(run)
-    seen = [Violation("unexpected-answer", line) for line in unexpected]
+    violations = [*verdict.violations, *seen]
     if run.stopped:
-        seen.append(Violation("did-not-recover", run.stopped))
+        violations.append(Violation("did-not-recover", run.stopped))
     if not any(op.outcome == "COUNTED" for op in run.ops):
-        seen.append(Violation("nothing-was-tried", "no ballot was counted: this proves nothing"))
-    return replace(verdict, violations=(*verdict.violations, *seen))
+        violations.append(
+            Violation("nothing-was-tried", "no ballot was counted: this proves nothing")
+        )
+    return replace(verdict, violations=tuple(violations))
 
 
 def write(run: Run, verdict: Verdict, out: Path) -> None:
@@ -94,14 +102,19 @@ def _options() -> tuple[Options, Path, bool]:
     add("--nodes", type=int, default=3, choices=(3, 5), help="3 or 5")
     add("--kinds", default="", help="only these faults, comma-separated; `none` for none")
     add("--out", type=Path, default=DEFAULT_OUT, help=f"where the report goes ({DEFAULT_OUT})")
-    add("--break", dest="broken", choices=sorted(BROKEN), help="break a promise: is it found?")
+    add("--lasting", choices=sorted(LASTING_NEEDS), help="keep this fault, and restart the others")
+    promises = sorted(BROKEN | BROKEN_CLIENTS)
+    add("--break", dest="broken", choices=promises, help="break a promise: is it found?")
     add("--light", action="store_true", help="an eighth of the load, for a busy machine")
+    add("--impatient", action="store_true", help="count without a silent node after 3 s, not 60")
     add("--json", action="store_true", help="print the report as JSON")
     given = parser.parse_args()
     known = kinds_for(given.nodes)
     kinds = tuple(kind for kind in given.kinds.split(",") if kind and kind != "none")
     if unknown := sorted(set(kinds) - set(known)):
         parser.error(f"no such fault: {', '.join(unknown)}; there are {', '.join(known)}")
+    if given.lasting and not set(kinds) <= set(RESTARTS):
+        parser.error(f"only these faults go with --lasting: {', '.join(RESTARTS)}")
     if given.seconds <= 0:
         parser.error("--seconds must be more than 0")
     options = Options(
@@ -111,6 +124,8 @@ def _options() -> tuple[Options, Path, bool]:
         kinds=None if not given.kinds else kinds,
         broken=given.broken or "",
         light=given.light,
+        impatient=given.impatient,
+        lasting=given.lasting or "",
     )
     if given.seed is None:  # a program that is started again must not draw another seed
         sys.orig_argv += ["--seed", str(options.seed)]

@@ -5,22 +5,25 @@ import os
 import platform
 import random
 import sys
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import AsyncGenerator, Sequence
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from rich.console import Console
 
 from chaos.capabilities import left_out
-from chaos.kinds import kinds_for
+from chaos.faults.lasting import lasting_fault
+from chaos.faulty_first import faulty_first
+from chaos.kinds import RESTARTS, kinds_for
 from chaos.load import Workload
 from chaos.load.workload import CLOSE_S, LIGHT, Size
+from chaos.majority import Majority
 from chaos.nemesis import Nemesis
 from chaos.nodes import NodeEnded
 from chaos.program import origin_of
 from chaos.progress import follow
-from chaos.records import Copy, NodeFinal, PaperElection, Run, SealedElection
+from chaos.records import Copy, Fault, NodeFinal, PaperElection, Run, SealedElection, Violation
 from chaos.schedule import Planned, schedule
 from chaos.stage import SNAPSHOT_ENTRIES, Stage
 from quorate_client import QuorateError
@@ -35,7 +38,11 @@ MIN_COUNTED, MIN_COUNTED_S = 200, 60.0  # on a busy machine a short run goes on 
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """What to do: `kinds` of fault (None: all that can be made here), `broken`: see broken_node."""
+    """What to do: `kinds` of fault (None: all that can be made here), `broken`: see broken_node.
+
+    `lasting`: the fault that stays for the whole run, if any; see `faults/lasting.py`.
+    `impatient`: see `impatient_node`.
+    """
 
     seconds: float
     seed: int
@@ -43,11 +50,15 @@ class Options:
     kinds: tuple[str, ...] | None = None
     broken: str = ""
     light: bool = False
+    lasting: str = ""
+    impatient: bool = False
 
     @property
     def size(self) -> Size:
         """The load. Broken nodes hold sealed elections only if those are what they break."""
         size = LIGHT if self.light else Size()
+        if self.lasting:  # the majority's sealed election comes after the restarts
+            return replace(size, sealed=False)
         if not self.broken:
             return size
         if self.broken == "no-sync":  # an officer's task raises when its earlier steps are lost
@@ -60,35 +71,39 @@ class Options:
         words = [f"make chaos SEED={self.seed} SECONDS={self.seconds:g}"]
         words += [f"NODES={self.nodes}"] if self.nodes != NODES else []
         words += [f"KINDS={','.join(self.kinds) or 'none'}"] if self.kinds is not None else []
+        words += [f"LASTING={self.lasting}"] if self.lasting else []
         words += [f"BREAK={self.broken}"] if self.broken else []
         words += ["LIGHT=1"] if self.light else []
+        words += ["IMPATIENT=1"] if self.impatient else []
         return " ".join(words)
 
 
-async def play(options: Options, folder: Path, console: Console) -> tuple[Run, list[str]]:
-    """Make a run in `folder`; return its record, and answers that no call should have got."""
+async def play(options: Options, folder: Path, console: Console) -> tuple[Run, list[Violation]]:
+    """Make a run in `folder`; return its record, and what was seen to go wrong meanwhile."""
     rng = random.Random(f"{options.seed}")  # noqa: S311 - not for keys
     # The longer it lasts the larger its snapshots become: they must not be all that nodes do.
     entries = max(SNAPSHOT_ENTRIES, int(2 * options.seconds))
     plan = _plan(options)
     upgraded = any(planned.kind == "upgrade" for planned in plan)
-    with origin_of(options.broken, former=upgraded) as origin:
+    with origin_of(options.broken, former=upgraded, impatient=options.impatient) as origin:
         stage = Stage(
             folder / "stage",
             nodes=options.nodes,
             rng=rng,
             snapshot_entries=entries,
             origin=origin,
+            by_name=bool(options.lasting),
         )
         async with stage, Workload(lambda: stage.profile, rng, options.size) as load:
             scene = _Scene(options, plan, stage, load)
             await scene.play(console)
-            return scene.record(), [*load.unexpected]
+            return scene.record(), scene.violations()
 
 
 def _plan(options: Options) -> tuple[Planned, ...]:
     """Return what will be done, of what can be done here."""
-    kinds = kinds_for(options.nodes) if options.kinds is None else options.kinds
+    usual = RESTARTS if options.lasting else kinds_for(options.nodes)
+    kinds = usual if options.kinds is None else options.kinds
     possible = [kind for kind in kinds if kind not in left_out(options.nodes)]
     return schedule(options.seed, options.seconds, possible, options.nodes)
 
@@ -108,6 +123,8 @@ class _Scene:
         self._stores: dict[str, StoreFinal] = {}
         self._statements: dict[str, bytes] = {}
         self._nemesis = Nemesis(stage, plan, load.now)
+        self._majority = Majority(stage, load, options.lasting, options.broken)
+        self._lasted: list[Fault] = []
 
     async def play(self, console: Console) -> None:
         await self._load.prepare()
@@ -126,23 +143,53 @@ class _Scene:
         def said() -> str:
             return f"{len(nemesis.faults)} faults, {load.counted} answers that a ballot is counted"
 
-        async def hurt() -> None:
-            await asyncio.sleep(CALM_S)
-            try:
-                until = load.now() + seconds
-                await nemesis.run(until)
-                await asyncio.sleep(until - load.now())  # a short schedule is followed by calm
-                while load.counted < MIN_COUNTED and load.now() < until + MIN_COUNTED_S:  # noqa: ASYNC110 - nothing signals it
-                    await asyncio.sleep(CALM_S)
-            except NodeEnded as flaw:
-                self._stopped = str(flaw)
-            await asyncio.sleep(CALM_S)
+        # The lasting fault is mended first: without a majority, the load's last calls never end.
+        async with asyncio.TaskGroup() as tasks, self._lasting_fault(console):
+            working = tasks.create_task(load.run())
+            showing = tasks.create_task(follow(console, seconds, said))
+            await self._hurt()
+            showing.cancel()
+            if self._options.lasting and not self._stopped:
+                console.print(
+                    "asking the majority for ballots, status, a backup, a secret election"
+                )
+                await self._majority.check(working)
             load.stop()
 
-        async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(load.run())
-            showing = tasks.create_task(follow(console, seconds, said))
-            tasks.create_task(hurt()).add_done_callback(lambda _: showing.cancel())
+    async def _hurt(self) -> None:
+        load = self._load
+        enough = 0 if self._options.lasting else MIN_COUNTED  # `Majority` awaits its own ballot
+        await asyncio.sleep(CALM_S)
+        try:
+            until = load.now() + self._options.seconds
+            await self._nemesis.run(until)
+            await asyncio.sleep(until - load.now())  # a short schedule is followed by calm
+            while load.counted < enough and load.now() < until + MIN_COUNTED_S:  # noqa: ASYNC110 - nothing signals it
+                await asyncio.sleep(CALM_S)
+        except NodeEnded as flaw:
+            self._stopped = str(flaw)
+        await asyncio.sleep(CALM_S)
+
+    @asynccontextmanager
+    async def _lasting_fault(self, console: Console) -> AsyncGenerator[None]:
+        """Keep the run's lasting fault, if it has one. An odd seed gives it to the leader."""
+        kind = self._options.lasting
+        if not kind:
+            yield
+            return
+        of_leader = self._options.seed % 2 == 1
+        async with lasting_fault(self._stage, kind, of_leader=of_leader):
+            start_s = self._load.now()
+            target = f"{', '.join(self._stage.faulty)} ({'leader' if of_leader else 'follower'})"
+            console.print(f"{kind} stays on {target}")
+            with faulty_first(self._stage.faulty):
+                yield
+        end_s = self._load.now()
+        self._lasted.append(
+            Fault(
+                kind=f"lasting-{kind}", target=target, start_s=start_s, end_s=end_s, majority=True
+            )
+        )
 
     async def _end(self, console: Console) -> None:
         """Ask whatever is still open, then every node for everything, twice."""
@@ -172,13 +219,17 @@ class _Scene:
             )
             await second.stage.each(second.stage.kill)
 
+    def violations(self) -> list[Violation]:
+        unexpected = [Violation("unexpected-answer", line) for line in self._load.unexpected]
+        return [*unexpected, *self._majority.violations]
+
     def record(self) -> Run:
         return Run(
             seed=self._options.seed,
             nodes=self._stage.names,
             seconds=self._options.seconds,
             machine=machine(),
-            faults=tuple(self._nemesis.faults),
+            faults=(*self._lasted, *self._nemesis.faults),
             ops=tuple(self._load.ops),
             finals=self._finals,
             left_out=self._nemesis.left_out,

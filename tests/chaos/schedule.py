@@ -18,7 +18,7 @@ CALM_S = (1.0, 2.5)
 RECOVERY_S = 1.5
 """What it usually takes until all are ready again; only the length of the schedule follows it."""
 PAIRS = 0.5
-"""In the second half: how many of the lasting faults have a sudden one in their midst."""
+"""In the second half: how many of the held faults have a sudden one in their midst."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -84,8 +84,8 @@ def _one(kind: Kind, rng: random.Random, pause_s: float, beside: Planned | None 
     )
 
 
-def _go_together(lasting: Kind, sudden: Kind) -> bool:
-    if (lasting.role, sudden.role) != ("lasting", "sudden"):
+def _go_together(held: Kind, sudden: Kind) -> bool:
+    if (held.role, sudden.role) != ("held", "sudden"):
         return False
     cuts_power = sudden.name.startswith("power-cut")
-    return not (lasting.harms_disk and (cuts_power or "all" in sudden.targets))
+    return not (held.harms_disk and (cuts_power or "all" in sudden.targets))

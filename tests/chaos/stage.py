@@ -26,6 +26,7 @@ from chaos.clocks import Clocks
 from chaos.cluster_state import Company
 from chaos.disks import Disk
 from chaos.kinds import kinds_for
+from chaos.name_server import NameServer
 from chaos.network import Network
 from chaos.nodes import NodeProcess
 from chaos.program import Origin
@@ -58,9 +59,10 @@ class Stage(Company):
         rng: for the network's jitter.
         snapshot_entries: log entries between two snapshots of a node.
         origin: what the cluster is made and started with; by default the real program.
+        by_name: whether peers and clients find the nodes by name; see `name_server.py`.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - the arguments above
         self,
         folder: Path,
         *,
@@ -68,10 +70,12 @@ class Stage(Company):
         rng: random.Random,
         snapshot_entries: int = SNAPSHOT_ENTRIES,
         origin: Origin | None = None,
+        by_name: bool = False,
     ) -> None:
         self.folder = folder.absolute()
         names = [f"n{number}" for number in range(1, nodes + 1)]
-        self.network = Network(rng)
+        self.network = Network(rng, by_name=by_name)
+        self.name_server: NameServer | None = None
         self.cluster = Folder(self.folder / "cluster", self.network, snapshot_entries)
         super().__init__(self.folder, names, self._command_of)
         self._disks_made = 0
@@ -168,16 +172,20 @@ class Stage(Company):
     # ------------------------------------------------------------------ up and down
 
     async def heal(self) -> None:
-        """Mend everything that is not a process: network, disks, clocks; and resume the paused."""
-        await self.network.heal()
+        """Mend the healthy nodes' network, disks and clocks, and resume those that are paused."""
+        faulty = set(self.faulty)
+        await self.network.heal(link for link in self.network.links if faulty.isdisjoint(link))
         self.clocks.mend()
-        for name, disk in self.disks.items():
-            disk.make_room()
+        for name in self.disks.keys() - self.faulty:
+            self.disks[name].make_room()
             self.resume(name)
 
     async def _build(self) -> None:
         await asyncio.to_thread(self._clear)
         self._logs.mkdir(parents=True, exist_ok=True)
+        if self.network.by_name:
+            self.name_server = NameServer()
+            await self.name_server.become_resolver(self.folder)
         for disk in self.disks.values():
             await disk.make()
         await self.cluster.make(self.disks, self._origin)
@@ -186,6 +194,8 @@ class Stage(Company):
     async def _take_down(self) -> None:
         async with AsyncExitStack() as stack:  # each is done whatever becomes of the others
             stack.push_async_callback(asyncio.to_thread, self._clear)
+            if self.name_server is not None:
+                stack.push_async_callback(self.name_server.close)
             if self._views is not None:
                 stack.push_async_callback(self._views.close)
             stack.push_async_callback(self.network.close)

@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 
 from chaos import disks
+from chaos.kinds import RESTARTS
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -24,7 +25,8 @@ SEED = os.environ.get("QUORATE_CHAOS_SEED", "20261125")
 A_FEW = 9.0  # seconds
 QUICK = "kill-leader,partition-leader,pause-follower,power-cut-all"
 CHANGES = "member-add,member-remove,replace,renew,backup-restore,upgrade"
-ALL_IS_WELL, PROMISE_BROKEN = 0, 1
+ALL_IS_WELL, PROMISE_BROKEN, LOCAL_TROUBLE = 0, 1, 6
+OF_LEADER, OF_FOLLOWER = 1, 2  # seeds: whom a lasting fault befalls
 
 
 def chaos(folder: Path, *flags: str) -> tuple[int, str]:
@@ -76,6 +78,71 @@ def test_every_promise_is_kept_while_the_cluster_itself_is_changed(tmp_path: Pat
     report = report_of(tmp_path)
     assert report["ballots"]["acknowledged"] > 0, "nothing was tried"
     assert {fault["kind"] for fault in report["faults"]["done"]} >= {"upgrade", "backup-restore"}
+
+
+def lasting(folder: Path, fault: str, seed: int, kinds: str, *flags: str) -> tuple[int, str]:
+    """Make a short run with a fault that stays, or skip the test if this machine can't."""
+    status, said = chaos(folder, f"--lasting={fault}", f"--seed={seed}", f"--kinds={kinds}", *flags)
+    if status == LOCAL_TROUBLE and "this machine cannot make" in said:
+        pytest.skip(" ".join(said.split()))
+    return status, said
+
+
+def assert_majority_served(folder: Path, fault: str) -> None:
+    report = report_of(folder)
+    kinds = {done["kind"] for done in report["faults"]["done"]}
+    assert f"lasting-{fault}" in kinds
+    assert kinds & set(RESTARTS), "the majority was not restarted"
+    assert report["sealed"]["final"] > 0, "no sealed election came to its end"
+
+
+@pytest.mark.timeout(400)
+def test_the_majority_serves_while_its_former_leader_stays_cut_off(tmp_path: Path) -> None:
+    flags = ("--seconds=3", "--light", "--impatient")
+    status, said = lasting(tmp_path, "cut-off", OF_LEADER, "kill-leader", *flags)
+    assert status == ALL_IS_WELL, said
+    assert_majority_served(tmp_path, "cut-off")
+
+
+@pytest.mark.extended
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize(
+    ("fault", "seed", "nodes"),
+    [
+        ("dead-name", OF_LEADER, 3),
+        ("dead-name", OF_FOLLOWER, 5),
+        ("cut-off", OF_FOLLOWER, 5),
+        ("silent-port", OF_LEADER, 3),
+        ("stalled-disk", OF_LEADER, 3),
+        ("stalled-disk", OF_FOLLOWER, 3),
+    ],
+)
+def test_the_majority_serves_while_a_fault_stays(
+    tmp_path: Path, fault: str, seed: int, nodes: int
+) -> None:
+    status, said = lasting(tmp_path, fault, seed, "", "--seconds=20", f"--nodes={nodes}")
+    assert status == ALL_IS_WELL, said
+    assert_majority_served(tmp_path, fault)
+
+
+@pytest.mark.extended
+@pytest.mark.mutation
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize(
+    ("broken", "fault", "seconds", "rules"),
+    [
+        ("shared-resolver", "dead-name", 40, {"did-not-recover"}),
+        ("first-view", "cut-off", 3, {"untrue-status", "incomplete-backup", "no-secret-election"}),
+    ],
+)
+def test_a_lasting_fault_shows_what_keeps_the_majority_from_serving(
+    tmp_path: Path, broken: str, fault: str, seconds: int, rules: set[str]
+) -> None:
+    flags = (f"--seconds={seconds}", f"--break={broken}")
+    status, said = lasting(tmp_path, fault, OF_LEADER, "kill-follower,kill-leader", *flags)
+    assert status == PROMISE_BROKEN, said
+    assert (tmp_path / "report.json").exists(), said
+    assert rules <= {violation["rule"] for violation in report_of(tmp_path)["violations"]["first"]}
 
 
 @pytest.mark.mutation

@@ -67,10 +67,10 @@ def test_two_at_once_only_later_on_and_only_where_the_promise_stands(seed: int) 
     pairs = [(planned, planned.beside) for planned in plan if planned.beside is not None]
     assert len(pairs) > 10
     assert not any(planned.beside for planned in plan[: len(plan) // 3])
-    for lasting, sudden in pairs:
-        assert not ("clock" in lasting.kind and "clock" in sudden.kind)
-        assert {"truncated-tail", "rolling-restart"}.isdisjoint({lasting.kind, sudden.kind})
-        if lasting.kind.endswith("disk"):
+    for held, sudden in pairs:
+        assert not ("clock" in held.kind and "clock" in sudden.kind)
+        assert {"truncated-tail", "rolling-restart"}.isdisjoint({held.kind, sudden.kind})
+        if held.kind.endswith("disk"):
             assert "power" not in sudden.kind
             assert sudden.target != "all"
 

@@ -37,7 +37,7 @@ async def restart_storm(deed: Deed) -> None:
 
 async def rolling_restart(deed: Deed) -> None:
     """SIGTERM to one after another, each ready before the next."""
-    names = deed.stage.names
+    names = deed.stage.healthy
     deed.claim(*names)
     deed.harms += [to_nodes(name) for name in names]
     for name in deed.rng.sample(names, len(names)):

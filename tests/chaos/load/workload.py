@@ -193,6 +193,10 @@ class Workload:
             self._elections, self._voting, rng, self._size.readers_pause_s, self._stopping
         )
 
+    async def hold_sealed(self) -> str:
+        """Hold one more sealed election to its end. Return what prevented that, if anything."""
+        return await self._sealed.hold_one()
+
     async def resolve(self) -> None:
         """Ask again for every ballot whose outcome is unknown, until it is not."""
         client = await self._client(CALL_S)

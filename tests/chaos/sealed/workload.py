@@ -124,6 +124,7 @@ class SealedHolding:
         self._recorder, self._connect, self._folder, self._rng = recorder, connect, folder, rng
         self._jurors: list[VoterKey] = []
         self._made = 0
+        self._refusal = "no reason was given"  # why the last one could not be defined
         self._with_electorate = rng.randrange(2)  # the odd ones, or the even ones
 
     async def keep_holding(self, stopping: asyncio.Event) -> None:
@@ -135,15 +136,28 @@ class SealedHolding:
                 pause_s *= LONGER
             else:
                 await pause(POLL_S, stopping)
-        give_up, stretch = time.monotonic() + FIRST_S, 1
-        while (
-            self._jurors
-            and not any(each.is_lively for each in self.held)
-            and time.monotonic() < give_up
-        ):
-            is_final = await self._hold(stretch) and self.held[-1].last == "FINAL"
+        if self._jurors and not any(each.is_lively for each in self.held):
+            await self.hold_one()
+
+    async def hold_one(self) -> str:
+        """Hold elections until most jurors have voted in one. Return what went wrong, if any."""
+        give_up = time.monotonic() + FIRST_S
+        stretch = 1
+        problem = ""
+        while time.monotonic() < give_up:
+            if not await self._hold(stretch):
+                problem = f"none could begin: {self._refusal}"
+                await asyncio.sleep(POLL_S)
+                continue
+            held = self.held[-1]
+            is_final = held.last == "FINAL"
+            problem = f"{held.definition.title} came to {held.last}, with {held.cast} ballots"
+            if held.is_lively:
+                return "" if is_final else problem
             if is_final and stretch < MAX_STRETCH:  # the nodes work, but voting was too short
-                give_up, stretch = time.monotonic() + FIRST_S, 2 * stretch
+                give_up = time.monotonic() + FIRST_S
+                stretch *= 2
+        return problem
 
     async def _hold(self, stretch: int = 1) -> bool:
         """Hold an election, `stretch` times as long as usual; tell whether it could begin."""
@@ -179,6 +193,8 @@ class SealedHolding:
         ends_us = int((time.time() + stretch * self._rng.uniform(*OPEN_S)) * 1e6)
         written = WrittenElection(name, Asked(name, (CHAIR, FEE), (GROUP,), ends_us=ends_us), TERMS)
         async with self._connect() as client:
+            with suppress(QuorateError):  # as a desk does; the client then keeps to that node
+                await client.cluster_status()
             if len(self.held) % 2 == self._with_electorate and (
                 held := await self._begin_for_members(client, written)
             ):
@@ -187,7 +203,8 @@ class SealedHolding:
                 definition = await client.define_sealed(
                     written, election_id, {TRUSTEE: keys.public(TRUSTEE)}
                 )
-            except QuorateError:
+            except QuorateError as error:
+                self._refusal = str(error)
                 return None
             if self._made % 2 == 0:
                 questions = tuple(replace(each, weighted=False) for each in definition.questions)
