@@ -21,7 +21,7 @@ close_by_hand = true
 questions = [{text = "Chair?", choices = ["Ann", "Ben"]}]
 """
 SETUP = f"""
-printf '%s\\n' name Ada Bob Cleo Dan > members.csv
+printf '%s\\n' name Ada Bob Cleo Dan Eve > members.csv
 echo '{ELECTION}' > chair.toml
 quorate roll import members.csv --codes codes.csv
 quorate election draft chair.toml
@@ -49,7 +49,7 @@ def readme_commands():
     return [shlex.split(line, comments=True)[2:] for line in block.strip().splitlines()]
 
 
-def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader(project):
+def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader_and_the_majority(project):
     up, status, down = readme_commands()
     started = project.compose(*up)
     lines = (started.stdout + started.stderr).splitlines()
@@ -72,8 +72,12 @@ def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader(project):
     project.compose("kill", leader)
     vote("Dan", "Ben", project.names)
     vote("Ada", "Ben", project.names, status=REJECTED)
+    second = next(name for name in project.names if name != leader)
+    project.compose("kill", second)
+    docker("start", project.container(leader))  # the other's name still gets no answer
+    vote("Eve", "Ben", project.names)
     count = "quorate election close chair --yes; quorate election result chair --wait"
     result = docker("exec", desk, "sh", "-ec", count)
-    assert re.search(r"Ann\s+3\b.*Ben\s+1\b", result, re.DOTALL), result
+    assert re.search(r"Ann\s+3\b.*Ben\s+2\b", result, re.DOTALL), result
     project.compose(*down)
     assert not project.containers()
