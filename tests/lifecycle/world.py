@@ -43,7 +43,6 @@ class World(ExitStack):
         shown: the commands' messages and the desk's pages that officers have seen.
         backup: the latest backup's file, with the model and the entries of that time.
         lost_keys: the secret ballots whose keys were at a desk that is gone.
-        uploaded_keys: those of them whose key's backup was sent to the present desk.
         is_shared: whether the office's store is replicated.
         notation: how the officer writes lists and shares at the moment.
         provider: the organisation's sign-in provider, once it has one.
@@ -62,7 +61,6 @@ class World(ExitStack):
         self.post = Post(self, self.enter_context(MailServer()))
         self.club, self.officer, self.mishap, self.backup = Club(), None, None, None
         self.entries, self.lost_keys, self._definitions, self.shown = {}, set(), {}, []
-        self.uploaded_keys = set()
         self.serial, self._is_forbidden, self.provider = count(1), False, None
         self.mishaps, self.allowed, self.notation = set(), [], Notation()
         self.enter_context(points())

@@ -256,12 +256,8 @@ class Desk(CommandLine):
         words, backup = (self.world.kept(election, each) for each in ("words", "key"))
         typed = {"passphrase": words.read_text() if words.exists() else ""}
         self._open("/election", name=election.name)
-        # A desk that was killed in an earlier attempt may have taken the key back already.
-        is_key_back = election.name in self.world.uploaded_keys and not self._forms(
-            "/secret/restore"
-        )
-        if election.name in self.world.lost_keys and not is_key_back:
-            self.world.uploaded_keys.add(election.name)
+        needs_key = self.world.sealed_stage(election) != "COUNTED"  # all ballots may be withheld
+        if needs_key and election.name in self.world.lost_keys:
             self._send("/secret/restore", if_asked=typed, files={"backup": backup.read_bytes()})
         self._send("/secret/open", if_asked=typed)
 

@@ -60,7 +60,6 @@ def restore(world, choose, *options):
     world.club.restore(world.now, _open_until(world) if options else None)
     assert NOTICE in new.browser.get("/").text, "the desk does not report the restore"
     world.lost_keys |= {each.name for each in world.club.elections}
-    world.uploaded_keys.clear()
     world.invariants.check()
     held = [
         it for it in world.club.elections if it.is_sealed and it.stage in {"closed", "published"}
