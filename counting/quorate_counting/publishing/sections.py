@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from quorate_counting.answer_words import misplaced
 from quorate_counting.display import isolated
 from quorate_counting.publishing.charts import Chart, round_charts, totals_chart
 from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
@@ -177,6 +178,8 @@ def _section(
 
 
 def _tone(question: Question, result: Result) -> str:
+    if misplaced(question):
+        return "open"  # the headline warns, so it must not look settled
     if result.decision == "rejected":
         return "rejected"
     is_decided = result.decision == "adopted" or len(result.elected) == question.seats
