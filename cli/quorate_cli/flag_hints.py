@@ -2,14 +2,11 @@
 
 from quorate_common.messages import Message, message_of
 
-_NAMESAKE = "if this is another person, confirm with --namesake"
 _CLUSTER = "check --cluster"
 _HINTS = {
     "group-missing": "see --group",
     "mail-no-account": "for this command alone, give --smtp and --from",
     "mail-no-password": "for this command alone, give --password-from",
-    "namesake": _NAMESAKE,
-    "namesake-removed": _NAMESAKE,
     "share-empty": "give it with --weight",
     "share-none": _CLUSTER,
     "store-foreign": _CLUSTER,
@@ -22,5 +19,5 @@ def with_flag_hint(error: BaseException) -> str:
     """Return an error's text for the terminal."""
     message = message_of(error)
     hint = _HINTS.get(message.code, "") if isinstance(message, Message) else ""
-    text = str(error).strip()
+    text = str(error).strip().replace("`namesake=True`", "--namesake")
     return f"{text}; {hint}" if hint and hint not in text else text

@@ -102,7 +102,6 @@ def add(  # noqa: PLR0913 - a member has that many properties
             email=email or "",
             member_number=member_number or "",
             namesake=namesake,
-            strict=True,
         )
         set_language(letters, member.login_id, language)
         if weight:

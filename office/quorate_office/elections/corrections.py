@@ -146,7 +146,7 @@ def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
             raise voting_is_over()
         if election.corrections.added >= election.corrections.may_add:
             raise no_more_latecomers()
-    return members.add_member(client, codes, name, strict=True, **new._asdict())
+    return members.add_member(client, codes, name, **new._asdict())
 
 
 def replace_code(  # noqa: PLR0913 - the officer's choices

@@ -5,7 +5,6 @@ functions that change one raise `MemberError` for a wrong value and `RollRefused
 refuses. Nothing is changed then.
 """
 
-import logging
 import re
 from collections import Counter
 from collections.abc import Generator, Iterable, Mapping, Sequence
@@ -69,7 +68,6 @@ from quorate_proto.signing.folding import fold
 from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter
 
-log = logging.getLogger(__name__)
 _UNPIN = "DELETE FROM sign_in_pins WHERE login = ?"
 
 
@@ -229,15 +227,13 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
     email: str = "",
     member_number: str = "",
     namesake: bool = False,
-    strict: bool = False,
 ) -> Member:
     """Put a member on the roll, and save their code in the code list.
 
     Somebody with the name or the member number of a voter is refused with the code "namesake",
     unless `namesake` confirms that they are another person. While they could vote, so is a half
-    match with a removed member ("namesake-removed"). A half match with a voter, such as a similar
-    name, is then logged as a warning, or refused too if `strict`. `group` may be left out while the
-    roll has only the default group. `weight` is whole; see `read_weight`.
+    match, such as a similar name, also with a removed member ("namesake-removed"). `group` may be
+    left out while the roll has only the default group. `weight` is whole; see `read_weight`.
     """
     settled_unit(letters)
     name, group, email, number = tidy(name), tidy(group), email.strip(), tidy(member_number)
@@ -258,7 +254,7 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
         former = _former_self(entry, people)
         if not namesake:
             suspects = [person for person in people if person.voter or not former]
-            _check_is_another(client, entry, suspects, strict=strict)
+            _check_is_another(client, entry, suspects)
         login = former.login_id if former else directory.unused_login_id(name)
         entry = entry.with_login_id(login)
         _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
@@ -531,27 +527,22 @@ def _former_self(entry: Entry, people: Sequence[Person]) -> Person | None:
     return Matcher([entry], removed).found.get(0)
 
 
-def _check_is_another(
-    client: Client, entry: Entry, people: Sequence[Person], *, strict: bool
-) -> None:
-    """Raise MemberError if the entry may be one of these people; see `add_member`."""
+def _check_is_another(client: Client, entry: Entry, people: Sequence[Person]) -> None:
+    """Raise MemberError if the entry may be one of these people, who would get a second ballot."""
     voting = cache(partial(voting_groups, client))
-    doubtful = [person for person in people if is_in_doubt(entry, person, voting)]
-    for person in sorted(doubtful, key=lambda person: not person.voter):
-        is_doubtful_without_a_vote = is_in_doubt(entry, person, voting=frozenset)
-        if strict or is_doubtful_without_a_vote or not person.voter:
+    for person in sorted(people, key=lambda person: not person.voter):
+        if is_in_doubt(entry, person, voting):
             raise MemberError(_namesake_question(person), "name")
-    if doubtful:
-        log.warning("a new member resembles a voter, and gets a ballot of their own")
 
 
 def _namesake_question(person: Person) -> Message:
     other = person.display_name
+    confirm = "if this is another person, confirm with `namesake=True`"
     if person.voter:
-        text = f"{quoted(other)} is on the roll already, and may be the same person"
+        text = f"{quoted(other)} is on the roll already, and may be the same person; {confirm}"
         return Message(text, code="namesake", other=other)
     text = (
         f"{quoted(other)} was removed, and may be the same person, who would get a second ballot; "
-        f"if so, add them with their former name and number, and then correct those"
+        f"if so, add them with their former name and number, and then correct those; {confirm}"
     )
     return Message(text, code="namesake-removed", other=other)

@@ -65,12 +65,10 @@ def test_a_lasting_code_that_was_not_replaced_does_not_pass_for_the_new_one(code
 
 
 @pytest.mark.usefixtures("voting")
-def test_a_similar_name_is_added_during_a_vote_with_a_warning(client, codes, caplog):
-    with pytest.raises(members.MemberError, match="Daniel Rossi"):
-        members.add_member(client, codes, "D. Rossi", strict=True)
-    added = members.add_member(client, codes, "D. Rossi")
-    assert added.login_id == "D. Rossi"
-    assert "resembles a voter" in caplog.text
+def test_a_similar_name_during_a_vote_is_refused_with_the_argument_that_adds_it(client, codes):
+    with pytest.raises(members.MemberError, match=r"Daniel Rossi.*namesake=True"):
+        members.add_member(client, codes, "D. Rossi")
+    assert members.add_member(client, codes, "D. Rossi", namesake=True).login_id == "D. Rossi"
 
 
 @pytest.mark.usefixtures("voting")

@@ -192,7 +192,7 @@ def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited
             client, letters, login, lasting_too=True, display_name=name, **details
         )
     namesake = bool(form_value(ctx.filled, "namesake"))
-    added = members.add_member(client, letters, name, namesake=namesake, strict=True, **details)
+    added = members.add_member(client, letters, name, namesake=namesake, **details)
     return members.Edited(added, is_code_exposed=False, elections=[], renewed=Renewals())
 
 
