@@ -15,7 +15,7 @@ def read(tmp_path, text):
 
 
 def test_each_question_of_the_example_is_a_vote_without_a_quorum_of_its_own(tmp_path):
-    name, terms, votes = read(tmp_path, EXAMPLE.replace("# excluded", "excluded"))
+    name, terms, votes, _ = read(tmp_path, EXAMPLE.replace("# excluded", "excluded"))
     assert (name, terms.groups, terms.max_proxies) == ("agm", ("members",), 2)
     assert terms.quorum == Quorum(Threshold(1, 2), counts="represented")
     assert [vote.draft.secret for vote in votes] == [False, False, True]
@@ -36,7 +36,7 @@ def test_a_meeting_has_its_own_members_only_if_the_file_says_so(tmp_path):
 
 
 def test_a_meeting_needs_no_prepared_vote(tmp_path):
-    _, terms, votes = read(tmp_path, 'name = "agm"\ngroups = ["members"]')
+    _, terms, votes, _ = read(tmp_path, 'name = "agm"\ngroups = ["members"]')
     assert (terms.title, terms.quorum, votes) == ("agm", None, [])
 
 
