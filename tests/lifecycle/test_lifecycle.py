@@ -121,11 +121,16 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
         "found:135944 call_meeting:83277 remove_member:22140",
         "found:134621 import_list:18123 edit_member:72117 add_member:8085",
         "found:228625 announce:61362 two_officers:20663 add_member:8225",
+        (
+            "found:227081 announce:7935 count:30086 new_code:90005 two_officers:54707 "
+            "call_meeting:2926:none new_code:96404"
+        ),
     ],
     ids=[
         "a-repeated-removal-finishes-a-killed-one",
         "a-returning-member-keeps-their-language",
         "a-member-is-removed-just-after-a-new-code",
+        "a-second-click-mails-a-new-code-once",
     ],
 )
 def test_a_kept_story_passes(steps):

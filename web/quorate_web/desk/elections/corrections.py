@@ -24,7 +24,7 @@ from quorate_web.desk.elections.elections import ask_to_confirm, show_error, sub
 from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import sender_of
-from quorate_web.desk.mail.new_codes import once, send_new_codes, show_unreplaced
+from quorate_web.desk.mail.new_codes import once, send_new_code, send_new_codes, show_unreplaced
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -169,17 +169,11 @@ async def _show_member(
     )
 
 
-async def _invite(
-    ctx: DeskContext,
-    login: str,
-    done: str,
-    used_in: Collection[str] = (),
-    renewed: Collection[str] = (),
-) -> Response:
+async def _invite(ctx: DeskContext, login: str, done: str) -> Response:
     """Send a member their invitation if that is possible, and show their page."""
     name = form_value(ctx.filled, "name")
     is_mailed = await asyncio.to_thread(sender_of(ctx.desk).invite, name, [login])
-    return _member_page(name, login, done, is_mailed=is_mailed, used=used_in, renewed=renewed)
+    return _member_page(name, login, done, is_mailed=is_mailed)
 
 
 def _member_page(
@@ -255,12 +249,16 @@ async def replace(ctx: DeskContext) -> Response:
         return await _show_member(ctx, name, login, problem=describe_error(error))
     used_in = others.names(Replaced.HAS_VOTED)
     if here.outcome == Replaced.REPLACED:
-        page = await _invite(ctx, login, "replaced", used_in, others.names(Replaced.REPLACED))
+        is_mailed = await send_new_code(ctx, name, login)
+        renewed = others.names(Replaced.REPLACED)
+        page = _member_page(
+            name, login, "replaced", is_mailed=is_mailed, used=used_in, renewed=renewed
+        )
     else:
         done = "used" if here.outcome == Replaced.HAS_VOTED else ""
         page = _member_page(name, login, done, used=used_in)
     if others.logins:
-        await send_new_codes(ctx.desk, [login], without=name, done=others)
+        await send_new_codes(ctx, [login], without=name, done=others)
     return show_unreplaced(ctx, lazy("Not every code could be replaced"), others, here) or page
 
 

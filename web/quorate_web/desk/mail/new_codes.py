@@ -2,6 +2,8 @@
 
 import asyncio
 from collections.abc import Callable, Collection
+from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, TypeVar, cast
 
 from starlette.responses import Response
@@ -14,7 +16,7 @@ from quorate_office.roll.electorates.upkeep import Renewal, Renewals
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext
-from quorate_web.desk.state import DeskSite, keep_recent
+from quorate_web.desk.state import keep_recent
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -22,15 +24,16 @@ from quorate_web.server.request import redirect
 T = TypeVar("T")
 
 
-async def send_new_codes(
-    desk: DeskSite, logins: Collection[str], without: str = "", *, done: Collection[Renewal] = ()
-) -> bool:
-    """Start to resend the current invitations that are out. Returns whether there are any."""
-    return await asyncio.to_thread(sender_of(desk).send_new_codes, logins, without, done=done)
+@dataclass(slots=True)
+class _Outcome:
+    """What a form has replaced, and which mailings of the new codes it has started."""
+
+    report: Any
+    mailings: set[str] = field(default_factory=set)
 
 
-class _Outcomes(dict[str, Any]):
-    """What each recent form has replaced."""
+class _Outcomes(dict[str, _Outcome]):
+    """The outcome of each recent form."""
 
 
 async def once(ctx: DeskContext, replace: Callable[[Client, CodeList], T]) -> T:
@@ -40,10 +43,38 @@ async def once(ctx: DeskContext, replace: Callable[[Client, CodeList], T]) -> T:
     def run(client: Client) -> T:
         with intents.changing(client, codes := ctx.desk.codes()):
             if key not in known:
-                keep_recent(known, key, replace(client, codes))
-            return cast("T", known[key])
+                keep_recent(known, key, _Outcome(replace(client, codes)))
+            return cast("T", known[key].report)
 
     return await ctx.desk.run(run)
+
+
+async def _mail_once(ctx: DeskContext, mailing: str, start: Callable[[], bool]) -> bool:
+    """Start a mailing, unless an earlier click on the same form has mailed the same codes.
+
+    A form that does not go through `once` makes new codes at every click, so it always mails.
+    """
+    outcome = ctx.desk.state.of(_Outcomes).get(ctx.action_id.hex())
+    if outcome and mailing in outcome.mailings:
+        return True
+    is_started = await asyncio.to_thread(start)
+    if outcome and is_started:
+        outcome.mailings.add(mailing)
+    return is_started
+
+
+async def send_new_code(ctx: DeskContext, name: str, login: str) -> bool:
+    """Start to resend a member's invitation to one election or meeting, if it is out."""
+    start = partial(sender_of(ctx.desk).invite, name, [login])
+    return await _mail_once(ctx, "here", start)
+
+
+async def send_new_codes(
+    ctx: DeskContext, logins: Collection[str], without: str = "", *, done: Collection[Renewal] = ()
+) -> bool:
+    """Start to resend the current invitations that are out. Returns whether there are any."""
+    start = partial(sender_of(ctx.desk).send_new_codes, logins, without, done=done)
+    return await _mail_once(ctx, "everywhere", start)
 
 
 def problem_text(failed: Renewal, whose: str = "") -> Text:
@@ -82,7 +113,7 @@ async def report_on_member(
     ctx: DeskContext, login: str, done: Renewals, outcome: str, **query: str
 ) -> Response:
     """Mail the new codes if invitations are out, and show what became of each old one."""
-    is_sent = bool(done.logins) and await send_new_codes(ctx.desk, done.logins, done=done)
+    is_sent = bool(done.logins) and await send_new_codes(ctx, done.logins, done=done)
     title = {
         "reissued": lazy("Not every code could be replaced"),
         "readdressed": lazy("The address is saved, but the old link still works"),

@@ -17,7 +17,13 @@ from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.members import MemberError
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.mail.mail_state import sender_of
-from quorate_web.desk.mail.new_codes import once, send_new_codes, unreplaced_texts, used_texts
+from quorate_web.desk.mail.new_codes import (
+    once,
+    send_new_code,
+    send_new_codes,
+    unreplaced_texts,
+    used_texts,
+)
 from quorate_web.desk.meetings.meeting_request import (
     Notice,
     read_meeting,
@@ -69,7 +75,7 @@ def _find(ctx: DeskContext, directory: Directory, meeting: Meeting, field: str) 
 async def _send_others(ctx: DeskContext, done: NewCode) -> list[Text]:
     """Mail the codes that were replaced outside the meeting, and say so."""
     if done.others.logins:
-        await send_new_codes(ctx.desk, done.others.logins, without=done.here.name, done=done.others)
+        await send_new_codes(ctx, done.others.logins, without=done.here.name, done=done.others)
     if done.others.names(Replaced.REPLACED):
         return [lazy("Their codes for other elections and meetings were replaced too.")]
     return []
@@ -110,7 +116,11 @@ async def act(ctx: DeskContext) -> Response:
     if is_guest(member):
         texts.append(lazy("A guest gets no invitation. They get their code at the door."))
         return with_notice(ctx, PATH, Notice("good" if is_replacing else "warn", texts))
-    is_sent = await asyncio.to_thread(sender_of(ctx.desk).invite, meeting.name, [member.login_id])
+    if is_replacing:
+        is_sent = await send_new_code(ctx, meeting.name, member.login_id)
+    else:
+        sender = sender_of(ctx.desk)
+        is_sent = await asyncio.to_thread(sender.invite, meeting.name, [member.login_id])
     if is_sent:
         texts.append(lazy("The invitation is on its way to %(name)s.", name=name))
     else:

@@ -29,5 +29,5 @@ async def replace_codes(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         return redirect(PATH)
     logins = await ctx.desk.run(lambda client: replace_unused_codes(client, ctx.desk.codes()))
-    resends = await send_new_codes(ctx.desk, logins)
+    resends = await send_new_codes(ctx, logins)
     return redirect(PATH, done="resent" if resends else "replaced", count=str(len(logins)))
