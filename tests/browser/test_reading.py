@@ -1,6 +1,8 @@
 """How much a member reads on a small phone, from the mailed link to the result."""
 
 import re
+import subprocess
+import sys
 from contextlib import chdir
 from functools import partial
 from pathlib import Path
@@ -43,6 +45,12 @@ seats = 3
 [[questions]]
 text = "Shall the fee rise to 60 euros?"
 method = "motion"
+"""
+AS_OLDER_RELEASE = """\
+from quorate_counting import answer_words
+answer_words.misplaced = lambda question: []
+from quorate_cli.main import main
+raise SystemExit(main())
 """
 
 
@@ -156,3 +164,26 @@ def test_the_result_begins_with_every_outcome(chromium, council, officer, server
     page.get_by_role("link", name="Verify this election").click()
     expect(page.get_by_role("row", name="Eli Eck")).to_have_text("Eli Eck withdrawn")
     assert re.search(r"ended voting early.*: \w+day, \d+ \w+ \d{4}, ", read(page))
+
+
+@pytest.mark.extended
+def test_an_older_secret_ballot_warns_of_misplaced_answers(chromium, council, officer, server):
+    file = officer.folder / "comptes.toml"
+    terms = f"{KINDS['secret']}\nweighted = false"
+    file.write_text(FILE.format(name="comptes", terms=terms) + 'choices = ["Contre", "Pour"]\n')
+    older = [sys.executable, "-c", AS_OLDER_RELEASE, "election"]
+    subprocess.run([*older, "announce", file.name, "--yes"], check=True, timeout=120)
+    officer.run("mail", "invite", "comptes", "--yes")
+    for n in range(4):
+        vote = [[0, 1, 2], [0]]
+        assert council.office(partial(vote_online, name="comptes", login=f"Member {n}", vote=vote))
+    for step in ("close", "open"):
+        subprocess.run([*older, step, "comptes", "--yes"], check=True, timeout=120)
+    officer.run("mail", "results", "comptes", "--yes")
+
+    page = follow(chromium, last_mail(server))
+    warning = "the answers were in the wrong order"
+    expect(page.locator(".outcome").last).to_contain_text(warning)
+    page.get_by_role("link", name="Verify this election").click()
+    expect(page.locator("section.answer").last).to_contain_text(warning)
+    expect(page.locator("section.answer").first).not_to_contain_text(warning)

@@ -82,6 +82,18 @@ export async function fetchDefinition(e, readToken = readTokenOf(e), brought = u
 }
 
 /**
+ * Return the IDs of the questions whose answers are in the wrong order. Throws Unavailable.
+ * This is the web server's word, so it may only add a warning.
+ *
+ * @param {string} e base64url
+ * @returns {Promise<string[]>}
+ */
+export async function fetchMisplaced(e) {
+  const response = await getJson("/sealed/election", { e });
+  return response.misplaced ?? [];
+}
+
+/**
  * Return an election's status.
  *
  * @param {Definition} definition

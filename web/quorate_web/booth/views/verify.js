@@ -1,7 +1,7 @@
 // @ts-check
 /** "Verify this election": the page on which any reader of a result checks it. */
 
-import { fetchDefinition } from "../api/election.js";
+import { fetchDefinition, fetchMisplaced } from "../api/election.js";
 import { Unavailable, download } from "../api/http.js";
 import { runInWorker } from "../audit/worker_client.js";
 import { winnersOf } from "../counting/margins.js";
@@ -42,7 +42,8 @@ export function showVerification(e, readToken) {
       /** @type {Report} */
       const report = await runInWorker({ task: "election", record: await download("/sealed/record", { e }) }, progress);
       if (toBase64(report.definition.e) !== e) throw new CodedError("record-other");
-      showReport(report);
+      // A record with findings is reported even if its server has nothing more to say.
+      showReport(report, report.findings.length ? [] : await fetchMisplaced(e));
     } catch (error) {
       if (error instanceof Unavailable && error.status === 404) throw new VoterError("verify.unknown");
       if (!(error instanceof Unavailable && error.isGone)) throw error;
@@ -55,10 +56,10 @@ export function showVerification(e, readToken) {
   start.click();
 }
 
-/** @param {Report} report */
-function showReport(report) {
+/** @param {Report} report @param {string[]} misplaced the IDs of the questions with answers in the wrong order */
+function showReport(report, misplaced) {
   const { ballots, closedEarly, corrections, definition, doubts, findings, meeting, paper, reached, results } = report;
-  const sections = (results ?? []).map((result, at) => resultSection(report, result, at));
+  const sections = (results ?? []).map((result, at) => resultSection(report, result, at, misplaced));
   const isSound = !findings.length;
   const passed = (/** @type {string} */ key, values = {}) =>
     make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(keyFor(definition, key), values));
@@ -162,8 +163,9 @@ function findingsBox(definition, findings) {
  * @param {Report} report
  * @param {Record<string, any>} result
  * @param {number} at the question's place
+ * @param {string[]} misplaced
  */
-function resultSection({ assessments, castingVotes, definition, doubts }, result, at) {
+function resultSection({ assessments, castingVotes, definition, doubts }, result, at, misplaced) {
   const [question, assessment] = [definition.questions[at], assessments[at]];
   const [{ counts = [], heads, seats, withdrawn = [] }, { undecided }] = [result, assessment];
   const unit = question.weighted === false ? {} : definition;
@@ -193,6 +195,7 @@ function resultSection({ assessments, castingVotes, definition, doubts }, result
     undecided === "withheld" && headline(() => _("No decision: withheld ballots could change the outcome.")),
     undecided === "uncounted" && headline(() => _("No decision: uncounted paper ballots could change the outcome.")),
     undecided ? castingVotes.includes(question.id) && paragraph("verify.casting-vote-void") : decisionLines(result),
+    misplaced.includes(question.id) && headline(() => _("Warning: the answers were in the wrong order, so this result may be wrong.")),
     withdrawn.map((/** @type {number} */ choice) =>
       make("p", {}, withName(({ name }) => _("{} withdrew, and is left out of the count.", name), () => question.choices[choice])),
     ),

@@ -45,6 +45,7 @@ from quorate_client import (
     reading_with,
 )
 from quorate_client.api.voting import Challenge
+from quorate_counting.answer_words import misplaced
 from quorate_office.i18n import LANGUAGES
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
@@ -397,8 +398,17 @@ def _election_json(mine: MyElection) -> dict[str, object]:
 
 @page
 async def election(ctx: RequestContext) -> Response:
-    """Return an election by its hash, with all signatures that it needs."""
-    return JSONResponse(await _signed_json(await find_election(ctx, ctx.query("e"))))
+    """Return an election by its hash, with all signatures that it needs.
+
+    `misplaced` has the IDs of the questions whose answers are in the wrong order, if there are any.
+    The booth warns of them, and has no vocabulary of its own.
+    """
+    cached = await find_election(ctx, ctx.query("e"))
+    fields: dict[str, object] = {**await _signed_json(cached)}
+    definition = (await cached.election.get()).definition
+    if doubted := [question.id for question in definition.questions if misplaced(question)]:
+        fields["misplaced"] = doubted
+    return JSONResponse(fields)
 
 
 async def _signed_json(cached: CachedElection) -> dict[str, str]:
