@@ -35,7 +35,7 @@ def meaning_of(text: str) -> str:
 def likely_meaning(name: str) -> str:
     """Like `meaning_of`, also for choices such as "Yes, raise it" and "Approve"."""
     clause = _first_clause(name)
-    return meaning_of(clause) or _only(_meanings(_LIKELY, clause, answers=("Yes", "No")))
+    return meaning_of(clause) or _only(_meanings(_LIKELY, clause))
 
 
 def meaning_of_initial(letter: str, names: Sequence[str]) -> str:
@@ -46,8 +46,8 @@ def meaning_of_initial(letter: str, names: Sequence[str]) -> str:
     if len(letter) != 1:
         return ""
     own = tuple(language for language in languages() if _knows_all(language, names))
-    for candidates in (own or FIRST_LANGUAGES, FIRST_LANGUAGES, languages()):
-        if meanings := _meanings(_INITIALS, letter, only=candidates):
+    for tried in (own or FIRST_LANGUAGES, FIRST_LANGUAGES, languages()):
+        if meanings := _meanings(_INITIALS, letter, only=tried):
             return _only(meanings)
     return ""
 
@@ -102,8 +102,9 @@ def check_answer_order(question: Question) -> None:
 
 
 def _first_clause(name: str) -> str:
-    lead = _BEFORE_WORDS.match(name)
-    clause = _CLAUSE_END.split(name[lead.end() if lead else 0 :])[0]
+    """Return the word that a choice begins with: "Oui" for "1. Oui, avec réserves"."""
+    unnumbered = _BEFORE_WORDS.sub("", name, count=1)
+    clause = _CLAUSE_END.split(unnumbered)[0]
     if any(map(str.isdigit, clause)):
         return clause  # "No 5" is no answer
     words = _UP_TO_LAST_LETTER.match(clause)
@@ -114,10 +115,8 @@ def _knows_all(language: str, names: Iterable[str]) -> bool:
     return all(_meanings(_SURE, _first_clause(name), only=(language,)) for name in names)
 
 
-def _meanings(
-    template: str, text: str, only: tuple[str, ...] = (), answers: Sequence[str] = MOTION_CHOICES
-) -> list[str]:
-    return [answer for answer in answers if text in _words(template, answer, only)]
+def _meanings(template: str, text: str, only: tuple[str, ...] = ()) -> list[str]:
+    return [answer for answer in MOTION_CHOICES if text in _words(template, answer, only)]
 
 
 @cache

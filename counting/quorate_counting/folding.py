@@ -4,7 +4,6 @@ import re
 import unicodedata
 
 _ACCENT = re.compile("[\u0300-\u036f]")
-_PLAIN_SIGNS = str.maketrans({"ł": "l", "ß": "ss", "\N{RIGHT SINGLE QUOTATION MARK}": "'"})
 
 
 def fold(text: str) -> str:
@@ -21,4 +20,6 @@ def without_accents(text: str) -> str:
     """Return a text in lower case as a keyboard without accents writes it."""
     if text.isascii():
         return text
-    return _ACCENT.sub("", unicodedata.normalize("NFKD", text)).translate(_PLAIN_SIGNS)
+    plain = _ACCENT.sub("", unicodedata.normalize("NFKD", text))
+    # Several times faster than `str.translate`, and a member list has many cells.
+    return plain.replace("ł", "l").replace("ß", "ss").replace("\N{RIGHT SINGLE QUOTATION MARK}", "'")

@@ -4,7 +4,7 @@ Nodes report them for a draft, and an officer's own program for a sealed electio
 what would happen and what to do. None of them stops an election.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 
 from quorate_counting.answer_words import doubtful, likely_meaning
@@ -16,6 +16,7 @@ from quorate_counting.vocabulary import Words, entries, languages, position_in
 
 _NUMBER = r"(?<![\w.,:/-])([0-9]{1,3}|<numbers.cardinals>)(?![\w%/-]|[.,:][0-9])"
 _SEATS, _PICKS = "questions.seats", "questions.picks"
+_BLANK = Words("<marks.blank>|<marks.blank_or_name>")
 _NOBODY = Words("<answers.nobody>")
 
 
@@ -64,7 +65,7 @@ def _doubtful_answers(number: int, question: Question) -> Iterator[Pitfall]:
 
 
 def _disguised_motion(number: int, question: Question) -> Iterator[Pitfall]:
-    meanings = {likely_meaning(choice): choice for choice in question.choices}
+    meanings = {_meaning_among(choice, question.choices): choice for choice in question.choices}
     are_distinct = len(meanings) == len(question.choices)  # not "Yes, in May" and "Yes, in June"
     if are_distinct and meanings.keys() - {"Abstain"} == {"Yes", "No"}:
         lead = f"question {number} is counted as an election between Yes and No"
@@ -82,6 +83,13 @@ def _disguised_motion(number: int, question: Question) -> Iterator[Pitfall]:
             number=number,
             choice=choice,
         )
+
+
+def _meaning_among(choice: str, choices: Sequence[str]) -> str:
+    """Return a choice's likely meaning. Beside "Voor" and "Tegen", "Blanco" is not a person."""
+    if choice in _BLANK and {"Yes", "No"} <= set(map(likely_meaning, choices)):
+        return "Abstain"
+    return likely_meaning(choice)
 
 
 def _disguised_vacancy(number: int, question: Question) -> Iterator[Pitfall]:
@@ -125,10 +133,10 @@ def _numbers(list_name: str, text: str) -> list[int]:
         phrases = _phrases(list_name, language)
         for found in phrases.pattern.finditer(phrases.comparable(text)):
             word = "".join(found.groups(""))
-            is_digits = word.isdecimal()
-            numbers.append(
-                int(word) if is_digits else position_in("numbers.cardinals", word, [language])
-            )
+            if word.isdecimal():
+                numbers.append(int(word))
+            else:
+                numbers.append(position_in("numbers.cardinals", word, [language]))
     return numbers
 
 

@@ -190,3 +190,27 @@ def test_a_member_list_gets_the_same_suggestions_and_notes(words):
     notes = "\n".join(map(str, entries.findings))
     assert f"member number={number}" in notes
     assert f"weight={weight}" in notes
+
+
+@pytest.mark.parametrize(
+    "choices",
+    [
+        ["Voor", "Tegen", "Blanco"],
+        ["Pour", "Contre", "Ne se prononce pas"],
+        ["Estoy de acuerdo", "No estoy de acuerdo", "En blanco"],
+    ],
+)
+def test_a_blank_beside_yes_and_no_is_an_abstention(choices):
+    assert pitfalls(choices=choices) == ["yes-no-by-lot", "abstain-elected"]
+
+
+def test_a_candidate_called_blanco_gets_no_note():
+    assert pitfalls(choices=["Blanco", "Moreno"]) == []
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["Elección de 3 de marzo", "Eleição de 3 de março", "Verkiezing van 3 mei", "Wybory 3 maja"],
+)
+def test_a_date_is_no_number_of_seats(text):
+    assert pitfalls(text=text) == []

@@ -40,6 +40,7 @@ from quorate_counting.formats.sheet_answers import (
     MarkedAnswers,
     NamedAnswers,
     UnreadableError,
+    ranked_namesakes,
 )
 from quorate_counting.formats.sheet_cells import (
     NO_MARK,
@@ -85,9 +86,11 @@ _STATISTIC = Words(
     r"(?: <results.after>)?(?: ?\(.*\)| ?%| ?:)?"
 )
 """The labels of rows that stand among the votes in a table of results."""
+_SUM_OR_NAME = Words("<results.sum_or_name>")
 _ABSTENTIONS = Words("<answers.abstain>")
 _RULER = re.compile("[-=_]{3,}")
 _FIGURE = re.compile(r"[-0-9.,%\s]+(?:E\+[0-9]+)?")
+_DECIMALS = re.compile("[0-9][.,][0-9]")
 _MIN_TELLING_SUM, _MIN_TELLING_ROWS = 50, 3
 """With fewer votes or rows, one weight often equals the sum of others by chance."""
 _SURVEY_TOOLS = {
@@ -154,8 +157,8 @@ class _SheetReader:
             wrong = "this was read as the header of a table, but no ballot follows"
             raise refusal(header.line, f"{excerpt(', '.join(header.filled))}: {wrong}")
 
-    def read(self) -> FileContent:
-        """Return the ballots. Raises BallotFileError."""
+    def read(self, *, is_upright: bool = False) -> FileContent:
+        """Return the ballots, which surely are the rows if `is_upright`. Raises BallotFileError."""
         if self._how.columns == "voters":
             return self._read_transposed()
         header, rows = self._header, self._rows
@@ -169,7 +172,9 @@ class _SheetReader:
         header = header._replace(cells=header.cells[:width])
         finder = LayoutFinder(header, ballots, self._cells, self._how)
         is_settled = self._how.columns == "candidates" or self._how.weight or finder.is_form
-        doubts = [] if is_settled else check_upright(header, ballots, self._cells)
+        doubts = list[str]()
+        if not is_upright and not is_settled:
+            doubts = check_upright(header, ballots, self._cells, self._how.ignore)
         layout = finder.find()
         layout.warnings += doubts
         if self._has_points(layout):
@@ -198,7 +203,8 @@ class _SheetReader:
 
     def _read_transposed(self) -> FileContent:
         table = transposed(self._header, self._rows)
-        content = _SheetReader(table, self._options, replace(self._how, columns=None)).read()
+        reader = _SheetReader(table, self._options, replace(self._how, columns=None))
+        content = reader.read(is_upright=True)
         turned = "the table is transposed: below, a column is one of its rows, and a line a column"
         content.notes[:0] = [*self._remark_notes(), turned]
         return content
@@ -234,7 +240,7 @@ class _SheetReader:
         totals |= {
             row.cells[0]
             for row in rows[:1] + rows[max(end - MAX_HEADER_ROW, 0) : end]
-            if labels[row.cells[0]] == 1 and self._is_summary(row)
+            if labels[row.cells[0]] == 1 and self._is_summary(row, rows)
         }
         ends = rows[:MAX_HEADER_ROW] + rows[max(end - MAX_HEADER_ROW, 0) : end]
         statistics = {row.line for row in ends if self._is_statistic(row, rows)}
@@ -247,8 +253,10 @@ class _SheetReader:
             (self._remarks if is_other else ballots).append(row)
         return ballots
 
-    def _is_summary(self, row: Row) -> bool:
+    def _is_summary(self, row: Row, rows: Sequence[Row]) -> bool:
         """Return whether a row has a label such as `Average`, and a figure for each candidate."""
+        if row.cells[0] in _SUM_OR_NAME and not self._may_be_sum(row, rows):
+            return False
         figures = row.filled[1:]
         are_figures = all(_FIGURE.fullmatch(c) or self._cells[c] for c in figures)
         return len(figures) > 1 and are_figures and row.cells[0] in _SUMMARY
@@ -263,8 +271,27 @@ class _SheetReader:
             return False
         if texts != row.filled[:1] and not self._how.weight:  # a remark or an answer on a ballot
             return False
+        if label in _SUM_OR_NAME and not self._may_be_sum(row, rows):
+            return False
         is_label = label in _STATISTIC or is_total(Row(0, [label]))
         return is_label and sum(label in other.cells for other in rows) == 1
+
+    def _may_be_sum(self, row: Row, rows: Sequence[Row]) -> bool:
+        """Return whether each whole number in a row adds up the first rows, or those above it."""
+        others = [other for other in rows if other is not row]
+        for place, total in enumerate(map(_whole_number, row.cells)):
+            if total is None:
+                continue
+            cells = [other.text([place]) for other in others]
+            if any(map(_DECIMALS.search, cells)):
+                continue  # they can be read in two ways
+            figures = [_whole_number(cell) or self._cells.first_mark(cell) for cell in cells]
+            above = figures[: rows.index(row)]
+            from_top = list(accumulate(figures))
+            upwards = list(accumulate(reversed(above)))
+            if total not in from_top[1:] + upwards[1:]:  # a sum has two parts or more
+                return False
+        return True
 
     def _is_kept(self, name: str) -> bool:
         return fold(name) in map(fold, self._how.keep)
@@ -341,7 +368,8 @@ class _SheetReader:
         if how.best and not has_numbers:
             raise refusal(0, "--best is for ranks that are numbers in a column for each candidate")
         if layout.shape != "candidates":
-            return NamedAnswers(layout, self._cells, how, line)
+            kept = (*how.keep, *ranked_namesakes(layout, ballots))
+            return NamedAnswers(layout, self._cells, replace(how, keep=kept), line)
         answers = MarkedAnswers(layout, self._cells, how)
         step = len(ballots) // 1000 + 1
         sample = [[row[c.at] for c in layout.columns] for row in ballots[::step]]
@@ -522,6 +550,11 @@ def _meaning_of_zero(header: Row, how: ReadOptions) -> Marks | None:
 
 def _may_be_option(row: Row) -> bool:
     return any(cell in _ALSO_OPTIONS for cell in row.cells)
+
+
+def _whole_number(cell: str) -> int | None:
+    digits = plain_digits(cell)
+    return int(digits) if re.fullmatch("[0-9]{1,15}", digits) else None
 
 
 def _is_ruler(row: Row) -> bool:

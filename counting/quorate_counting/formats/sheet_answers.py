@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from itertools import chain, pairwise
+from shlex import quote
 from typing import cast
 
 from quorate_counting.answer_words import meaning_of
@@ -34,6 +35,7 @@ from quorate_counting.formats.sheet_cells import (
     NO_OPINION,
     OVERVOTES,
     SPOILT,
+    SPOILT_OR_NAME,
     CellReader,
     Marks,
     has_points,
@@ -53,6 +55,7 @@ _SAMPLE = 1000
 """The ballots that are examined for signs of a misreading."""
 _MIN_CANDIDATES_FOR_DIRECTION = 4
 _MIN_BALLOTS_FOR_STRAY = 5
+_NAMESAKE_ONE_IN = 4
 _DASHES = re.compile("[-\u2013\u2014]+")
 _ABOUT_POINTS = Words(r"\b<ranks.points>\b")
 _ABOUT_RANKS = Words(r"\b<ranks.rank>")
@@ -66,6 +69,7 @@ class Answers:
     """What the layouts share. `content` collects the result."""
 
     _HOW_TO_OMIT = "leave it out with --ignore"
+    _CELLS_NAME_CANDIDATES = False
 
     def __init__(self, content: FileContent, cells: CellReader, options: ReadOptions) -> None:
         self.content = content
@@ -105,9 +109,13 @@ class Answers:
         """Return whether a cell calls its ballot spoilt. Raises ValueError for lost content."""
         if SPREADSHEET_ERROR.fullmatch(cell):
             raise ValueError(f"{excerpt(cell)} is a spreadsheet's error or formula; correct it")
-        if is_spoilt := cell in SPOILT and fold(cell) not in self._kept:
-            self.report.add("the ballot is marked as spoilt, and is void", lines)
-        return is_spoilt
+        if cell not in SPOILT or fold(cell) in self._kept:
+            return False
+        text = "the ballot is marked as spoilt, and is void"
+        if cell in SPOILT_OR_NAME and self._CELLS_NAME_CANDIDATES:
+            text += f"; if {excerpt(cell)} is a candidate, add --keep {quote(cell)}"
+        self.report.add(text, lines)
+        return True
 
 
 class MarkedAnswers(Answers):
@@ -340,6 +348,7 @@ class NamedAnswers(Answers):
     """Ballots whose cells name candidates: a cell for each rank, or one cell with a list."""
 
     _HOW_TO_OMIT = "write blank or spoilt in its cells, or name it with --empty"
+    _CELLS_NAME_CANDIDATES = True
 
     def __init__(self, layout: Layout, cells: CellReader, options: ReadOptions, line: int) -> None:
         question, titles = cells.question, listing(column.title for column in layout.columns)
@@ -440,6 +449,21 @@ class NamedAnswers(Answers):
         pairs = {pair for parts in lists for pair in pairwise(parts)}
         is_consistent = not any((b, a) in pairs for a, b in pairs)
         return len(lists) > 1 and is_consistent and not self._are_rankings()
+
+
+def ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[str]:
+    """Return the words for spoilt, such as Nulla, that ballots rank among other candidates."""
+    among_others = Counter[str]()
+    alone = Counter[str]()
+    for ballot in ballots[:_SAMPLE]:
+        ranking = ";".join(ballot[column.at] for column in layout.columns)
+        entries = {entry.strip() for entry in re.split("[;>]", ranking)}
+        names = [entry for entry in entries if entry not in NO_MARK]
+        tally = among_others if len(names) > 1 else alone
+        tally.update(name for name in names if name in SPOILT_OR_NAME)
+    # A teller may also write the word into one rank of a spoilt paper, but only now and then.
+    least = max(2, min(len(ballots), _SAMPLE) // _NAMESAKE_ONE_IN)
+    return [name for name, times in among_others.items() if times >= least and times > alone[name]]
 
 
 def _comma_warnings(parts: Mapping[str, Sequence[tuple[str, ...]]]) -> Iterator[str]:

@@ -15,6 +15,7 @@ NO_OPINION = Words("<marks.no_opinion>")
 NO_MARK = Words("|--?|\u2013|\u2014|<marks.blank>|<marks.no_opinion>|<answers.abstain>")
 BLANK_OR_NAME = Words("<marks.blank_or_name>")
 SPOILT = Words("<marks.spoilt>|<marks.spoilt_or_name>")
+SPOILT_OR_NAME = Words("<marks.spoilt_or_name>")
 OVERVOTES = Words("<marks.overvote>")
 _TICKED = Words("[x\u2713\u2714\u2717]|<marks.ticked>|<answers.yes>")
 _UNTICKED = Words("<marks.unticked>|<answers.no>")
@@ -42,7 +43,7 @@ _SCALE_END = Words(
 )
 _NO_CANDIDATE = Words(
     r'[-?"*./]+|<marks.placeholder>|<marks.blank_or_name>|<marks.blank>|<answers.abstain>'
-    "|<marks.spoilt>|<marks.spoilt_or_name>"
+    "|<marks.spoilt>|<marks.spoilt_or_name>|<results.sum_or_name>"
 )
 
 Marks = tuple[int, ...]
@@ -88,6 +89,11 @@ class CellReader(dict[str, Marks | None]):
     def __missing__(self, cell: str) -> Marks | None:
         self[cell] = marks = self._parse(cell)
         return marks
+
+    def first_mark(self, cell: str) -> int:
+        """Return the first number in a cell, or 0 if it has none."""
+        marks = self[cell]
+        return marks[0] if marks else 0
 
     @property
     def expected(self) -> str:

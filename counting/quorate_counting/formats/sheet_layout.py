@@ -72,6 +72,10 @@ _VALID = Headings("<ballot_headings.valid>")
 _INVALID = Headings("<ballot_headings.invalid>")
 _STATUS = Headings("<ballot_headings.status>")
 _NUMBERED_BALLOT = Headings("<ballot_headings.ballot>[0-9]+")
+_RULES_BALLOT = "<ballot_headings.weight>|<ballot_headings.valid>|<ballot_headings.invalid>"
+_MAY_RULE_BALLOT = Headings(_RULES_BALLOT)
+_SURELY_RULES_BALLOT = Headings(_RULES_BALLOT, FIRST_LANGUAGES)
+"""In other languages, such a heading may be a candidate, as it was up to 0.5: Peso, Nulla."""
 _FIRST_ANSWERS = Words("<answers.yes>|<answers.no>", FIRST_LANGUAGES)
 _TIMESTAMP = re.compile(
     r"(?:[0-9]{1,4}[-./][0-9]{1,2}[-./][0-9]{1,4},?[ t])?"
@@ -159,7 +163,10 @@ def find_header(rows: Sequence[Row], cells: CellReader) -> int:
             return at
         if has_marks(row) and not is_remark(row):
             break
-        is_better = len(filled) > width or (len(filled) == width and marks_follow)
+        has_figures = any(map(str.isdecimal, filled))  # "Cedar, 3" above a candidate called Sim
+        is_better = len(filled) > width or (
+            len(filled) == width and marks_follow and not has_figures
+        )
         are_names = len(set(filled)) > 1 and all(cells[cell] is None for cell in filled)
         if are_names and (is_better or (is_remark(header) and not is_remark(row))):
             found = at
@@ -203,6 +210,7 @@ class LayoutFinder:
         """Return the layout. Raises BallotFileError."""
         ignored = self._named("--ignore", self._options.ignore)
         columns = [c for c in self._all if (c.heading or c.cells) and c not in ignored]
+        self._keep_namesakes(columns)
         weight = self._weight_column(columns)
         columns = [c for c in columns if c is not weight and not self._is_bookkeeping(c)]
         self._check_unclaimed_weights([] if weight else columns)
@@ -243,6 +251,43 @@ class LayoutFinder:
                 raise self._error(f"{option}: there is no column {excerpt(title)}, only {known}")
             found += matching
         return found
+
+    def _keep_namesakes(self, columns: Sequence[Column]) -> None:
+        """Keep a candidate who is called like a column of weights or of spoilt ballots.
+
+        The cells decide. Where they suit both, the heading does, with a warning.
+        """
+        marked = [
+            column
+            for column in columns
+            if self._readable(column) == column.cells.total() and not is_identifier(column.heading)
+        ]
+        if len(marked) <= 1:
+            return  # the votes are not marks below candidates
+        for column in marked:
+            title = column.title
+            is_settled = column in self._kept or fold(title) == fold(self._options.weight)
+            is_ambiguous = title in _MAY_RULE_BALLOT and title not in _SURELY_RULES_BALLOT
+            if is_settled or not is_ambiguous or not column.cells:
+                continue
+            if self._has_candidates_marks(column, marked):
+                self._kept.append(column)
+                self._warnings.append(_counted_as_candidate(column))
+            elif not self._beyond(column, len(marked)):
+                self._warnings.append(
+                    f"the column {excerpt(title)} is not counted as a candidate, because of its "
+                    f"heading; if it is one, add --keep {quote(title)}"
+                )
+
+    def _has_candidates_marks(self, column: Column, marked: Sequence[Column]) -> bool:
+        """Return whether a column's marks cannot be the weights or ticks of its heading."""
+        if column in self._needed_for_ranks(marked):
+            return True
+        marks = [self._cells.first_mark(ballot[column.at]) for ballot in self._ballots]
+        if column.heading in _WEIGHT:
+            # One missing weight is a slip, which is refused with its line.
+            return self._cells.question.kind != "ranking" and marks.count(0) > 1
+        return not self._cells.question.grades and max(marks) > 1
 
     def _has_times(self, column: Column) -> bool:
         """Return whether a column says when each ballot was cast, by its heading or its cells.
@@ -431,6 +476,8 @@ class LayoutFinder:
             return list(columns)
         self._warn_left_out(personal)
         stems = {_stem(column) for column in shared}
+        # A late rank may name a candidate whom nobody else ranks. It is then used only by ballots
+        # that also use the rank before it.
         for before, column in pairwise([None, *ranks]):
             if not shared or column not in apart or not column.cells or _stem(column) in stems:
                 continue
@@ -678,10 +725,7 @@ class LayoutFinder:
             fits = not odd and (question.kind == "ranking" or (is_limited and question.seats == 1))
         if not fits:
             raise self._doubtful(column, "may not be a candidate")
-        self._warnings.append(
-            f"the column {excerpt(column.title)} is counted as a candidate; if it is none, leave "
-            f"it out with --ignore {quote(column.title)}"
-        )
+        self._warnings.append(_counted_as_candidate(column))
 
     def _may_number_rows(self, columns: Sequence[Column]) -> bool:
         """Return whether the first column runs 1, 2, 3 in a sheet that is too short to be sure."""
@@ -745,6 +789,13 @@ def is_bookkeeping(heading: str) -> bool:
     """Return whether a heading is usual for a ballot's number, its time or its place."""
     key = heading_key(heading)
     return is_identifier(heading) or any(each.fullmatch(key) for each in (_TIME, _BOOKKEEPING))
+
+
+def _counted_as_candidate(column: Column) -> str:
+    return (
+        f"the column {excerpt(column.title)} is counted as a candidate; if it is none, leave "
+        f"it out with --ignore {quote(column.title)}"
+    )
 
 
 def _unlikely_names(columns: Sequence[Column]) -> set[Column]:

@@ -7,11 +7,11 @@
 Read as it stands, such a table would elect a voter.
 """
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from quorate_counting.formats.model import MAX_CANDIDATES, excerpt, is_approval, refusal
 from quorate_counting.formats.sheet_cells import CellReader, is_regular, rank_in_heading
-from quorate_counting.formats.table import Row, Table
+from quorate_counting.formats.table import Row, Table, fold, is_total
 from quorate_counting.formats.workbook import LIMITS
 from quorate_counting.vocabulary import Headings
 
@@ -19,6 +19,7 @@ _CANDIDATE = Headings("<ballot_headings.candidate>(?:<ballot_headings.identifier
 _RANK = Headings("<ranks.rank>|<ranks.choice>|<ranks.option>")
 _NUMBERED_BALLOT = Headings("<ballot_headings.ballot>[0-9]+")
 _OF_VOTERS = Headings("<ballot_headings.identifier>|<ballot_headings.address>")
+_PERSON = Headings("<ballot_headings.person>")
 _MIN_TELLING_CELLS = 6
 """In a smaller table that is upright, the columns often look like ballots by chance."""
 _ADVICE = "add --columns voters, or transpose the table so that each row is a ballot"
@@ -26,39 +27,73 @@ _ADVICE = "add --columns voters, or transpose the table so that each row is a ba
 Grid = Sequence[Sequence[int]]
 
 
-def check_upright(header: Row, ballots: Sequence[list[str]], cells: CellReader) -> list[str]:
+def check_upright(
+    header: Row, ballots: Sequence[list[str]], cells: CellReader, ignored: Collection[str]
+) -> list[str]:
     """Raise BallotFileError if the ballots are in the columns. Return a warning if they may be."""
     if len(ballots) > MAX_CANDIDATES:
         return []
     place = _label_column(ballots)
-    heading = header.cells[place] if place < len(header.cells) else ""
+    corner = header.text([place])
     labels = [ballot[place] for ballot in ballots]
     others = [index for index in range(place + 1, len(header.cells)) if header.cells[index]]
-    if len(others) <= 1 or len(labels) <= 1 or heading in _OF_VOTERS:
+    if len(others) <= 1 or len(labels) <= 1:
         return []
-    rows = [[ballot[index] for index in others] for ballot in ballots]
-    are_numbered = all(header.cells[index] in _NUMBERED_BALLOT for index in others)
-    if are_numbered or _has_ranks_in_rows(header, ballots, cells):
+
+    # Such a corner rules out a refusal. It may still label its row, and not its column.
+    names_voters = corner in _OF_VOTERS
+    headings = [header.cells[index] for index in others]
+    are_numbered = all(heading in _NUMBERED_BALLOT for heading in headings)
+    if not names_voters and (are_numbered or _has_ranks_in_rows(header, ballots, cells)):
         raise refusal(header.line, f"each column seems to be a ballot; {_ADVICE}")
+
+    rows = [[ballot[index] for index in others] for ballot in ballots]
     are_names = len(set(labels)) == len(labels) and all(cells[label] is None for label in labels)
     if not are_names or not _are_mostly_marks(rows, cells):
         return []
-    by_row = [[(cells[cell] or (0,))[0] for cell in row] for row in rows]
+
+    by_row = [list(map(cells.first_mark, row)) for row in rows]
     by_column = list(zip(*by_row, strict=True))
-    cause = f"the rows, such as {excerpt(labels[0])}, seem to be candidates, and the columns voters"
     are_rows_ballots = _are_ballots(by_row, cells)
+    are_columns_ballots = _are_ballots(by_column, cells)
+    cause = f"the rows, such as {excerpt(labels[0])}, seem to be candidates, and the columns voters"
     is_telling = len(by_row) * len(by_column) >= _MIN_TELLING_CELLS
-    if is_telling and _are_ballots(by_column, cells) and not are_rows_ballots:
+    if is_telling and are_columns_ballots and not are_rows_ballots and not names_voters:
         raise refusal(header.line, f"{cause}; {_ADVICE}")
-    if heading in _CANDIDATE and (not are_rows_ballots or _are_ballots(by_column, cells)):
+    if are_rows_ballots and not are_columns_ballots:
+        return []
+
+    # The marks fit either way, as all scores and approvals do. Only the headings can tell.
+    is_wide = len(by_column) >= len(by_row)
+    is_ranked = cells.question.kind == "ranking"
+    may_be_voters = is_wide and not is_ranked and _suit_voters(headings, ignored)
+    if corner in _CANDIDATE or (may_be_voters and not names_voters):
         raise refusal(
             header.line,
-            f"{cause}; if so, add --columns voters; if the rows are voters, change the heading "
-            f"{excerpt(heading)} to Voter",
+            f"{cause}; if so, add --columns voters; if the rows are voters, write Voter above "
+            "their names",
         )
-    if len(by_column) > len(by_row) > 2 and not are_rows_ballots:  # noqa: PLR2004 - a sample has two
-        return ["there are more candidates than ballots; if each column is a voter, " + _ADVICE]
+    if are_rows_ballots or not all(map(_may_name_candidate, labels)):
+        return []
+    if is_wide or not (names_voters or corner in _PERSON):
+        warning = (
+            f"the columns, such as {excerpt(headings[0])}, are counted as candidates, and the rows "
+            f"as ballots; if each column is a voter, {_ADVICE}"
+        )
+        return [warning]
     return []
+
+
+def _may_name_candidate(label: str) -> bool:
+    has_letters = any(map(str.isalpha, label))
+    return has_letters and "@" not in label and label not in _NUMBERED_BALLOT
+
+
+def _suit_voters(headings: Sequence[str], ignored: Collection[str]) -> bool:
+    """Return whether the columns are only numbered, or end with each row's total."""
+    last = headings[-1]
+    has_total = is_total(Row(0, [last])) and fold(last) not in map(fold, ignored)
+    return has_total or all(map(str.isdecimal, headings))
 
 
 def transposed(header: Row, rows: Sequence[Row]) -> Table:
@@ -71,16 +106,23 @@ def transposed(header: Row, rows: Sequence[Row]) -> Table:
     grid = [[row.text([place]) for place in range(width)] for row in (header, *rows)]
     first = _label_column(grid[1:])
     grid[0][first] = "Voter"
-    columns = enumerate(zip(*grid, strict=True), 1)
-    return Table([Row(line, list(cells)) for line, cells in columns if line > first and any(cells)])
+    turned = Table()
+    for number, column in enumerate(zip(*grid, strict=True), 1):
+        if number > first and any(column):
+            turned.rows.append(Row(number, list(column)))
+    return turned
 
 
 def _label_column(rows: Sequence[list[str]]) -> int:
     """Return the column that names the rows: the first, unless it only numbers the candidates."""
     is_numbered = all(row[0].rstrip(".").isdecimal() for row in rows)
     has_names = all(len(row) > 2 and any(map(str.isalpha, row[1])) for row in rows)  # noqa: PLR2004
-    repeats_names = has_names and not {row[1] for row in rows}.isdisjoint(row[2] for row in rows)
-    return int(is_numbered and has_names and not repeats_names)
+    if not is_numbered or not has_names:
+        return 0
+    # If the third column has the same names, both are ballots, and the numbers are ranks.
+    second = {row[1] for row in rows}
+    third = {row[2] for row in rows}
+    return 1 if second.isdisjoint(third) else 0
 
 
 def _has_ranks_in_rows(header: Row, ballots: Sequence[list[str]], cells: CellReader) -> bool:

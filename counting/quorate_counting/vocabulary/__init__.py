@@ -9,7 +9,7 @@
 import re
 import tomllib
 from collections.abc import Sequence
-from functools import cache, cached_property
+from functools import cache, cached_property, lru_cache
 from itertools import zip_longest
 from pathlib import Path
 
@@ -52,6 +52,12 @@ def in_order(name: str) -> tuple[str, ...]:
     return tuple(ordered)
 
 
+@lru_cache(maxsize=4)
+def _plain(text: str) -> str:
+    """Fold a text once for all the lists that it is then compared with."""
+    return without_accents(fold(text))
+
+
 class Words:
     """Matches texts in any case, with or without accents. `text in words` matches a whole text.
 
@@ -81,7 +87,7 @@ class Words:
 
     def comparable(self, text: str) -> str:
         """Return the form of a text that is matched, and that a match's groups come from."""
-        return without_accents(fold(text))
+        return _plain(text)
 
     @cached_property
     def pattern(self) -> re.Pattern[str]:
@@ -95,7 +101,9 @@ class Words:
         found = dict[str, None]()
         for language in self._only or languages():
             found |= dict.fromkeys(entries(name[1], language))
-        return f"(?:{_LIST_NAME.sub(self._alternatives, '|'.join(found)) or _NOTHING})"
+        # An entry may name further lists.
+        expression = _LIST_NAME.sub(self._alternatives, "|".join(found))
+        return f"(?:{expression or _NOTHING})"
 
 
 class Headings(Words):

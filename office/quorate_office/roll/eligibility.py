@@ -160,7 +160,11 @@ def find_lapsed(
         cells = Counter(row.cells[at] for row in rows if at < len(row.cells))
         is_lapsed = _MENTION.fullmatch if at in name else lapsed_test(title, today)
         has_left = former_test(title, today, is_name=at in name)
-        lapsed = {cell for cell in cells if is_lapsed(text := fold(cell)) or has_left(text)}
+        lapsed = set[str]()
+        for cell in cells:
+            text = fold(cell)
+            if is_lapsed(text) or has_left(text):
+                lapsed.add(cell)
         is_about_leaving = _SHOULD_BE_NO.fullmatch(key) or _LEFT_HEADING.fullmatch(key)
         # `--where Left=` would also leave out whoever has "no" or a later day there.
         has_only_leavers = is_about_leaving and cells.keys() - lapsed == {""}

@@ -12,6 +12,7 @@ from babel.core import Locale, get_global
 
 from quorate_common.messages import Message
 from quorate_counting.formats.model import excerpt
+from quorate_counting.vocabulary import entries, languages
 from quorate_office.i18n import LANGUAGES
 from quorate_office.roll.credentials import CodeList
 from quorate_proto.signing.folding import fold
@@ -24,7 +25,8 @@ def _spellings() -> dict[str, str]:
     """Return the languages by their ISO 639 codes, and by their names in each of them."""
     names = [(name, tag) for of in LANGUAGES for tag, name in Locale(of).languages.items()]
     names += (*get_global("language_aliases").items(), *((tag, tag) for tag in LANGUAGES))
-    names += (("castellano", "es"), ("Holländisch", "nl"), ("franzoesisch", "fr"))
+    for language in languages():
+        names += ((name, language) for name in entries("language.other_names", language))
     return {fold(name): of for name, tag in names if (of := tag.partition("_")[0]) in LANGUAGES}
 
 

@@ -201,3 +201,67 @@ def test_nombre_is_a_weight_or_a_name_by_its_cells():
 def test_grades_in_the_wrong_order_are_refused():
     with pytest.raises(ValueError, match="'Voor' would count as No"):
         CountOptions("yes-no-abstain", grades=("Voor", "Tegen", "Onthouding"))
+
+
+SCORES_ON_THEIR_SIDE = "Alder,1,2,0\nBirch,5,4,5\n"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Projet,Ada,Bo,Cal\n" + SCORES_ON_THEIR_SIDE,
+        ",1,2,3\n" + SCORES_ON_THEIR_SIDE,
+        "Name,Ada,Bo,Total\nAlder,2,1,3\nBirch,4,5,9\n",
+    ],
+)
+def test_scores_on_their_side_are_refused_if_the_headings_show_it(text):
+    assert winners_after_advice(text, "score", {}) == {"Birch"}
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Name,Ada,Bo,Cal\n" + SCORES_ON_THEIR_SIDE,
+        "Voter,Ada,Bo,Cal\n" + SCORES_ON_THEIR_SIDE,
+        "Name,Ada,Bo,Cal\nCedar,1,1,1\n" + SCORES_ON_THEIR_SIDE,
+        ",Ada,Bo,Cal\nCedar,1,1,1\nElm,0,1,0\n" + SCORES_ON_THEIR_SIDE,
+    ],
+)
+def test_scores_that_may_lie_on_their_side_get_a_warning(text):
+    assert "--columns voters" in "\n".join(counted(text, "score").warnings)
+    turned = counted(text, "score", columns="voters")
+    assert winner(turned) == "Birch"
+    assert "--columns voters" not in "\n".join(turned.warnings)
+
+
+@pytest.mark.parametrize(
+    ("text", "method", "name"),
+    [
+        ("Alder,Peso,Cedar\n2,1,3\n3,1,2\n1,2,3\n", "irv", "Peso"),
+        ("Alder,Waga\nx,\n,x\nx,\n,x\n,x\n", "approval", "Waga"),
+        ("Alder,Nulla\n2,5\n3,4\n", "score", "Nulla"),
+        ("Alder,Valido\n2,5\n3,4\n", "score", "Valido"),
+        ("Rank 1,Rank 2\nNulla,Alder\nNulla,Alder\nAlder,Nulla\n", "irv", "Nulla"),
+        ("Candidate,Points\nAlder,4\nCedar,3\nSoma,9\n", "plurality", "Soma"),
+        ("Candidate,Points\nAlder,4\nCedar,3\nSim,9\n", "plurality", "Sim"),
+    ],
+)
+def test_a_candidate_called_like_a_foreign_word_wins_if_the_cells_show_it(text, method, name):
+    weight = "Points" if "Points" in text else ""
+    assert winner(counted(text, method, weight=weight)) == name
+
+
+@pytest.mark.parametrize(
+    ("text", "method", "name"),
+    [("Alder,Peso\n2,5\n3,4\n", "score", "Peso"), ("Vote\nNul\nNul\nAlder\n", "plurality", "Nul")],
+)
+def test_a_word_that_may_be_a_candidate_is_left_out_with_a_warning(text, method, name):
+    assert f"--keep {name}" in "\n".join(counted(text, method).warnings)
+    assert winner(counted(text, method, keep=(name,))) == name
+
+
+def test_a_row_called_suma_is_a_sum_only_if_it_adds_up():
+    totals = "Candidate,Points\nAlder,4\nBirch,5\nSuma,9\n"
+    assert winner(counted(totals, "plurality", weight="Points")) == "Birch"
+    voters = counted("Voter,Alder,Birch\nAda,2,1\nBo,1,2\nSuma,2,1\n")
+    assert sum(voters.profile.values()) == 3
