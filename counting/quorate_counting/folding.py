@@ -22,4 +22,5 @@ def without_accents(text: str) -> str:
         return text
     plain = _ACCENT.sub("", unicodedata.normalize("NFKD", text))
     # Several times faster than `str.translate`, and a member list has many cells.
-    return plain.replace("ł", "l").replace("ß", "ss").replace("\N{RIGHT SINGLE QUOTATION MARK}", "'")
+    plain = plain.replace("ł", "l").replace("ß", "ss")
+    return plain.replace("\N{RIGHT SINGLE QUOTATION MARK}", "'")

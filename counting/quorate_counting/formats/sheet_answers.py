@@ -223,7 +223,8 @@ class MarkedAnswers(Answers):
     def _check_direction(self, line: int) -> None:
         """Raise BallotFileError if the cells' words contradict each other, or --best."""
         points = sorted(filter(has_points, self._texts))
-        ranks = sorted(filter(is_rank, filter(self._is_worded_rank, self._texts)))
+        worded = filter(self._is_worded_rank, sorted(self._texts))
+        ranks = list(filter(is_rank, worded))
         if points and ranks and self._options.best != "lowest" and self._highest_first:
             both = f"{excerpt(points[0])} and {excerpt(ranks[0])}"
             raise refusal(
@@ -457,7 +458,7 @@ def ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[str]:
     alone = Counter[str]()
     for ballot in ballots[:_SAMPLE]:
         ranking = ";".join(ballot[column.at] for column in layout.columns)
-        entries = {entry.strip() for entry in re.split("[;>]", ranking)}
+        entries = dict.fromkeys(entry.strip() for entry in re.split("[;>]", ranking))
         names = [entry for entry in entries if entry not in NO_MARK]
         tally = among_others if len(names) > 1 else alone
         tally.update(name for name in names if name in SPOILT_OR_NAME)

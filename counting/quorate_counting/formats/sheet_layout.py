@@ -450,7 +450,9 @@ class LayoutFinder:
         Such marks are signs, numbers with a unit, or words that a ballot repeats.
         """
         texts = {cell for column in columns for cell in column.cells if self._cells[cell] is None}
-        words = [text for text in texts if any(map(str.isalnum, text)) and not is_rank(text)]
+        words = [
+            text for text in sorted(texts) if any(map(str.isalnum, text)) and not is_rank(text)
+        ]
         numbers = [int(found[1]) for word in words if (found := _WITH_UNIT.match(word))]
         if len(numbers) == len(words) and min(numbers, default=0) <= 1:
             return True

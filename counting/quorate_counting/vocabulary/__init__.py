@@ -25,14 +25,16 @@ _NOTHING = "(?!)"
 @cache
 def languages() -> tuple[str, ...]:
     """Return the languages that have a file, in their order of precedence."""
-    found = {file.stem for file in FOLDER.glob("*.toml")}
-    return (*FIRST_LANGUAGES, *sorted(found.difference(FIRST_LANGUAGES)))
+    stems = sorted(file.stem for file in FOLDER.glob("*.toml"))
+    others = [stem for stem in stems if stem not in FIRST_LANGUAGES]
+    return (*FIRST_LANGUAGES, *others)
 
 
 @cache
 def lists_of(language: str) -> dict[str, list[str]]:
     """Return a language's lists by name."""
-    tables = tomllib.loads((FOLDER / f"{language}.toml").read_text(encoding="utf-8"))
+    file = FOLDER.joinpath(f"{language}.toml")
+    tables = tomllib.loads(file.read_text(encoding="utf-8"))
     return {f"{table}.{key}": tables[table][key] for table in tables for key in tables[table]}
 
 
