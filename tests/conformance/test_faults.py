@@ -316,7 +316,8 @@ def test_an_election_whose_end_passed_while_all_were_dead_is_closed_and_takes_no
         course.cluster.kill(name)
     eventually(lambda: time.time() > end_s, "the end")
     for name in course.cluster.names:
-        course.cluster.start(name)
+        # Where the clock is unsynchronised, the answer would be "try again" for two minutes.
+        course.cluster.start(name, prefix=("env", "QUORATE_NODE_CLOCK_START_WAIT_S=0"))
     course.cluster.wait_ready()
     with client_of(course, *course.cluster.names) as client:
         assert client.vote(late, election, "no") == 2
