@@ -7,7 +7,7 @@ import { classOf, readDefinition } from "../formats/definition.js";
 import { ballotWeights } from "../formats/meeting.js";
 import { readTokenOf, useReadToken } from "../voter/read_token.js";
 import { VoterError } from "../voter/voter_error.js";
-import { getJson } from "./http.js";
+import { Unavailable, getJson } from "./http.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 /** @typedef {import("./login.js").Voter} Voter */
@@ -89,8 +89,14 @@ export async function fetchDefinition(e, readToken = readTokenOf(e), brought = u
  * @returns {Promise<string[]>}
  */
 export async function fetchMisplaced(e) {
-  const response = await getJson("/sealed/election", { e });
-  return response.misplaced ?? [];
+  try {
+    const response = await getJson("/sealed/election", { e });
+    return response.misplaced ?? [];
+  } catch (error) {
+    // A record is verified by itself, also where the server has nothing else of its election.
+    if (error instanceof Unavailable && error.status === 404) return [];
+    throw error;
+  }
 }
 
 /**
