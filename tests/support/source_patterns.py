@@ -41,7 +41,9 @@ def find_uses() -> list[Use]:
     for file, source in sources.items():
         if "quorate_counting.vocabulary" in source or "import vocabulary" in source:
             uses += _Module(file, source, methods).vocabulary_uses()
-        if re.search(r"^import re$", source, re.MULTILINE) and file.parent != vocabulary.FOLDER:
+        if file.parent.name == vocabulary.FOLDER.name:
+            continue  # it compiles the patterns of other modules, which were added above
+        if re.search(r"^import re$", source, re.MULTILINE):
             uses += _Module(file, source, methods).uses()
     return uses
 
