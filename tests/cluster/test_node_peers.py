@@ -99,6 +99,12 @@ def test_a_stranger_learns_who_leads_and_who_is_ready_and_nothing_that_moves_wit
     with cluster.channel("n1") as channel:
         stub = cluster_pb2_grpc.ClusterServiceStub(channel)
         request = cluster_pb2.GetClusterStatusRequest(include_digest=True)
+
+        def all_are_ready() -> bool:
+            return all(node.ready for node in stub.GetClusterStatus(request, timeout=10).nodes)
+
+        # n1 repeats what it last heard, which may be that a peer was starting.
+        eventually(all_are_ready, "n1 has heard that all are ready")
         nodes = [*stub.GetClusterStatus(request, timeout=10).nodes]
         nodes.append(stub.GetNodeStatus(cluster_pb2.GetNodeStatusRequest(), timeout=10).node)
     told = {field.name for node in nodes for field, _ in node.ListFields()}
