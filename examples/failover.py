@@ -30,8 +30,11 @@ from quorate_counting.questions import Question
 
 QUORATE = Path(sys.executable).with_name("quorate")
 FIRST_PORT = os.environ.get("FIRST_PORT", "8401")
-ELECTION, GROUP, CHOICES = "lunch", "staff", ("soup", "pizza", "salad")
-VOTERS, AT_ONCE = 100, 10
+ELECTION = "lunch"
+GROUP = "staff"
+CHOICES = ("soup", "pizza", "salad")
+VOTERS = 100
+AT_ONCE = 10
 STARTING = ("started", "waiting")  # the events of `quorate up` before its nodes are ready
 
 

@@ -59,7 +59,8 @@ def main() -> None:
     """Generate, or check that what is committed is what would be generated."""
     with tempfile.TemporaryDirectory() as scratch:
         generate(Path(scratch))
-        made, kept = made_files(Path(scratch) / "quorate_proto"), made_files(PACKAGE)
+        made = made_files(Path(scratch) / "quorate_proto")
+        kept = made_files(PACKAGE)
         if "--check" in sys.argv:
             stale = sorted(
                 name for name in made.keys() | kept.keys() if made.get(name) != kept.get(name)

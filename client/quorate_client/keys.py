@@ -200,7 +200,8 @@ def load_former_key(profile: Profile, point: bytes) -> OfficerKey | None:
 
 
 def _lab_key(role: OfficerRole) -> OfficerKey:
-    key, now = generate_private_key(SECP256R1()), datetime.now(UTC)
+    key = generate_private_key(SECP256R1())
+    now = datetime.now(UTC)
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, f"Quorate lab {role}")])
     uri = x509.UniformResourceIdentifier(ROLE_URI + role)
     builder = x509.CertificateBuilder(

@@ -43,7 +43,8 @@ class Outcome(IntEnum):
         if not isinstance(value, int):
             return None
         newer = int.__new__(cls, value)
-        newer._name_, newer._value_ = f"OUTCOME_{value}", value
+        newer._name_ = f"OUTCOME_{value}"
+        newer._value_ = value
         return newer
 
 
@@ -386,7 +387,8 @@ class ElectionDetails:
     @property
     def missing_papers(self) -> Headcount:
         """The marks without a ballot, once it is over, with their weight or an upper bound."""
-        paper, turnout = self.election.paper, self.election.turnout
+        paper = self.election.paper
+        turnout = self.election.turnout
         marks = paper.marks - paper.ballots if paper.HasField("missing") else 0
         if not (marks and self.definition.uses_weights):
             return Headcount(marks, marks)
@@ -397,7 +399,8 @@ class ElectionDetails:
     @property
     def open_quorums(self) -> list[str]:
         """The ids of the questions whose quorum awaited or uncounted papers could still reach."""
-        paper, checks = self.election.paper, self.quorums
+        paper = self.election.paper
+        checks = self.quorums
         uncounted = Headcount() if paper.missing.confirmed else self.missing_papers
         return [
             each.id

@@ -81,7 +81,8 @@ class ConnectionPool:
             yield _Borrower(profile, timeout_s, entry.routes, loop)
         finally:
             with self._lock:
-                entry.clients, entry.was_used = entry.clients - 1, True
+                entry.clients = entry.clients - 1
+                entry.was_used = True
 
     async def _close_when_idle(self, entry: _Entry) -> None:
         try:
@@ -103,7 +104,9 @@ class _Borrower(AsyncClient):
         self, profile: Profile, timeout_s: float, routes: Routes, loop: asyncio.AbstractEventLoop
     ) -> None:
         super().__init__(profile, timeout_s=timeout_s)
-        self._routes, self._tokens, self._loop = routes, TokenCache(routes.logins), loop
+        self._routes = routes
+        self._tokens = TokenCache(routes.logins)
+        self._loop = loop
 
     def wait(self, work: Coroutine[Any, Any, T]) -> T:
         """Run `work` in a copy of the caller's context. Ctrl-C cancels it."""
@@ -120,7 +123,8 @@ class _PooledClient(Client):
     def __init__(self, loan: AbstractContextManager[_Borrower]) -> None:
         self._loan = ExitStack()
         self._client = self._loan.enter_context(loan)
-        self._in_use, self._closed = Lock(), False
+        self._in_use = Lock()
+        self._closed = False
 
     def _wait(self, work: Coroutine[Any, Any, None]) -> None:
         self._client.wait(work)

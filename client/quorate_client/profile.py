@@ -168,7 +168,8 @@ def _nodes(value: object, path: Path) -> tuple[Node, ...]:
     for item in cast("list[object]", value):
         table = _table(item, "nodes", path)
         officer = _text(table, "officer", path) if "officer" in table else None
-        name, client = _text(table, "name", path), _text(table, "client", path)
+        name = _text(table, "name", path)
+        client = _text(table, "client", path)
         try:
             nodes.append(Node(name, client, officer, _key(table, path)))
         except UsageError as error:  # the file is wrong, not the caller

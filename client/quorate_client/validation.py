@@ -180,7 +180,8 @@ def parse_time(text: str) -> datetime:
     except ValueError:
         raise ValueError("is not a time such as 2030-01-31T20:00:00Z") from None
     if moment.tzinfo is None:
-        here, in_utc = _with_local_zone(moment), f"{moment.isoformat()}Z"
+        here = _with_local_zone(moment)
+        in_utc = f"{moment.isoformat()}Z"
         either = "" if here == in_utc else f"{here} for the time here, or "
         raise ValueError(f"has no time zone; write {either}{in_utc} for UTC")
     return moment.astimezone(UTC)
@@ -197,7 +198,8 @@ def parse_duration(text: str) -> timedelta:
 
 def format_duration(length: timedelta) -> str:
     """Format a duration in whole seconds, such as `1d12h` or `0`."""
-    text, left = "", length
+    text = ""
+    left = length
     for unit in _UNITS:
         count, left = divmod(left, timedelta(**{unit: 1}))
         text += f"{count}{unit[0]}" if count else ""

@@ -24,7 +24,8 @@ MAGIC = b"age-encryption.org/v1\n"
 CHUNK_BYTES = 64 << 10
 MAX_HEADER_BYTES = 64 << 10
 _KEY_BYTES = 32
-_RECIPIENT, _IDENTITY = "age", "age-secret-key-"
+_RECIPIENT = "age"
+_IDENTITY = "age-secret-key-"
 _HEADER_END = re.compile(rb"\n--- .{43}\n")
 _DAMAGED = "cut short or damaged"
 
@@ -158,7 +159,8 @@ class _Pipe:
     def __init__(self, run: Callable[["_Pipe"], None]) -> None:
         self._inputs: SimpleQueue[bytes] = SimpleQueue()
         self._pauses: SimpleQueue[BaseException | None] = SimpleQueue()
-        self._input, self._output = io.BytesIO(), bytearray()
+        self._input = io.BytesIO()
+        self._output = bytearray()
         self._has_ended = False
         self._thread = Thread(target=self._run, args=(run,), name="age", daemon=True)
         self._thread.start()
@@ -171,7 +173,8 @@ class _Pipe:
             raise AgeError("data after the end of the stream")
         self._inputs.put(data)
         self._wait()
-        output, self._output = self._output, bytearray()
+        output = self._output
+        self._output = bytearray()
         return bytes(output)
 
     def close(self) -> None:
@@ -199,7 +202,8 @@ class _Pipe:
         while not (data := self._input.read(size)) and not self._has_ended:
             self._pauses.put(None)
             following = self._inputs.get()
-            self._input, self._has_ended = io.BytesIO(following), not following
+            self._input = io.BytesIO(following)
+            self._has_ended = not following
         return data
 
     def write(self, data: bytes) -> int:
@@ -213,7 +217,9 @@ class _Pipe:
 # Keys are written in Bech32 (BIP 173): 52 characters of five bits, and a checksum of six.
 _ALPHABET = "qpzry9x8gf2tvdw0s3jn54khce6mua7l"
 _GENERATOR = (0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)
-_KEY_CHARACTERS, _CHECK_CHARACTERS, _PADDING_BITS = 52, 6, 4
+_KEY_CHARACTERS = 52
+_CHECK_CHARACTERS = 6
+_PADDING_BITS = 4
 
 
 def _parse_key(content: bytes, prefix: str) -> bytes | None:
@@ -249,7 +255,8 @@ def _words(number: int, length: int) -> list[int]:
 def _polymod(words: Sequence[int]) -> int:
     checksum = 1
     for word in words:
-        top, checksum = checksum >> 25, (checksum & 0x1FFFFFF) << 5 ^ word
+        top = checksum >> 25
+        checksum = (checksum & 0x1FFFFFF) << 5 ^ word
         for bit, term in enumerate(_GENERATOR):
             checksum ^= term if top >> bit & 1 else 0
     return checksum

@@ -79,7 +79,8 @@ class LogRateLimiter:
             self._suppressed += 1
             return None
         self._tokens -= 1
-        suppressed, self._suppressed = self._suppressed, 0
+        suppressed = self._suppressed
+        self._suppressed = 0
         return f" ({suppressed} similar lines suppressed)" if suppressed else ""
 
 

@@ -5,7 +5,8 @@ from contextlib import suppress
 
 from quorate_common.system import LINUX
 
-_M_MMAP_THRESHOLD, _M_ARENA_MAX = -3, -8
+_M_MMAP_THRESHOLD = -3
+_M_ARENA_MAX = -8
 _LARGE_BYTES = 128 << 10
 
 

@@ -21,7 +21,8 @@ class Message(str):
     def __new__(cls, text: str, /, code: str = "", **params: object) -> Self:
         """Attach a code and parameters to `text`. A parameter may be another message."""
         message = super().__new__(cls, text)
-        message.code, message.params = code, params
+        message.code = code
+        message.params = params
         return message
 
 

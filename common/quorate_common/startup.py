@@ -12,7 +12,8 @@ def importing() -> Generator[None]:
 
     Modules live until the process ends, so every search through them is wasted.
     """
-    modules, was_enabled = len(sys.modules), gc.isenabled()
+    modules = len(sys.modules)
+    was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield

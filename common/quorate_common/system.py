@@ -36,7 +36,8 @@ def exit_for_lack_of_linux(program: str) -> NoReturn:
 def split_command(command: str) -> list[str]:
     """Split a command into words. On Windows a backslash is part of a path. Raises ValueError."""
     words = shlex.shlex(command, posix=True)
-    words.whitespace_split, words.commenters = True, ""
+    words.whitespace_split = True
+    words.commenters = ""
     if WINDOWS:
         words.escape = ""
     return list(words)

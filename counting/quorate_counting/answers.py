@@ -74,7 +74,8 @@ def unpack(question: Question, packed: bytes) -> Answer:
     if question.kind == "choosing":
         return tuple(numbers)
     ranks: list[tuple[int, ...]] = []
-    marker, shares = _equal_rank_marker(question), False
+    marker = _equal_rank_marker(question)
+    shares = False
     for number in numbers:
         if number == marker:
             shares = True

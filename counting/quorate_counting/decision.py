@@ -168,7 +168,8 @@ def runoff_question(question: Question, result: Result) -> Question:
     Most votes win. Only a count that a tie stopped on its way, or that has a default option, keeps
     its method.
     """
-    candidates, tie = runoff_candidates(question, result), _standing_tie(result)
+    candidates = runoff_candidates(question, result)
+    tie = _standing_tie(result)
     if not candidates:
         raise ValueError(f"question {question.id} needs no run-off")
     seats = question.seats - len(result.elected)
@@ -209,7 +210,8 @@ def with_candidates(question: Question, candidates: Sequence[int]) -> Question:
 def _base(majority: Majority, for_or_against: int, result: Result, context: Context) -> int:
     entitled = present = context.entitled or Headcount()
     if context.presence is not None:
-        entitled, present = context.presence.entitled, context.presence.voting
+        entitled = context.presence.entitled
+        present = context.presence.voting
     return {
         "yes+no": for_or_against,
         "yes+no+invalid": for_or_against + result.void,

@@ -22,8 +22,10 @@ VERSION = 1
 RULES_VERSION = 2
 LATEST_VERSION = 3
 """A definition has the lowest version that can express it. Version 3 needs data format 6."""
-ELECTION_CODES, LASTING_CODES = "election", "lasting"
-PUBLIC, MEMBERS = "public", "members"
+ELECTION_CODES = "election"
+LASTING_CODES = "lasting"
+PUBLIC = "public"
+MEMBERS = "members"
 MAX_LATECOMERS = 100_000
 MAX_QUESTIONS = 100
 MAX_GROUPS = 200

@@ -123,7 +123,8 @@ def _meets_quorum(question: Question, result: Result, more: Headcount) -> bool:
 def _effect_of_disputes(
     question: Question, result: Result, doubts: Doubts, *, weighted: bool
 ) -> Effect:
-    disputed, papers = doubts.disputed, result.papers
+    disputed = doubts.disputed
+    papers = result.papers
     if result.decision == "no-quorum":  # a false mark may have kept its member from voting
         absent = papers.marks if papers and doubts.disputed_marks else _NOBODY
         kept = Headcount(*map(min, absent, (doubts.disputed_marks, disputed.weight)))
@@ -136,7 +137,8 @@ def _effect_of_disputes(
     votes = (disputed.weight if weighted else disputed.voters) + result.withheld
     ballots = disputed.voters
     if papers and not papers.is_confirmed:
-        votes, ballots = votes + papers.votes, ballots + papers.marks.voters
+        votes = votes + papers.votes
+        ballots = ballots + papers.marks.voters
     if heads := result.heads:
         counts = (result, votes), (heads, ballots + heads.withheld)
         return Effect(margins.could_turn(question, *counts))

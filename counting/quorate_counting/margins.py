@@ -93,7 +93,8 @@ def _recount(
     question: Question, result: Result, choice: int, votes: Further, heads: Further
 ) -> Result:
     """Count the totals again, with the further votes for one choice."""
-    majority, by_heads = question.required_majority, question.heads_majority
+    majority = question.required_majority
+    by_heads = question.heads_majority
     is_score = question.kind == "scoring"
     rules = replace(
         question,
@@ -124,7 +125,8 @@ def _outcome(question: Question, result: Result) -> object:
 
 
 def _yes_votes_hold(question: Question, result: Result, votes: Further) -> bool:
-    majority, more = question.majority or Majority(), sum(votes)
+    majority = question.majority or Majority()
+    more = sum(votes)
 
     def passes(choice: int, more_yes: int) -> bool:
         no, _, yes = result.grades[choice]
@@ -167,7 +169,8 @@ def _pairs_hold(question: Question, result: Result, more: int) -> bool:
         if not question.default_option or option not in question.candidates:
             return True
         default = question.choices.index(question.default_option)
-        pro, con = pairs[option][default] + more_pro, pairs[default][option] + more_con
+        pro = pairs[option][default] + more_pro
+        con = pairs[default][option] + more_con
         high, low = dict(question.ratios).get(question.choices[option], (1, 1))
         return pro > con and pro * low >= con * high and pro >= question.option_quorum
 
@@ -195,7 +198,8 @@ def _transfers_hold(question: Question, result: Result, more: int) -> bool:
 def _exclusions_hold(question: Question, result: Result, more: int) -> bool:
     """Return whether somebody has a safe majority in a round that any count would reach."""
     more *= result.unit
-    left, certain = set(_standing(question, result)), result.rounds[0].votes
+    left = set(_standing(question, result))
+    certain = result.rounds[0].votes
     for each in result.rounds:
         left.discard(each.of)
         excluded = sum(certain) - sum(certain[choice] for choice in left)
@@ -208,7 +212,8 @@ def _exclusions_hold(question: Question, result: Result, more: int) -> bool:
 
 def _runoffs_hold(question: Question, result: Result, more: int) -> bool:
     """Return whether each winner of STAR is a finalist, and beats whoever else could be one."""
-    points, gain = result.counts, question.best * more
+    points = result.counts
+    gain = question.best * more
     # With points from 0 to 5, this lead in points implies one of more than `more` voters.
     far = max(2 * result.valid + 3 * more, gain)
     if question.ties != "none" and _order_holds(

@@ -32,7 +32,8 @@ def offered(question: Question, withdrawn: Collection[int]) -> Question:
     """Return the question with bounds that the remaining choices can meet."""
     if not withdrawn:
         return question
-    candidates, remaining = len(question.candidates), len(question.choices) - len(withdrawn)
+    candidates = len(question.candidates)
+    remaining = len(question.choices) - len(withdrawn)
     shortfall = max(0, min(question.min, candidates) - (candidates - len(withdrawn)))
     return replace(
         question,

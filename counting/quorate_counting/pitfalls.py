@@ -15,7 +15,8 @@ from quorate_counting.rules import Headcount
 from quorate_counting.vocabulary import Words, entries, languages, position_in
 
 _NUMBER = r"(?<![\w.,:/-])([0-9]{1,3}|<numbers.cardinals>)(?![\w%/-]|[.,:][0-9])"
-_SEATS, _PICKS = "questions.seats", "questions.picks"
+_SEATS = "questions.seats"
+_PICKS = "questions.picks"
 _BLANK = Words("<marks.blank>|<marks.blank_or_name>")
 _NOBODY = Words("<answers.nobody>")
 

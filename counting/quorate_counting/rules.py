@@ -59,13 +59,15 @@ class Presence(NamedTuple):
     @property
     def attending(self) -> Headcount:
         """The members who are present or represented."""
-        present, represented = self.present, self.represented
+        present = self.present
+        represented = self.represented
         return Headcount(present.voters + represented.voters, present.weight + represented.weight)
 
     @property
     def entitled(self) -> Headcount:
         """The members who could vote if they attended."""
-        members, excluded = self.members, self.excluded
+        members = self.members
+        excluded = self.excluded
         return Headcount(members.voters - excluded.voters, members.weight - excluded.weight)
 
     def as_json(self) -> dict[str, object]:
@@ -92,10 +94,12 @@ class Threshold:
 
     def needed(self, base: int) -> int:
         """Return the smallest count that meets the threshold."""
-        whole, rest = self.numerator, 0
+        whole = self.numerator
+        rest = 0
         if self.denominator:
             share = base * self.numerator
-            whole, rest = share // self.denominator, share % self.denominator
+            whole = share // self.denominator
+            rest = share % self.denominator
         return max(1, whole + bool(rest or self.more_than))
 
     def as_json(self) -> dict[str, object]:
@@ -207,7 +211,8 @@ def _read_threshold(
         return default
     if len(given) != 1:
         raise QuestionError(f"{name}: needs either at_least or more_than", code="amount-missing")
-    place, more_than = f"{name}.{given[0]}", given[0] == "more_than"
+    place = f"{name}.{given[0]}"
+    more_than = given[0] == "more_than"
     value = fields[place]
     if may_be_number and type(value) is int:
         if not 1 <= value <= MAX_NUMBER:
@@ -222,7 +227,8 @@ def _read_threshold(
             f'{place}: must be an exact fraction in quotes, such as "2/3" or "5/100"{number}',
             code="fraction-invalid",
         )
-    numerator, denominator = int(match[1]), int(match[2])
+    numerator = int(match[1])
+    denominator = int(match[2])
     if not 0 < numerator <= denominator:
         raise QuestionError(
             f"{place}: must be above 0 and at most 1, and {value} is not", code="fraction-range"

@@ -39,5 +39,6 @@ class WeightUnit:
             return str(weight)
         if "/" in self.text:
             return f"{weight}/{self.value.denominator}"
-        whole, rest = weight // self.value.denominator, weight % self.value.denominator
+        whole = weight // self.value.denominator
+        rest = weight % self.value.denominator
         return f"{whole}{decimal_mark}{rest:0{len(self.text) - len('0.')}}"

@@ -36,7 +36,8 @@ with importing():
 
 log = logging.getLogger(__name__)
 
-EXIT_OK, EXIT_INTERNAL = 0, 1
+EXIT_OK = 0
+EXIT_INTERNAL = 1
 # Unblocked at startup: the parent may have blocked them.
 _STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
 

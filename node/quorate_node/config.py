@@ -66,7 +66,8 @@ class SettingSources:
         `location` is pydantic's, such as `("members", 0, "name")`. It is empty for the whole file.
         """
         path = tuple(map(str, takewhile(lambda part: isinstance(part, str), location)))
-        by_flag, by_variable = _lookup(self.flags, path), _lookup(self.environment, path)
+        by_flag = _lookup(self.flags, path)
+        by_variable = _lookup(self.environment, path)
         if by_flag is not None and not _is_group(by_flag):
             return _flag(path)
         variables = [] if by_variable is None else self._variables(path)

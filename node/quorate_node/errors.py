@@ -189,7 +189,9 @@ Trailers = tuple[tuple[str, str | bytes], ...]
 
 LEADER_KEY = "quorate-leader"
 MEMBERS_KEY = "quorate-members"
-OUTCOME_KEY, DEFINITE, INDEFINITE = "quorate-outcome", "definite", "indefinite"
+OUTCOME_KEY = "quorate-outcome"
+DEFINITE = "definite"
+INDEFINITE = "indefinite"
 
 
 async def refuse(context: Context, refusal: Refusal, hint: Trailers) -> NoReturn:

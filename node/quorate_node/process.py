@@ -161,7 +161,8 @@ async def _run(
     authorities = (None,) if config.lab else certificates.current.authorities
     tokens = TokenIssuer(secrets, config.cluster_id, *authorities)
     own.secret_fingerprint = lambda: tokens.fingerprint(clock_us())
-    own.certificates, own.certificate_problem = certificates.report, certificates.problem
+    own.certificates = certificates.report
+    own.certificate_problem = certificates.problem
 
     application = Application(replica, tokens, clock, course_login=config.course_login)
     application.on_outcome = metrics.rejected

@@ -34,7 +34,10 @@ class RetentionTask:
     """One node's part in applying the retention period. `member` is its name."""
 
     def __init__(self, replica: Replica, member: str, clock: Clock, results: ResultQueries) -> None:
-        self._replica, self._member, self._clock, self._results = replica, member, clock, results
+        self._replica = replica
+        self._member = member
+        self._clock = clock
+        self._results = results
         self._schedule = _Schedule(None, [])
         self._too_large = set[str]()
 

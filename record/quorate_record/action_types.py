@@ -673,7 +673,8 @@ def parse_action(name: str, data: bytes) -> UnsealedAction | SealedAction:
         value = from_json(data)
     except ValueError as error:
         raise MemberError("object", str(error)) from None
-    members, fields = FieldReader(value), cast("Fields", value)
+    members = FieldReader(value)
+    fields = cast("Fields", value)
     if name in BEFORE_ANNOUNCEMENT:
         return SealedAction(fields)
     if members.has("election"):

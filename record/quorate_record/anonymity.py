@@ -137,7 +137,8 @@ def online_warnings(
     """
     withheld = terms.withheld({weight: it.ballots for weight, it in sets.items()})
     holders = {each.weight: each.holders for each in terms.classes}
-    to_tellers, to_holders = dict[int, int](), list[int]()
+    to_tellers = dict[int, int]()
+    to_holders = list[int]()
     for weight, it in sets.items():
         may_grow = papers_may_follow and it.ballots < holders.get(weight, 0)
         has_papers = may_grow or (it.on_paper and weight not in withheld)

@@ -47,7 +47,8 @@ def differing_files(here: Record, there: Record) -> Iterator[str]:
     """Yield the names of the files that both copies have and that disagree."""
     rows = min(_signed_rows(here), _signed_rows(there))
     for name in archive.sort_names(here.files.keys() & there.files.keys() - _PER_COPY_FILES):
-        one, other = here.files[name], there.files[name]
+        one = here.files[name]
+        other = there.files[name]
         if name == archive.ACTIONS:
             same = one.split(b"\n")[:rows] == other.split(b"\n")[:rows]
         elif name == here.roll_name:  # it grows until the board

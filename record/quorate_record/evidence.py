@@ -180,7 +180,8 @@ def _definition(value: object) -> bytes:
     return to_json(FieldReader({"objects": value}, "evidence").mapping("objects"))
 
 
-_ACCEPTS, _OPENING = tag("trustee-accepts"), tag("opening")
+_ACCEPTS = tag("trustee-accepts")
+_OPENING = tag("opening")
 _OF_NODES = (tag("board"), tag("outcome"), tag("final"))
 _ANNOUNCED = tag("announced")
 _OPENED = 32 + 1 + 8  # E, layer and weight
@@ -206,7 +207,8 @@ def slot_of(definition: Definition, message: bytes, signer: bytes = b"") -> Slot
 
     `signer` is the signing key, for messages that every node or trustee may sign once.
     """
-    e, by_id = definition.e, definition.election_id + definition.e
+    e = definition.e
+    by_id = definition.election_id + definition.e
     node = next((each for each in definition.nodes if each.key == signer), None)
     if message.startswith(_ACCEPTS + by_id):
         number = message[len(_ACCEPTS + by_id) :][:1]
@@ -247,7 +249,8 @@ def _slot_of_trustee(what: bytes, found: Sequence[Trustee]) -> Slot | None:
 def _exclusive_messages(record: Record) -> Iterator[_SignedMessage]:
     """Yield every validly signed message of a record that fills a slot."""
     d = record.definition
-    trustees, nodes = trustees_as_signers(d), d.nodes
+    trustees = trustees_as_signers(d)
+    nodes = d.nodes
     if record.announcement is not None:
         for accept in record.announcement.accepts:
             signed = (Signed(accept.trustee, accept.signature),)
@@ -302,10 +305,12 @@ def verify_evidence(evidence: Evidence, record: Record) -> Verdict:
 
 
 def _verify_layer(evidence: LayerEvidence, record: Record) -> Verdict:
-    definition, place = record.definition, (evidence.layer, evidence.weight)
+    definition = record.definition
+    place = (evidence.layer, evidence.weight)
     if evidence.election != definition.e:
         return Verdict("it is about another election")
-    opening, taken = record.openings.get(place), record.layer_input(*place)
+    opening = record.openings.get(place)
+    taken = record.layer_input(*place)
     if opening is None:
         return Verdict("the layer is not opened yet, or its weight stays sealed")
     by = signer_of(record, opening)
@@ -345,7 +350,9 @@ def _is_sealed(evidence: LayerEvidence, definition: Definition, ballot_key: byte
 
 
 def _verify_receipt(evidence: ReceiptEvidence, record: Record) -> Verdict:
-    receipt, definition, board = evidence.receipt, record.definition, record.board
+    receipt = evidence.receipt
+    definition = record.definition
+    board = record.board
     if receipt.election != definition.e:
         return Verdict("it is about another election")
     if not receipt.has_voter_signature():
@@ -368,12 +375,14 @@ def _verify_receipt(evidence: ReceiptEvidence, record: Record) -> Verdict:
 
 
 def _verify_deposit(evidence: DepositEvidence, record: Record) -> Verdict:
-    definition, announcement = record.definition, record.announcement
+    definition = record.definition
+    announcement = record.announcement
     accepts = () if announcement is None else announcement.accepts
     accept = next((each for each in accepts if each.trustee == evidence.trustee), None)
     if accept is None or accept.deposit is None or evidence.trustee > len(definition.trustees):
         return Verdict("this trustee has deposited nothing")
-    trustee, deposit = definition.trustees[evidence.trustee - 1], accept.deposit
+    trustee = definition.trustees[evidence.trustee - 1]
+    deposit = accept.deposit
     if not is_signed(trustee.signing_key, accept.message(definition), accept.signature):
         return Verdict(_ALTERED)
     expected = len(excluded_sets(definition, evidence.trustee))

@@ -193,7 +193,8 @@ class MeetingTerms(_Document):
         codes = fields.text("codes") if fields.has("codes") else ""
         if codes not in ("", ELECTION_CODES, LASTING_CODES):
             raise fields.error("codes", f'must be "{ELECTION_CODES}" or "{LASTING_CODES}"')
-        has_quorum, has_limit = fields.has("quorum"), fields.has("max_proxies")
+        has_quorum = fields.has("quorum")
+        has_limit = fields.has("max_proxies")
         terms = cls(
             meeting_id=fields.data("id", ID_BYTES),
             title=fields.text("title", MAX_TITLE_BYTES, least=1),

@@ -97,7 +97,8 @@ class Hands(NamedTuple):
 
     def why_unfit(self, definition: Definition) -> str:
         """Return why the totals do not fit a vote that has `measures_of`, or ""."""
-        question, measures = definition.questions[0], measures_of(definition)
+        question = definition.questions[0]
+        measures = measures_of(definition)
         given = {name: totals for name, totals in self._asdict().items() if totals}
         if given.keys() != set(measures):
             return f"this vote needs exactly the totals by {' and by '.join(measures)}"

@@ -69,7 +69,8 @@ class ElectionMachine:
 
     def after_apply(self, lag: int) -> Sequence[str]:
         """Pass the last entry's sealed ballots to `on_cast`, and return its result."""
-        cast, self.state.cast = self.state.cast, []
+        cast = self.state.cast
+        self.state.cast = []
         if not cast or self._on_cast is None:
             return ()
         return self._on_cast(CastBatch(self._proposer, cast), lag)
@@ -91,7 +92,8 @@ class ElectionMachine:
 
     def restore(self, state: Elections) -> Job[None]:
         """Replace the state at once, and return a job that frees the old one."""
-        old, self.state = self.state.freeze(), state
+        old = self.state.freeze()
+        self.state = state
         return (step for step in old.dismantle())  # all at once would block every thread
 
     def leave_cluster(self) -> None:

@@ -77,7 +77,8 @@ class BatchWindow:
     def reset(self) -> None:
         """Start a new window after a batch was sent."""
         self._stop_timer()
-        self._expected, self._is_due = self._active, False
+        self._expected = self._active
+        self._is_due = False
 
     def _expire(self) -> None:
         self._is_due = True
@@ -141,7 +142,8 @@ class Proposer:
         clock_us: Callable[[], int | None],
         metrics: MetricsHooks | None = None,
     ) -> None:
-        self._engine, self._metrics = engine, metrics or MetricsHooks()
+        self._engine = engine
+        self._metrics = metrics or MetricsHooks()
         self._member = member
         self._clock_us = clock_us
         self._waiting: deque[_Request] = deque()
@@ -200,7 +202,8 @@ class Proposer:
 
     def _take_batch(self) -> list[_Request]:
         """Dequeue as many requests as fit into a batch, skipping expired ones."""
-        batch, size = list[_Request](), 0
+        batch = list[_Request]()
+        size = 0
         self._window.reset()
         while self._waiting:
             first = self._waiting[0]

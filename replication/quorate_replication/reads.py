@@ -58,7 +58,8 @@ class Reader:
             self._reading.discard(future)
 
     def _send_reads(self) -> None:
-        reads, self._next_reads = self._next_reads, []
+        reads = self._next_reads
+        self._next_reads = []
         self._engine.inspect(partial(self._run_reads, reads))
 
     def _run_reads(self, reads: Sequence[_Read], state: Elections) -> None:  # the engine's thread

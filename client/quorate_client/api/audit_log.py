@@ -140,7 +140,9 @@ class AuditLogApi(ClientBase):
         return await self._read_audit_log(AuditLogReader(profile.all_cas, tuple(clusters)))
 
     async def _read_audit_log(self, reader: "AuditLogReader") -> AuditLog:
-        tree, actions, token = MerkleTree(), list[AuditLogEntry](), ""
+        tree = MerkleTree()
+        actions = list[AuditLogEntry]()
+        token = ""
         while True:
             page = await self._query(
                 lambda channel: OfficeServiceStub(channel).ListActions,
@@ -211,7 +213,8 @@ class AuditLogReader:
             return "its certificate is missing"
         if not self._has_known_issuer(certificate):
             return "its certificate is from another CA"
-        key, signature = certificate.public_key(), from_base64(fields["signature"])
+        key = certificate.public_key()
+        signature = from_base64(fields["signature"])
         if not isinstance(key, EllipticCurvePublicKey):
             return "its certificate has no key of this kind"
         action = from_base64(fields["id"]), fields["what"], to_json(fields["object"])

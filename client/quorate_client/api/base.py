@@ -244,7 +244,8 @@ class ClientBase:
         _check_credential(by)
 
         async def send(token: bytes) -> tuple[O, A]:
-            request.request_id, request.token = call.request_id, token
+            request.request_id = call.request_id
+            request.token = token
             answer = await call.run(self._routes.clients(), method, request, mutates=True)
             return parse_outcome(kind, answer.outcome, call.request_id), answer
 

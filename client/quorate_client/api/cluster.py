@@ -41,7 +41,8 @@ _PURPOSES = {
     "move": pb.PUT_MEMBER_PURPOSE_MOVE,
     "replace": pb.PUT_MEMBER_PURPOSE_REPLACE,
 }
-ATTEMPT_TIMEOUT_S, HEDGE_DELAY_S = 10.0, 4.0
+ATTEMPT_TIMEOUT_S = 10.0
+HEDGE_DELAY_S = 4.0
 """A node first probes every member and any new address, so hedging early would waste work."""
 
 

@@ -235,7 +235,8 @@ class RegistrarCreation(ElectionQueries, AdminApi):
         """Create the election for `voter`; without a name it stays the officers'."""
         if not request.groups or not request.choices:
             return CreateElectionOutcome.GROUPS_OR_CHOICES_MISSING
-        groups, ends_us = sorted(set(request.groups)), request.end_time.ToMicroseconds()
+        groups = sorted(set(request.groups))
+        ends_us = request.end_time.ToMicroseconds()
         definition = Definition.of_one_choice(request.name, request.choices, groups, ends_us)
         try:
             Definition.from_json(definition.as_json())

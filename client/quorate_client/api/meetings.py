@@ -108,7 +108,8 @@ class MeetingsApi(RollApi, AdminApi):
         size = validation.page_size(page_size)
 
         async def fetch(token: str) -> tuple[Sequence[MeetingSummary], str]:
-            call, request = self._new_call(), pb.ListMeetingsRequest(page_size=size)
+            call = self._new_call()
+            request = pb.ListMeetingsRequest(page_size=size)
             request.page_token, route = token, self._routes.clients()
             if by is None:
                 route, request.include_members_only = self._listing_route()
@@ -148,7 +149,8 @@ class MeetingsApi(RollApi, AdminApi):
 
     def list_attendance(self, meeting: str, *, page_size: int = 1000) -> Listing[AttendanceEvent]:
         """Return every arrival, departure and change of a proxy, oldest first (any officer)."""
-        name, size = validation.text(meeting, "meeting"), validation.page_size(page_size)
+        name = validation.text(meeting, "meeting")
+        size = validation.page_size(page_size)
 
         async def fetch(token: str) -> tuple[Sequence[AttendanceEvent], str]:
             page = await self._query(
@@ -164,7 +166,8 @@ class MeetingsApi(RollApi, AdminApi):
 
     async def my_meeting(self, meeting: str, by: Credential) -> MyMeeting:
         """Return a voter's attendance, proxies and ballots. Raises NotFound and Unauthenticated."""
-        name, call = validation.text(meeting, "meeting"), self._new_call()
+        name = validation.text(meeting, "meeting")
+        call = self._new_call()
 
         async def send(token: bytes) -> pb.GetMyMeetingResponse | Unauthenticated:
             try:
@@ -514,7 +517,8 @@ def _naming(name: str, meeting_id: bytes) -> dict[str, object]:
 
 def _opening(now: pb.GetEntitledResponse) -> dict[str, object]:
     """Return the fields by which an opening commits to its definition."""
-    draft, ends_us = _read_draft(now.draft), now.cluster_time.ToMicroseconds() + MAX_VOTE_US
+    draft = _read_draft(now.draft)
+    ends_us = now.cluster_time.ToMicroseconds() + MAX_VOTE_US
     definition = to_json(draft.definition(_read_terms(now.terms), ends_us).as_json())
     return {"definition": "" if draft.secret else to_base64(digest(definition)), "ends": ends_us}
 
@@ -569,12 +573,14 @@ def _vote(vote: pb.MeetingVote) -> MeetingVote:
 
 
 def _summary(listed: pb.MeetingSummary) -> MeetingSummary:
-    state, starts_us = MeetingState(listed.state), listed.start_time.ToMicroseconds()
+    state = MeetingState(listed.state)
+    starts_us = listed.start_time.ToMicroseconds()
     return MeetingSummary(listed.name, listed.title, state, starts_us, tuple(listed.groups))
 
 
 def _event(event: pb.AttendanceEvent) -> AttendanceEvent:
-    kind, at_us = AttendanceKind(event.kind), event.time.ToMicroseconds()
+    kind = AttendanceKind(event.kind)
+    at_us = event.time.ToMicroseconds()
     return AttendanceEvent(kind, event.member, event.holder, event.card, at_us, event.at_door)
 
 

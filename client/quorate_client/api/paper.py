@@ -32,7 +32,8 @@ class PaperApi(DecisionsApi):
 
     async def is_marked_for_paper(self, election: str, number: int) -> bool:
         """Return whether an entry or a voting card is marked for a paper ballot (any officer)."""
-        name, after = validation.text(election, "election"), str(max(number - 1, 0))
+        name = validation.text(election, "election")
+        after = str(max(number - 1, 0))
         page = await self._query(
             lambda channel: OfficeServiceStub(channel).ListPaperMarks,
             ListPaperMarksRequest(name=name, page_size=1, page_token=after),  # the number before

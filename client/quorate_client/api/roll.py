@@ -108,7 +108,8 @@ class RollApi(ClientBase):
         changes: Iterable[tuple[RollChange, VoterDetails | None]],
         progress: Callable[[int], None] | None,
     ) -> RollChanged:
-        signer, done = load_officer_key(self._profile, "registrar"), 0
+        signer = load_officer_key(self._profile, "registrar")
+        done = 0
         batches = _split_into_batches(iter(changes))
         head = await self.get_roll_head(electorate=electorate)
         if electorate and head.data_format < DataFormat.SEALED_V4:
@@ -292,7 +293,9 @@ def _split_into_batches(
     changes: Iterator[tuple[RollChange, VoterDetails | None]],
 ) -> Iterator[_Batch]:
     """Yield batches that each get one signature."""
-    batch, size, in_batch = _Batch([], [], []), 0, set[str | int]()
+    batch = _Batch([], [], [])
+    size = 0
+    in_batch = set[str | int]()
     for change, details in changes:
         act = change.act.write()
         length = len(act) + len(change.name.encode()) + 8 + (details.ByteSize() if details else 0)
@@ -300,7 +303,9 @@ def _split_into_batches(
         full = len(batch.acts) == MAX_BATCH_CHANGES or size + length > MAX_BATCH_BYTES
         if batch.acts and (full or voter_ids & in_batch):  # one change per voter in a batch
             yield batch
-            batch, size, in_batch = _Batch([], [], []), 0, set[str | int]()
+            batch = _Batch([], [], [])
+            size = 0
+            in_batch = set[str | int]()
         in_batch |= voter_ids
         batch.changes.append(change)
         batch.acts.append(act)

@@ -241,7 +241,8 @@ class VotingApi(RegistrarCreation):
 
     def list_elections(self, *, page_size: int = 100) -> Listing[Election]:
         """Return every election, in name order. Those for members only need an officer."""
-        size, (route, is_officer) = validation.page_size(page_size), self._listing_route()
+        size = validation.page_size(page_size)
+        (route, is_officer) = self._listing_route()
 
         async def fetch(token: str) -> tuple[Sequence[Election], str]:
             page = await self._new_call().run(
@@ -461,7 +462,8 @@ class LoginApi(ClientBase):
 
         If the response has no `voter_name`, nobody was found, and the challenge is for `voter`.
         """
-        name, call = validation.text(voter, "voter"), self._new_call()
+        name = validation.text(voter, "voter")
+        call = self._new_call()
         errors: list[QuorateError] = []
         for authority, route in self._routes.logins().items():
             try:

@@ -34,8 +34,10 @@ MAX_HEADER_BYTES = 64 << 10
 READ_BYTES = 1 << 20
 MAGIC = b"QUORBACK"
 PREFIX = Struct("<8sII")
-_LENGTH, LENGTHS = Struct("<Q"), Struct("<QQ")
-_HASH_BYTES, _SIZE_BYTES = 32, 8
+_LENGTH = Struct("<Q")
+LENGTHS = Struct("<QQ")
+_HASH_BYTES = 32
+_SIZE_BYTES = 8
 _FILE_NAME = re.compile(r"[0-9a-f]{64}|[a-z]+-[0-9a-f]+\.note")
 """Valid names of side files."""
 
@@ -125,7 +127,8 @@ def _read(path: Path, file: BinaryIO) -> Backup:
         raise _damaged(path)
     begins_at = PREFIX.size + header_bytes
     file.seek(begins_at)
-    everything, state = sha256(head + packed), sha256()
+    everything = sha256(head + packed)
+    state = sha256()
     for chunk in _read_chunks(file, state_bytes):
         everything.update(chunk)
         state.update(chunk)

@@ -103,7 +103,8 @@ def lock_ballot(path: Path, wanted: SavedBallot) -> Generator[LockedBallot]:
 
 
 def _create_or_resume(path: Path, file: LockedFile, wanted: SavedBallot) -> LockedBallot:
-    target, descriptor = file.path, file.descriptor
+    target = file.path
+    descriptor = file.descriptor
     if os.fstat(descriptor).st_size == 0:  # new, or left by a crash before the first attempt
         saved = replace(wanted, ballot_id=new_request_id())
         try:
@@ -160,7 +161,8 @@ def _parse_ballot(document: object) -> SavedBallot | None:
         return None
     table = cast("dict[str, object]", document)
     needed = [table.get(name) for name in ("election", "voter", "ballot_id")]
-    choice, cluster_time = table.get("choice"), table.get("cluster_time")
+    choice = table.get("choice")
+    cluster_time = table.get("cluster_time")
     election, voter, ballot_id = (text if isinstance(text, str) else "" for text in needed)
     choice = choice if isinstance(choice, str) else None
     cluster_time = cluster_time if isinstance(cluster_time, str) else None

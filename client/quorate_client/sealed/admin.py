@@ -122,7 +122,8 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         Raises LocalError if a node's receipt key is unknown, as `define_sealed` does.
         """
         self._check_open()
-        ca, cluster = ca_fingerprint(self._authority()), (await self.get_roll_head()).cluster
+        ca = ca_fingerprint(self._authority())
+        cluster = (await self.get_roll_head()).cluster
         await self._check_audit_log(cluster)
         return Charter(
             ca=ca,
@@ -150,10 +151,12 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
                 "set up; vote openly, or create a new meeting for the remaining secret votes",
                 code="meeting-ca-changed",
             )
-        electorate, audience = entitled.meeting_id if asked.codes else b"", b""
+        electorate = entitled.meeting_id if asked.codes else b""
+        audience = b""
         if asked.audience == MEMBERS:
             audience = hash_read_token(await self.get_read_token(name))
-        now_us, head = await self._now_us(), await self.get_roll_head(electorate=electorate)
+        now_us = await self._now_us()
+        head = await self.get_roll_head(electorate=electorate)
         facts = VoteFacts(Head(head.rows, head.root), now_us, self._other_cas(charter.ca), audience)
         return build_secret_vote(
             charter, name, asked, entitled, facts, count_every_ballot=count_every_ballot
@@ -390,7 +393,8 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         """Send a stream to one node after another, until one has taken it."""
         await self.get_roll_head()  # a stream is not hedged, so first find a node that answers
         deadline = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S + extra_s)
-        untried, definite = list(route.health.endpoints), True
+        untried = list(route.health.endpoints)
+        definite = True
         failure = Failure(definite=True, reason="no node has answered")
         while untried and (left_s := deadline - time.monotonic()) > 0:
             endpoint = route.health.best(untried, time.monotonic())

@@ -54,7 +54,8 @@ from quorate_record.formats.meeting_vote import MIN_BALLOTS, MeetingVote
 from quorate_record.formats.signed_messages import Head, Signer
 from quorate_record.meetings import MAX_VOTE_US, EntitledSet
 
-MIN_REISSUES, VOTERS_PER_REISSUE = 5, 50
+MIN_REISSUES = 5
+VOTERS_PER_REISSUE = 50
 """The default limit on replacing lost letters: one per 50 voters, and at least 5."""
 MINUTE_US = 60_000_000
 MAX_VOTE_BYTES = 150 << 10
@@ -93,7 +94,8 @@ def build_definition(
     `election_id` is that of the trustees' draft, and `trustees` has the keys of all whom `written`
     names, or the officer's. `facts` has as much of the roll's log as the definition is to cover.
     """
-    terms, plain = written.sealed, written.definition
+    terms = written.sealed
+    plain = written.definition
     if terms is None:
         raise local_error(
             f"{written.name}: its ballots are not sealed", code="not-sealed", name=written.name
@@ -192,7 +194,8 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
     count_every_ballot: bool = False,
 ) -> Definition:
     """Return a meeting's secret vote, for its chair to sign. Raises LocalError."""
-    questions, members = asked.questions, entitled.presence.members
+    questions = asked.questions
+    members = entitled.presence.members
     if not asked.weighted and members.weight != members.voters:  # see `build_definition`
         questions = tuple(replace(each, weighted=asked.is_weighted(each)) for each in questions)
     by_heads = bool(entitled.weights) and not needs_weights(questions)

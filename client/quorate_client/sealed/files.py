@@ -104,7 +104,8 @@ class RecordWriter(Download):
 
     def __init__(self, path: Path, e: bytes) -> None:
         self.request = FetchRecordRequest(election=e)
-        self._size, self._hash = 0, sha256()
+        self._size = 0
+        self._hash = sha256()
         super().__init__(path, PUBLIC)
 
     def add_part(self, part: FetchRecordResponse) -> bool:

@@ -50,7 +50,9 @@ class QuorumCall(Generic[Q, A]):
     def __init__(
         self, route: Route, method: Method[Q, A], request: Q, on_response: Callable[[str, A], bool]
     ) -> None:
-        self._route, self._method, self._request = route, method, request
+        self._route = route
+        self._method = method
+        self._request = request
         self._on_response = on_response
         self._in_flight: dict[asyncio.Task[A], str] = {}
         self._attempt_s = defaultdict[str, float](lambda: ATTEMPT_TIMEOUT_S)
@@ -92,7 +94,8 @@ class QuorumCall(Generic[Q, A]):
 
     def _next_round(self, given: Collection[str]) -> list[str]:
         """Return the endpoints for the next round, best first, and those that failed last."""
-        memory, now = self._route.health, time.monotonic()
+        memory = self._route.health
+        now = time.monotonic()
         left = {*given, *memory.endpoints} - set(self._in_flight.values())
         ordered: list[str] = []
         while left:
@@ -204,7 +207,8 @@ class QuorumEvaluator:
     @property
     def result(self) -> SealedCast | None:
         """The proven result, or None if there is none yet."""
-        signed, nodes = len(self._signers()), len(self._definition.nodes)
+        signed = len(self._signers())
+        nodes = len(self._definition.nodes)
         refusal = None if signed else self._refusal()
         if refusal is not None or not self._accepted:
             return refusal
@@ -253,7 +257,8 @@ class QuorumEvaluator:
 
     def _is_signed_by_voter(self, answer: CastSealedBallotResponse) -> bool:
         """Return whether the voter's key signed the other ballot."""
-        e, key = self._definition.e, self._ballot.key
+        e = self._definition.e
+        key = self._ballot.key
         return is_signed(
             key, signed_messages.ballot_by_hash(e, key, answer.ballot), answer.signature
         )
@@ -263,7 +268,8 @@ class QuorumEvaluator:
 
     def _merge_receipt(self, received: Receipt | None) -> None:
         """Add the proofs that contribute new signers."""
-        ballot, known = self._ballot, self._receipt
+        ballot = self._ballot
+        known = self._receipt
         if received is None or (received.ballot, received.key, received.signature) != (
             self._hash,
             ballot.key,
@@ -325,7 +331,8 @@ async def count_matching_nodes(
             return False
         return found == request.sha256
 
-    asking, count = [asyncio.create_task(has_it(each)) for each in route.health.endpoints], 0
+    asking = [asyncio.create_task(has_it(each)) for each in route.health.endpoints]
+    count = 0
     try:
         with suppress(TimeoutError):
             async with asyncio.timeout(None) as limit:

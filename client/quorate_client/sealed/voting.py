@@ -100,7 +100,8 @@ class SealedVotingApi(RollApi):
         if by.ballot_key is None:
             raise ValueError("no ballot key")  # never: it was checked
         key = entry.ballot_key
-        definition, seed = election.definition, token_bytes(SEED_BYTES)
+        definition = election.definition
+        seed = token_bytes(SEED_BYTES)
         if definition.meeting or definition.by_heads:
             weight = definition.ballot_weight(entry.number, entry.weight)
         else:
@@ -117,7 +118,8 @@ class SealedVotingApi(RollApi):
 
     async def _weight_of(self, by: VoterKey, definition: Definition, reported: int) -> int:
         """Return the voter's weight. `reported` by one node suffices if no quorum can check it."""
-        nodes, weights = self._configured_nodes, {of.weight for of in definition.classes}
+        nodes = self._configured_nodes
+        weights = {of.weight for of in definition.classes}
         if weights == {reported} or len(nodes) < definition.majority:
             return reported
         return await agreed_weight(
@@ -254,7 +256,9 @@ class SealedVotingApi(RollApi):
         """
         if self._pace is not None:
             await self._pace()
-        route, trace, answered = self._routes.clients(), begin_trace(), set[str]()
+        route = self._routes.clients()
+        trace = begin_trace()
+        answered = set[str]()
         route.health.hint(*trace.first)
 
         def note_response(endpoint: str, answer: CastSealedBallotResponse) -> bool:

@@ -63,7 +63,8 @@ def _withheld(publication: Publication, sealed: SealedElection) -> Doubts:
         return Doubts()
     # Older nodes name only the weights. Each has too few ballots, and none of those was counted.
     most = sealed.definition.min_cast - 1
-    heads, weight = most * len(outcome.withheld), most * sum(outcome.withheld)
+    heads = most * len(outcome.withheld)
+    weight = most * sum(outcome.withheld)
     for question, result in publication.counted:
         if not publication.definition.is_weighted(question):
             heads = min(heads, publication.voted - result.valid - result.blank)

@@ -106,7 +106,8 @@ class Batcher:
 
         `deadline` is by the monotonic clock. Raises AioRpcError, as the unary call would.
         """
-        method, now = _METHODS.get(type(request)), monotonic()
+        method = _METHODS.get(type(request))
+        now = monotonic()
         is_lone = self._calls == 1 and self._current is None
         if method is None or is_lone or now < self._unary_until:
             return None
@@ -142,12 +143,14 @@ class Batcher:
     async def _run_stream(self) -> None:
         """Open a stream, and read its answers until it ends."""
         sent = dict[int, _Answer]()
-        stream, writing = None, None
+        stream = None
+        writing = None
         try:
             stream = BatchServiceStub(self._channel).Batch(timeout=STREAM_TIMEOUT_S)
             first = await stream.read()
             if isinstance(first, pb.BatchResponse):
-                self.members, self.leader = first.members, first.leader
+                self.members = first.members
+                self.leader = first.leader
                 writing = asyncio.create_task(self._write(stream, set(first.methods), sent))
                 while isinstance(message := await stream.read(), pb.BatchResponse):
                     self._receive(message, sent)
@@ -179,7 +182,8 @@ class Batcher:
         sent: dict[int, _Answer],
     ) -> None:
         """Send calls for STREAM_S, then leave any others to the next stream."""
-        until, carried = monotonic() + STREAM_S, 0
+        until = monotonic() + STREAM_S
+        carried = 0
         asyncio.get_running_loop().call_later(STREAM_S + TIMER_SLACK_S, self._wake.set)
         with suppress(aio.AioRpcError, asyncio.InvalidStateError):  # the reader sees it too
             while monotonic() < until:
@@ -196,7 +200,9 @@ class Batcher:
 
     def _take(self, methods: set[str], sent: dict[int, _Answer]) -> list[pb.BatchedCall]:
         """Dequeue the calls for one message, and add them to `sent`."""
-        calls, bytes_left, now = list[pb.BatchedCall](), MAX_BATCH_BYTES, monotonic()
+        calls = list[pb.BatchedCall]()
+        bytes_left = MAX_BATCH_BYTES
+        now = monotonic()
         while self._queue and self._unanswered < MAX_UNANSWERED_CALLS:
             bytes_left -= len(self._queue[0].request) + CALL_OVERHEAD_BYTES
             if bytes_left < 0:

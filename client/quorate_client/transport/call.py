@@ -34,7 +34,9 @@ from quorate_client.transport.retry_policy import EndpointHealth, GiveUp, RetryP
 from quorate_client.transport.routes import MEMBERS_KEY, Discovery, Route
 from quorate_client.transport.trace import Trace, begin_trace
 
-OUTCOME_KEY, DEFINITE, INDEFINITE = "quorate-outcome", "definite", "indefinite"
+OUTCOME_KEY = "quorate-outcome"
+DEFINITE = "definite"
+INDEFINITE = "indefinite"
 
 # Rejections of the request itself, which every node would give.
 _REJECTIONS: Mapping[grpc.StatusCode, type[QuorateError]] = {
@@ -84,7 +86,8 @@ def trailing_metadata(error: aio.AioRpcError) -> Mapping[str, str]:
 
 def classify_error(error: aio.AioRpcError, trailing: Mapping[str, str]) -> Failure:
     """Return a retryable failure, or raise the error that every node would give."""
-    code, reported = error.code(), trailing.get(OUTCOME_KEY)
+    code = error.code()
+    reported = trailing.get(OUTCOME_KEY)
     reason = " ".join((error.details() or code.name).split())
     if (refusal := _REJECTIONS.get(code)) and reported != INDEFINITE:
         raise refusal(reason.removesuffix(_FOR_OLD_CLIENTS)) from error
@@ -174,7 +177,8 @@ class _Attempts(Generic[A]):
             endpoint, began = self._in_flight.pop(task)
             if task.exception() is not None or not isinstance(task.result(), Failure):
                 self._policy.ended(endpoint)  # `failed` needs the start time
-            outcome, now = task.result(), time.monotonic()
+            outcome = task.result()
+            now = time.monotonic()
             if isinstance(outcome, Failure):
                 self._trace.failed[endpoint] = outcome.reason
                 self._policy.failed(

@@ -150,7 +150,8 @@ class ChannelPool:
     async def close(self) -> None:
         """Close every channel; calls in flight are cancelled."""
         self._closed = True
-        leases, self._leases = list(self._leases.values()), {}
+        leases = list(self._leases.values())
+        self._leases = {}
         for lease in leases:
             await lease.close()
         for name in self._names.values():
@@ -187,7 +188,8 @@ async def _wait_connected(channel: aio.Channel) -> None:
     This polls, because gRPC's `wait_for_state_change` cannot be cancelled, and prints a traceback
     if the state changes after its event loop is closed.
     """
-    state, pause_s = channel.get_state(try_to_connect=True), FIRST_POLL_S
+    state = channel.get_state(try_to_connect=True)
+    pause_s = FIRST_POLL_S
     while state is not grpc.ChannelConnectivity.READY:
         if state in (
             grpc.ChannelConnectivity.TRANSIENT_FAILURE,

@@ -48,7 +48,8 @@ class TlsProbe:
         officer: Officer | None = None,
     ) -> None:
         self._stream = stream
-        self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+        self._incoming = ssl.MemoryBIO()
+        self._outgoing = ssl.MemoryBIO()
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.maximum_version = max_version
         context.set_alpn_protocols(["h2"])
@@ -100,10 +101,12 @@ class TlsProbe:
     @property
     def requested_certificate(self) -> bool:
         """Whether the server asked for a client certificate. TLS 1.3 encrypts that request."""
-        records, messages = self._received, b""
+        records = self._received
+        messages = b""
         while records[:1] == bytes([_HANDSHAKE]):
             end = 5 + int.from_bytes(records[3:5], "big")
-            messages, records = messages + records[5:end], records[end:]
+            messages = messages + records[5:end]
+            records = records[end:]
         while messages and messages[0] != _CERTIFICATE_REQUEST:
             messages = messages[4 + int.from_bytes(messages[1:4], "big") :]
         return bool(messages)
@@ -112,7 +115,10 @@ class TlsProbe:
 PROBE_TIMEOUT_S = 1.0  # for name resolution, and again for the handshakes
 
 # OpenSSL's X509_V_ERR_...; the others are about the chain to the CA.
-_NOT_YET_VALID, _EXPIRED, _OTHER_HOST, _OTHER_ADDRESS = 9, 10, 62, 64
+_NOT_YET_VALID = 9
+_EXPIRED = 10
+_OTHER_HOST = 62
+_OTHER_ADDRESS = 64
 
 
 @dataclass(frozen=True, slots=True)

@@ -53,7 +53,8 @@ class Discovery:
                 parse_address(endpoint)
         except ValueError:  # perhaps a newer format
             return
-        self._version, self._advertised = int(listed[1]), endpoints
+        self._version = int(listed[1])
+        self._advertised = endpoints
         configured = [
             at for name, at in self._configured.items() if name in endpoints or name == at
         ]

@@ -75,7 +75,8 @@ async def watch(
     `begin` starts the call on a channel. Raises the cluster's rejection, LocalError if every
     endpoint is misconfigured, and NotDone.
     """
-    untried, last_message_at = list(route.health.endpoints), time.monotonic()
+    untried = list(route.health.endpoints)
+    last_message_at = time.monotonic()
     last_failures = dict[str, Failure]()
     while True:
         endpoint = route.health.best(untried, time.monotonic())
@@ -166,7 +167,10 @@ class Items(Generic[Q, A, R]):
         *,
         repeated: bool,
     ) -> None:
-        self.sizes, self.pack, self.unpack, self.id_of = sizes, pack, unpack, id_of
+        self.sizes = sizes
+        self.pack = pack
+        self.unpack = unpack
+        self.id_of = id_of
         self.answered = 0
         self.was_sent = repeated
         """Whether any of them may have been sent."""
@@ -180,7 +184,8 @@ class Items(Generic[Q, A, R]):
 
     def message_end(self, first: int) -> int:
         """Return the end index of the message that starts with item `first`."""
-        end, bytes_left = first, MAX_MESSAGE_BYTES
+        end = first
+        bytes_left = MAX_MESSAGE_BYTES
         while end < len(self.sizes) and (end == first or bytes_left >= self.sizes[end]):
             bytes_left -= self.sizes[end]
             end += 1
@@ -226,7 +231,8 @@ class _Exchange(Generic[Q, A, R]):
     """The `ResponseStream` of an exchange with one node."""
 
     def __init__(self, call: "aio.StreamStreamCall[Q, A]", items: Items[Q, A, R]) -> None:
-        self._call, self._items = call, items
+        self._call = call
+        self._items = items
         self._answered = asyncio.Event()
         self._writing = asyncio.create_task(self._write())
 
@@ -295,8 +301,10 @@ async def download(  # noqa: PLR0913 - a call, and how long it may take
 
     Raises the cluster's rejection, LocalError by rule 4, and NotDone.
     """
-    farthest, deadline = 0, time.monotonic() + timeout_s
-    untried, misconfigured_endpoints = list(route.health.endpoints), set[str]()
+    farthest = 0
+    deadline = time.monotonic() + timeout_s
+    untried = list(route.health.endpoints)
+    misconfigured_endpoints = set[str]()
     is_first_round = True
     while True:
         endpoint = route.health.best(untried, time.monotonic())
@@ -310,7 +318,8 @@ async def download(  # noqa: PLR0913 - a call, and how long it may take
         now = time.monotonic()
         route.health.failed(endpoint, now)
         if parts > (0 if resumes else farthest):
-            farthest, deadline = parts, now + timeout_s
+            farthest = parts
+            deadline = now + timeout_s
         if failure.misconfigured:
             misconfigured_endpoints.add(endpoint)
         if len(misconfigured_endpoints) == len(route.health.endpoints):
@@ -332,7 +341,8 @@ async def _attempt(  # noqa: PLR0913, PLR0917 - as `download`
     timeouts: _Timeouts,
 ) -> tuple[Failure | None, int]:
     """Download from one node. Return the failure, if any, and the number of parts received."""
-    parts, failures = 0, list[Failure]()
+    parts = 0
+    failures = list[Failure]()
     stream: AsyncGenerator[A] = _read_stream(
         route, endpoint, lambda channel: method(channel)(request), timeouts, failures
     )

@@ -42,7 +42,8 @@ def load_tls(profile: Profile, officer: Officer | None) -> Tls:
     """
     if profile.ca is None:
         raise LocalError("the profile has no CA certificate")
-    ca_name, now = str(profile.ca_file or "the CA's certificate"), datetime.now(UTC)
+    ca_name = str(profile.ca_file or "the CA's certificate")
+    now = datetime.now(UTC)
     issuers = _certificates(ca_name, profile.ca)
     current = [issuer for issuer in issuers if _is_valid(issuer, now)]
     if not current:
@@ -67,7 +68,8 @@ def profiles_by_ca(profile: Profile) -> dict[bytes, Profile]:
     """
     if profile.ca is None:
         raise LocalError("the profile has no CA certificate")
-    ca_name, now = str(profile.ca_file or "the CA's certificate"), datetime.now(UTC)
+    ca_name = str(profile.ca_file or "the CA's certificate")
+    now = datetime.now(UTC)
     found: dict[bytes, list[x509.Certificate]] = {}
     every = _certificates(ca_name, profile.ca)
     for each in [each for each in every if _is_valid(each, now)] or every:
@@ -103,7 +105,8 @@ def _is_valid(certificate: x509.Certificate, now: datetime) -> bool:
 
 
 def _validity_error(name: str, certificate: x509.Certificate) -> LocalError:
-    start, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
+    start = certificate.not_valid_before_utc
+    end = certificate.not_valid_after_utc
     if datetime.now(UTC) >= end:
         return LocalError(
             f"{name}: has expired, on {end:%Y-%m-%d}; get a new one from the cluster's operator "

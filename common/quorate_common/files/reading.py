@@ -7,7 +7,9 @@ import stat
 from pathlib import Path
 from typing import BinaryIO
 
-KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
+KIB = 1 << 10
+MIB = 1 << 20
+GIB = 1 << 30
 
 DEFAULT_LIMIT = MIB
 """For settings, keys and certificates."""

@@ -23,7 +23,8 @@ from quorate_common.system import WINDOWS
 if sys.platform == "darwin":
     import fcntl
 
-PRIVATE, PUBLIC = 0o600, 0o644
+PRIVATE = 0o600
+PUBLIC = 0o644
 """Modes. Windows ignores them: there a file has the permissions of its folder."""
 BINARY: int = getattr(os, "O_BINARY", 0)
 """The flag for `os.open` without which Windows would change line endings."""

@@ -44,7 +44,8 @@ _DECLARATION = re.compile(rf"=\s*({_CANDIDATE})\s*:\s*({_CANDIDATE})\s*(?:#.*)?"
 _VOTES = re.compile(r"([0-9.]+)\s*:(.*)")
 _PREFERENCE = re.compile(rf"\s*({_CANDIDATE})\s*(?:/\s*([0-9]{{1,9}})\s*)?([>=,]|#.*|$)")
 _LINE_START = re.compile(r"\{.*\}|=.*:|[0-9.]+\s*:|\[.*\]\s*:")
-_SAMPLE_BYTES, _SAMPLE_LINES = 1 << 16, 20
+_SAMPLE_BYTES = 1 << 16
+_SAMPLE_LINES = 20
 
 
 class _Ballot(NamedTuple):
@@ -101,7 +102,8 @@ class _Reader:
             ranks, ratings = self._preferences(found[2].strip())
             self._ballots += [_Ballot(number, weight, ranks, ratings)] if weight else []
         elif found := _DECLARATION.fullmatch(line):
-            token, name = _unquoted(found[1]), _unquoted(found[2])
+            token = _unquoted(found[1])
+            name = _unquoted(found[2])
             if token in self._numbers:
                 raise ValueError("a token is declared once, before the ballots that use it")
             self._numbers[token] = self._add_candidate(name)
@@ -159,7 +161,8 @@ class _Reader:
         return question.kind
 
     def _check_ballot_count(self, content: FileContent) -> None:
-        stated, found = self._metadata.get("ballotcount", ""), sum(content.weighted.whole.values())
+        stated = self._metadata.get("ballotcount", "")
+        found = sum(content.weighted.whole.values())
         if stated.isdigit() and not content.weighted.fractions and stated != str(found):
             content.warnings.append(
                 f"the file's ballotcount is {excerpt(stated)}, but the ballots add up to {found}; "
@@ -168,7 +171,10 @@ class _Reader:
 
     def _preferences(self, text: str) -> tuple[list[Rank] | None, dict[int, int]]:
         """Return the ranks and the ratings in the text after the colon."""
-        ranks, ratings, marks, at = list[Rank](), dict[int, int](), [">"], 0
+        ranks = list[Rank]()
+        ratings = dict[int, int]()
+        marks = [">"]
+        at = 0
         while at < len(text) and not text.startswith("#"):
             found = _PREFERENCE.match(text, at)
             if found is None:

@@ -75,7 +75,8 @@ class _BallotParser:
         """
         one = dict.fromkeys((b"%d" % number for number in range(1, self._count + 1)), b"")
         one |= {b"%d" % n: pack(self._question, ((at,),)) for n, at in self._places.items()}
-        whole, problems = self.weighted.whole, list[LineError]()
+        whole = self.weighted.whole
+        problems = list[LineError]()
         others = dict[bytes, list[int]]()
         for line, times in Counter(lines).items():
             if plain := _parse_simple_line(line, one.__getitem__):
@@ -191,7 +192,8 @@ def read_blt(data: bytes, how: ReadOptions, origins: Sequence[int] = ()) -> File
         comma = "; a spreadsheet added commas" if at < len(lines) and b"," in lines[at] else ""
         wanted = "a BLT file begins with exactly two numbers: candidates and seats"
         _raise_at(lines, at, wanted + comma)
-    count, seats = int(header[1]), int(header[2])
+    count = int(header[1])
+    seats = int(header[2])
     if not 1 <= count <= MAX_CANDIDATES:
         _raise_at(lines, at, f"there must be 1 to {MAX_CANDIDATES} candidates")
     if not 1 <= seats <= count:
@@ -245,7 +247,8 @@ def _read_names(
     problems: list[LineError],
 ) -> tuple[tuple[Candidate, ...], str]:
     """Return the candidates and the title. Errors are appended to `problems`."""
-    candidates, title = list[Candidate](), None
+    candidates = list[Candidate]()
+    title = None
     packed = split_packed_names([line.decode() for line in lines[start:]], count)
     numbered = enumerate(lines[start:], start + 1)
     for number, line in [(start + 1, text.encode()) for text in packed] or numbered:

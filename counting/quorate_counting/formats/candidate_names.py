@@ -95,7 +95,8 @@ def _quoted(line: str) -> Iterator[str]:
     """Yield the texts in quotes."""
     if line.count('"') % 2:
         raise ValueError("a quote is not closed")
-    at, found = 0, list[str]()
+    at = 0
+    found = list[str]()
     while match := _QUOTED.match(line, at):
         found.append(match[1].replace('""', '"'))
         at = match.end()

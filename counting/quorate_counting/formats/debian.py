@@ -44,11 +44,10 @@ def read_tally_sheet(text: str, how: ReadOptions) -> FileContent:
     if not 0 < count <= MAX_CANDIDATES or [n for n, _ in options] != list(range(1, count + 1)):
         raise refusal(0, "a tally sheet lists its options in order, as in `Option 1-->: Alder`")
     content = FileContent(tuple(Candidate(" ".join(n.split())) for _, n in options), "ranking")
-    packing, rules = (
-        sample_question("ranking", count),
-        RankRules(how, equal_ranks=True, cleaned=True),
-    )
-    problems, voters = list[LineError](), dict[str, list[int]]()
+    packing = sample_question("ranking", count)
+    rules = RankRules(how, equal_ranks=True, cleaned=True)
+    problems = list[LineError]()
+    voters = dict[str, list[int]]()
     for number, line in lines:
         if not line.startswith("V:"):
             continue

@@ -219,7 +219,8 @@ def _rankings_to_choices(question: Question, rankings: Profile) -> Profile:
 
     A shared rank that would exceed `max` is left out entirely.
     """
-    ranked, chosen = replace(question, method="schulze"), dict[bytes, int]()
+    ranked = replace(question, method="schulze")
+    chosen = dict[bytes, int]()
     wide = is_wide(question)
     for packed, votes in rankings.items():
         if wide or EQUAL_RANK in packed:

@@ -136,7 +136,8 @@ def _check_voters(notes: Notes, content: FileContent) -> None:
 
 def _drop_last_ranks(content: FileContent) -> None:
     """Remove the last rank of complete orders, which holds everybody who was not named."""
-    packing, ranked = sample_question("ranking", len(content.candidates)), content.weighted
+    packing = sample_question("ranking", len(content.candidates))
+    ranked = content.weighted
     content.weighted = WeightedBallots()
     for packed, digits, decimals in (
         *((p, n, 0) for p, n in ranked.whole.items()),
@@ -209,7 +210,8 @@ def _ward(lines: Sequence[Line]) -> _Parts:
     names = [(at, _NUMBERED.sub(b"", line)) for at, line in lines if _NUMBERED.match(line)]
     if not names:
         raise BallotFileError(LineError(1, "the names of candidates should begin their lines"))
-    ballots, title = lines[1 : names[0][0] - 1], lines[names[-1][0] :]
+    ballots = lines[1 : names[0][0] - 1]
+    title = lines[names[-1][0] :]
     return _Parts((1, lines[0][1].replace(b",", b" ")), ballots, names, title)
 
 

@@ -62,7 +62,8 @@ class RankRules:
         self._options = options
         self._equal_ranks = equal_ranks
         self._cleaned = cleaned
-        self._notes, self._warnings = LineReport(), LineReport()
+        self._notes = LineReport()
+        self._warnings = LineReport()
 
     def apply(
         self, ranks: Iterable[Rank], lines: Sequence[int], names: Mapping[int, str] | None = None
@@ -72,13 +73,16 @@ class RankRules:
         Raises ValueError for a repeated rank in a cleaned file, unless the user chose a rule. The
         error gives the candidate's name, or else their number.
         """
-        kept, seen, skipped = list[Rank](), set[int](), 0
+        kept = list[Rank]()
+        seen = set[int]()
+        skipped = 0
         for rank in ranks:
             if not rank:
                 skipped += 1
                 continue
             rule = self._for_skipped(skipped, lines) if skipped else "skip"
-            skipped, new = 0, rank
+            skipped = 0
+            new = rank
             if rule == "skip" and (len(rank) > 1 or rank[0] in seen or rank == OVERVOTE):
                 rule, new = self._for_irregular(rank, seen, lines, names or {})
             if rule != "skip":
@@ -139,7 +143,8 @@ def ranks_by_number(numbers: Iterable[tuple[int, int]], *, highest_first: bool) 
         levels[number] = (*levels.get(number, ()), candidate)
     if highest_first:
         return list(levels.values())[::-1]
-    ranks, expected = list[Rank](), 1
+    ranks = list[Rank]()
+    expected = 1
     for number, rank in levels.items():
         if number > expected:
             ranks += [()] * min(number - expected, 2)  # no rule counts further

@@ -110,7 +110,8 @@ class CountRules:
         for choice in sorted(withdrawn):
             if reason := why_cannot_withdraw(question, choice):
                 raise refusal(0, f"{excerpt(question.choices[choice])} cannot withdraw: {reason}")
-        void, entitled = ballots.void + self.invalid * scale, self.entitled * scale
+        void = ballots.void + self.invalid * scale
+        entitled = self.entitled * scale
         if 0 < entitled < sum(ballots.profile.values()) + void:
             raise refusal(0, f"it has more votes than the {self.entitled} that were entitled")
         context = Context(entitled=Headcount(entitled, entitled), withdrawn=withdrawn)
@@ -120,7 +121,8 @@ class CountRules:
         return replace(ballots, question=question), result
 
     def _question(self, ballots: BallotSet, scale: int) -> Question:
-        question, sample = ballots.question, self.check(ballots.question)
+        question = ballots.question
+        sample = self.check(ballots.question)
 
         def label(name: str) -> str:
             return name and question.choices[_find(ballots, name)]

@@ -91,7 +91,8 @@ _ABSTENTIONS = Words("<answers.abstain>")
 _RULER = re.compile("[-=_]{3,}")
 _FIGURE = re.compile(r"[-0-9.,%\s]+(?:E\+[0-9]+)?")
 _DECIMALS = re.compile("[0-9][.,][0-9]")
-_MIN_TELLING_SUM, _MIN_TELLING_ROWS = 50, 3
+_MIN_TELLING_SUM = 50
+_MIN_TELLING_ROWS = 3
 """With fewer votes or rows, one weight often equals the sum of others by chance."""
 _SURVEY_TOOLS = {
     "SurveyMonkey": {"respondentid", "collectorid"},
@@ -107,7 +108,8 @@ _SEATS = Words(r"\b<results.seats>(?: ?[:=])? ([0-9]{1,3})\b|\b([0-9]{1,3}) <res
 def read_sheets(tables: Sequence[Table], options: CountOptions, how: ReadOptions) -> FileContent:
     """Return the ballots of the one table that has some. Raises BallotFileError."""
     wide = [table for table in tables if any(len(row.filled) > 1 for row in table.rows)]
-    found, errors = dict[str, FileContent](), list[tuple[Table, BallotFileError]]()
+    found = dict[str, FileContent]()
+    errors = list[tuple[Table, BallotFileError]]()
     for table in wide or tables:
         try:
             found[table.sheet] = _SheetReader(table, options, how).read()
@@ -145,7 +147,9 @@ class _SheetReader:
         if not table.rows:
             raise refusal(0, "it is empty")
         _refuse_survey_export(table)
-        self._table, self._how, self._options = table, how, options
+        self._table = table
+        self._how = how
+        self._options = options
         question = options.question()
         start = find_header(table.rows, CellReader(question, empty=how.empty))
         self._header = header = table.rows[start]
@@ -161,7 +165,8 @@ class _SheetReader:
         """Return the ballots, which surely are the rows if `is_upright`. Raises BallotFileError."""
         if self._how.columns == "voters":
             return self._read_transposed()
-        header, rows = self._header, self._rows
+        header = self._header
+        rows = self._rows
         width = max(at for at, cell in enumerate(header.cells, 1) if cell)
         if width > _MAX_COLUMNS:
             raise refusal(header.line, f"there may be at most {_MAX_COLUMNS:,} columns")
@@ -234,7 +239,8 @@ class _SheetReader:
         if end and self._is_unlabelled_total(rows[end - 1], rows[: end - 1]):
             end -= 1
         self._remarks += rows[end:]
-        header, ballots = self._header.cells, list[Row]()
+        header = self._header.cells
+        ballots = list[Row]()
         labels = Counter(row.cells[0] for row in rows[:end])
         totals = {cell for cell in labels if is_total(Row(0, [cell])) and not self._is_kept(cell)}
         totals |= {
@@ -329,7 +335,8 @@ class _SheetReader:
 
     def _is_sentence(self, rows: Sequence[Row], at: int) -> bool:
         """Return whether a row is one new text of several words, unlike the ballots above it."""
-        row, text = rows[at], rows[at].cells[0]
+        row = rows[at]
+        text = rows[at].cells[0]
         if not at or len(row.filled) > 1 or len(self._header.filled) == 1:
             return False
         if len(text.split()) < _MIN_SENTENCE_WORDS or self._cells[text] is not None:
@@ -363,7 +370,8 @@ class _SheetReader:
         return total == 0
 
     def _answers(self, layout: Layout, ballots: Sequence[list[str]]) -> Answers:
-        line, how = self._header.line, self._how
+        line = self._header.line
+        how = self._how
         has_numbers = layout.shape == "candidates" and self._cells.question.kind == "ranking"
         if how.best and not has_numbers:
             raise refusal(0, "--best is for ranks that are numbers in a column for each candidate")
@@ -385,7 +393,8 @@ class _SheetReader:
         if layout.overvote_rank and layout.shape == "candidates":
             places.append(layout.overvote_rank.at)
         key = itemgetter(*places, layout.weight.at if layout.weight else places[0])
-        equal, unreadable = dict[tuple[str, ...], list[int]](), dict[str, list[int]]()
+        equal = dict[tuple[str, ...], list[int]]()
+        unreadable = dict[str, list[int]]()
         for row, cells in zip(self._rows, ballots, strict=True):
             texts = key(cells)
             if layout.spoiling and any(cells[at] in each for at, each in layout.spoiling.items()):
@@ -462,7 +471,8 @@ class _SheetReader:
             column.cells.total() == len(self._rows) for column in layout.left_out
         ):
             return
-        empty, last = self._table.empty_lines, self._rows[-1].line
+        empty = self._table.empty_lines
+        last = self._rows[-1].line
         if between := [line for line in empty if self._header.line < line < last]:
             weighted.add(b"", len(between))
             yield f"{name_lines(between)}: the row is empty, and is counted as a blank ballot"

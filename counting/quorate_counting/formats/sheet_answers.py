@@ -74,7 +74,8 @@ class Answers:
     def __init__(self, content: FileContent, cells: CellReader, options: ReadOptions) -> None:
         self.content = content
         self.report = LineReport()
-        self._cells, self._options = cells, options
+        self._cells = cells
+        self._options = options
         self._kept = set(map(fold, options.keep))
         self._packing = sample_question(content.kind, len(content.candidates))
         self._rules = RankRules(options, equal_ranks=cells.question.counting_method.equal_ranks)
@@ -268,7 +269,8 @@ class MarkedAnswers(Answers):
                 f"{excerpt(', '.join(cells))} looks like another header; keep one table in a "
                 "sheet, or write spoilt in this row if it is a spoilt ballot"
             )
-        name, hint = self.content.candidates[at].name, ""
+        name = self.content.candidates[at].name
+        hint = ""
         if cell == "0" and self.content.kind == "ranking":
             hint = (
                 "; add --best lowest if 0 means not ranked, or --best highest for points; if 0 is "
@@ -325,7 +327,8 @@ def _is_upside_down(ballots: Sequence[Sequence[int]]) -> bool:
             upright += given[0] == 1
             upside_down += given[0] > 1 and given[-1] == count
         elif given:
-            low, high = given.count(given[0]), given.count(given[-1])
+            low = given.count(given[0])
+            high = given.count(given[-1])
             upright += high > low
             upside_down += low > max(high, 2) and given[-1] >= count
     is_common = 5 * upside_down >= len(ballots) and upside_down > max(2 * upright, 1)
@@ -352,7 +355,8 @@ class NamedAnswers(Answers):
     _CELLS_NAME_CANDIDATES = True
 
     def __init__(self, layout: Layout, cells: CellReader, options: ReadOptions, line: int) -> None:
-        question, titles = cells.question, listing(column.title for column in layout.columns)
+        question = cells.question
+        titles = listing(column.title for column in layout.columns)
         if question.kind == "scoring":
             reason = f"the cells under {titles} name candidates, but {question.method} needs scores"
             raise refusal(line, f"{reason} in a column for each; choose another --method")

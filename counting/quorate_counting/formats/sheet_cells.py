@@ -109,7 +109,8 @@ class CellReader(dict[str, Marks | None]):
         return f"0 to {question.best}{hint}, or nothing"
 
     def _parse(self, cell: str) -> Marks | None:
-        question, text = self.question, fold(cell)
+        question = self.question
+        text = fold(cell)
         if text in self.empty:
             return ()
         if cell in question.grades:

@@ -91,7 +91,8 @@ _WITH_UNIT = re.compile(r"([0-9]{1,4}) [^\W\d]")
 _MAX_SIGN_CHARS = 2
 _RESULT_COLUMNS = 2  # the candidates, and their votes
 _SAMPLE_ROWS = 1000
-_MIN_SERIAL_ROWS, _MIN_DISTINCT_ROWS = 4, 12
+_MIN_SERIAL_ROWS = 4
+_MIN_DISTINCT_ROWS = 12
 """With fewer rows, real marks could run 1, 2, 3, or all differ, by chance."""
 
 Shape = Literal["candidates", "ranks", "list"]
@@ -155,10 +156,13 @@ def find_header(rows: Sequence[Row], cells: CellReader) -> int:
         return int(len(head) > 2 and head[1].line > head[0].line + 1 == head[1].line - 1)  # noqa: PLR2004
     found = wide[0]
     for at in range(found + 1, len(head) - 1):
-        header, row = head[found], head[at]
+        header = head[found]
+        row = head[at]
         if _has_known_headings(header) or _begin_with_ranks(row, head[at + 1]):
             break
-        width, filled, marks_follow = len(header.filled), row.filled, has_marks(head[at + 1])
+        width = len(header.filled)
+        filled = row.filled
+        marks_follow = has_marks(head[at + 1])
         if _has_known_headings(row) and (is_remark(header) or (len(filled) > width)):
             return at
         if has_marks(row) and not is_remark(row):
@@ -195,8 +199,10 @@ class LayoutFinder:
     def __init__(
         self, header: Row, ballots: Sequence[list[str]], cells: CellReader, options: ReadOptions
     ) -> None:
-        self._line, self._ballots = header.line, ballots
-        self._cells, self._options = cells, options
+        self._line = header.line
+        self._ballots = ballots
+        self._cells = cells
+        self._options = options
         self._all = [
             Column(at, heading, Counter(filter(None, map(itemgetter(at), ballots))))
             for at, heading in enumerate(header.cells)
@@ -383,7 +389,8 @@ class LayoutFinder:
         """Return the columns without which regular rankings would have gaps."""
         if self._cells.question.kind != "ranking":
             return set()
-        gaps, irregular = Counter[Column](), 0
+        gaps = Counter[Column]()
+        irregular = 0
         for row in self._ballots[:_SAMPLE_ROWS]:
             ranks = {c: (self._cells[row[c.at]] or (0,))[0] for c in columns}
             if is_regular(ranks.values()):
@@ -708,7 +715,8 @@ class LayoutFinder:
         Bookkeeping spoils ballots that are in order without it. Where any marks are in order, as
         with scores, only the heading can tell.
         """
-        question, at = self._cells.question, columns.index(column)
+        question = self._cells.question
+        at = columns.index(column)
         is_limited = question.kind == "choosing" and not is_approval(question)
 
         def is_in_order(marks: list[int]) -> bool:
@@ -761,7 +769,8 @@ class LayoutFinder:
 
     def _doubt(self, column: Column, ranks: int) -> str:
         """Return why a column may not be a candidate, or ""."""
-        cells, total = column.cells, column.cells.total()
+        cells = column.cells
+        total = column.cells.total()
         if total >= _MIN_SERIAL_ROWS and self._numbers_the_rows(column):
             return "seems to number the rows"
         if len(cells) == total == len(self._ballots) >= max(_MIN_DISTINCT_ROWS, ranks + 1):
@@ -830,7 +839,8 @@ def _numbered_headings_warning(names: Sequence[str]) -> Iterator[str]:
 def _spoiling_cells(column: Column) -> set[str]:
     """Return the cells of a column beside the votes which say that the ballot is invalid."""
     key = column.key
-    is_valid, is_invalid = _VALID.fullmatch(key), _INVALID.fullmatch(key)
+    is_valid = _VALID.fullmatch(key)
+    is_invalid = _INVALID.fullmatch(key)
     if not (is_valid or is_invalid or _STATUS.fullmatch(key) or _COMMENT.fullmatch(key)):
         return set()
     answers = {

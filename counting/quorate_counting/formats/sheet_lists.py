@@ -55,7 +55,8 @@ def is_one_column(rows: Sequence[Row]) -> bool:
 
 def split_cells(texts: Collection[str], *, expects_several: bool) -> tuple[dict[str, Entries], str]:
     """Return the entries of each text, and the signs that separated any."""
-    pieces, used = {text: [text] for text in texts}, ""
+    pieces = {text: [text] for text in texts}
+    used = ""
     for sign, pattern in _SEPARATORS.items():
         if (sign == "," and used) or not any(sign in text for text in texts):
             continue

@@ -32,7 +32,8 @@ SPREADSHEET_ERROR = re.compile(r"#N/?[ADV]|#[^\sa-z]+[!?]|Err:\d+|=\S+")
 _SEPARATORS = "\t;,|"
 _NO_SEPARATOR = "\x1f"
 _SEPARATOR_LINE = re.compile(r'"?sep=(.)"?[ ,;\t]*(?:\r\n?|\n)', re.IGNORECASE)  # Excel's
-_SAMPLE_CHARS, _SAMPLE_LINES = 1 << 20, 200
+_SAMPLE_CHARS = 1 << 20
+_SAMPLE_LINES = 200
 _MAX_SHARED_ROWS = 50_000
 
 _TOTAL = r"<rows.total>(?: <rows.counted>)?(?:\s*[:=(].*|\s+[0-9].*)?"

@@ -4,7 +4,8 @@ from typing import NamedTuple
 
 from quorate_counting.formats.text import InputError
 
-_SPARE_CELLS, _SPARE_TEXT_BYTES = 3_000_000, 32 << 20
+_SPARE_CELLS = 3_000_000
+_SPARE_TEXT_BYTES = 32 << 20
 _MAX_TEXT_RATIO = 4
 
 

@@ -37,7 +37,8 @@ _MAX_PARTS = 10_000
 _SHORT_TEXT_BYTES = 100  # the limit on cells bounds these
 _CHUNK_BYTES = 1 << 20
 _ENCRYPTED = "EncryptedPackage".encode("utf-16-le")
-_ZIP, _COMPOUND_FILE = b"PK\3\4", b"\xd0\xcf\x11\xe0"
+_ZIP = b"PK\3\4"
+_COMPOUND_FILE = b"\xd0\xcf\x11\xe0"
 
 _ROW_END = re.compile(rb"</(?:\w+:)?(?:table-)?row>")
 _XLSX_ROW = re.compile(rb"""<(?:\w+:)?row\b(?:[^<>]*?\sr=["']([0-9]{1,12}))?""")
@@ -129,7 +130,9 @@ def _library_errors(*, is_encrypted: bool = False) -> Generator[None]:
 
 def _as_rows(rows: Iterable[Sequence[object]], empty_columns: int) -> list[list[str]]:
     """Return rows as text, after the empty columns on the left. Equal neighbours share a list."""
-    as_text, margin, found = _Texts().__getitem__, [""] * empty_columns, list[list[str]]()
+    as_text = _Texts().__getitem__
+    margin = [""] * empty_columns
+    found = list[list[str]]()
     for row in rows:
         cells = margin + list(map(as_text, row))
         found.append(found[-1] if found and found[-1] == cells else cells)
@@ -155,7 +158,8 @@ def _checked_copy(
     data: bytes, limits: TableLimits, *, leading_zeros: bool
 ) -> tuple[io.BytesIO, bool]:
     """Return an uncompressed copy for the library, and whether it has hidden rows."""
-    copy, hides_rows = io.BytesIO(), False
+    copy = io.BytesIO()
+    hides_rows = False
     parts = dict(_unpack(data, limits.unpacked_bytes))
     budget = WorkbookBudget(limits, sum(map(len, parts.values())))
     texts = parts.get("xl/sharedStrings.xml", b"")
@@ -166,10 +170,12 @@ def _checked_copy(
     with zipfile.ZipFile(copy, "w") as archive:
         while parts:
             name, part = parts.popitem()
-            chunks, sign = _split(part, _ROW_END, _CHUNK_BYTES), b""
+            chunks = _split(part, _ROW_END, _CHUNK_BYTES)
+            sign = b""
             if name == "content.xml":
                 _measure_ods(part, budget)
-                chunks, sign = map(_ods_errors_as_text, chunks), b"visibility="
+                chunks = map(_ods_errors_as_text, chunks)
+                sign = b"visibility="
                 chunks = map(pad_ods, chunks) if leading_zeros else chunks
             elif b"sheetData" in part:
                 _measure_xlsx(part, shared, budget)
@@ -229,8 +235,10 @@ def _measure_xlsx(sheet: bytes, shared: dict[int, int], budget: WorkbookBudget) 
     height = width = 0
     for chunk in _split(sheet, _ROW_END, _CHUNK_BYTES):
         if cells := [cell for cell in _PLACED_CELL.findall(chunk) if cell[2]]:
-            columns, rows = {cell[0] for cell in cells}, {cell[1] for cell in cells}
-            height, width = max(height, *map(int, rows)), max(width, *map(_column_number, columns))
+            columns = {cell[0] for cell in cells}
+            rows = {cell[1] for cell in cells}
+            height = max(height, *map(int, rows))
+            width = max(width, *map(_column_number, columns))
         if shared:
             indexes = filter(None, _SHARED_TEXT.findall(chunk))
             budget.add_text(sum(shared.get(int(index), 0) for index in indexes))
@@ -275,7 +283,8 @@ def _measure_ods(content: bytes, budget: WorkbookBudget) -> None:
             if not found[0].endswith(b"/>"):
                 end = row.find(b"</table:table-cell>", found.end())
                 text += (int(found[1]) - 1) * len(row[found.end() : end])
-        height, width = line, max(width, cells)
+        height = line
+        width = max(width, cells)
         repeated += times * text - len(row)
     budget.add_sheet(height, width)
     budget.add_text(repeated)

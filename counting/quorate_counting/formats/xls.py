@@ -53,7 +53,8 @@ def _rows(
 
 
 def _value(cell: Cell, book: Book, widths: Sequence[int]) -> object:
-    value, style = cell.value, cell.xf_index or 0
+    value = cell.value
+    style = cell.xf_index or 0
     if isinstance(value, str):
         return value
     if cell.ctype == xlrd.XL_CELL_ERROR:

@@ -59,7 +59,8 @@ class _Ballots:
 
     def distribute(self) -> list[int]:
         """Return each candidate's votes (B.2.a)."""
-        votes, keep = [0] * len(self.keep), self.keep
+        votes = [0] * len(self.keep)
+        keep = self.keep
         remaining: list[int] = []
         for path in self._paths:
             value = MEEK_UNIT
@@ -110,7 +111,8 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     elected: list[int] = []
     rounds: list[Round] = []
     ties: list[Tie] = []
-    step, loser = "first", -1
+    step = "first"
+    loser = -1
     while len(elected) < question.seats and ballots.hopeful:
         vacancies = question.seats - len(elected)
         if rest := unopposed(question, ballots.hopeful, vacancies):
@@ -121,12 +123,14 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
         if totals.elected:
             elected += totals.elected
             ballots.remove(totals.elected, elected=True)
-            step, loser = "surplus", -1
+            step = "surplus"
+            loser = -1
             continue
         among = contenders(question, ballots.hopeful)
         fewest = min(totals.votes[each] for each in among)
         tied = tuple(each for each in among if totals.votes[each] <= fewest + surplus)
-        step, loser = "exclude", lot.order(tied)[-1] if tied[1:] else tied[0]
+        step = "exclude"
+        loser = lot.order(tied)[-1] if tied[1:] else tied[0]
         if tied[1:]:
             ties.append(Tie(step, tied, (loser,) if lot.breaks_ties else (), lot.name, len(rounds)))
             if not lot.breaks_ties:
@@ -150,7 +154,8 @@ def _iterate(question: Question, ballots: _Ballots, elected: Sequence[int]) -> t
     before: int | None = None
     while True:
         totals = _totals(question, ballots)
-        votes, quota = totals.votes, totals.quota
+        votes = totals.votes
+        quota = totals.quota
         winners = sort_by_votes(votes, (each for each in ballots.hopeful if votes[each] >= quota))
         surplus = max(0, sum(votes[each] - quota for each in elected))
         if winners or surplus < _SURPLUS_LIMIT or (before is not None and surplus >= before):
@@ -163,7 +168,8 @@ def _iterate(question: Question, ballots: _Ballots, elected: Sequence[int]) -> t
 
 def _totals(question: Question, ballots: _Ballots) -> Round:
     votes = tuple(ballots.distribute())
-    lost, quota = ballots.valid * MEEK_UNIT - sum(votes), sum(votes) // (question.seats + 1) + 1
+    lost = ballots.valid * MEEK_UNIT - sum(votes)
+    quota = sum(votes) // (question.seats + 1) + 1
     return Round("first", -1, votes, lost, quota=quota, keep=tuple(ballots.keep))
 
 
@@ -176,7 +182,8 @@ def _fill(
     elif loser >= 0:  # the rule transfers nothing after the last exclusion
         last = rounds[-1]
         votes = tuple(0 if each == loser else got for each, got in enumerate(last.votes))
-        lost, keep = last.lost + last.votes[loser], tuple(ballots.keep)
+        lost = last.lost + last.votes[loser]
+        keep = tuple(ballots.keep)
         rounds.append(Round("fill", loser, votes, lost, quota=last.quota, keep=keep))
     rest = sort_by_votes(rounds[-1].votes, rest)
     rounds[-1] = replace(rounds[-1], elected=(*rounds[-1].elected, *rest))

@@ -53,10 +53,12 @@ def _dropped(question: Question, preferred: Matrix) -> tuple[int, ...]:
     """Return the options that fail against the default option."""
     if not question.default_option:
         return ()
-    default, ratios = question.choices.index(question.default_option), dict(question.ratios)
+    default = question.choices.index(question.default_option)
+    ratios = dict(question.ratios)
 
     def passes(option: int) -> bool:
-        pro, con = preferred[option][default], preferred[default][option]
+        pro = preferred[option][default]
+        con = preferred[default][option]
         more, fewer = ratios.get(question.choices[option], (1, 1))
         return pro > con and pro * fewer >= con * more and pro >= question.option_quorum
 

@@ -69,7 +69,8 @@ class TransferCount:
         A ballot's new value is amount * value / votes, rounded down. Any continuing choice can
         receive ballots, so `source` must no longer be continuing.
         """
-        held, piles_by_value = self.votes[source], self._piles_by_value
+        held = self.votes[source]
+        piles_by_value = self._piles_by_value
         recipients = frozenset(self.continuing)
         gone = [choice for choice in range(len(piles_by_value)) if choice not in recipients]
         struck = cast("bytes", frozenset(gone)) if self._wide else bytes(gone)

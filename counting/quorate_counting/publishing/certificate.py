@@ -72,7 +72,8 @@ def _facts(
     format_time: Callable[[int], str],
     gettext: Translate,
 ) -> Iterator[tuple[str, str]]:
-    definition, electorate = publication.definition, publication.electorate
+    definition = publication.definition
+    electorate = publication.electorate
     opened_us = publication.opened_us or definition.opens_us
     closed_us = publication.closed_us or definition.ends_us
     yield gettext("Organisation"), isolated(organisation) if organisation else ""

@@ -85,7 +85,8 @@ def totals_chart(words: CountWording) -> Chart:
 
 def best_first(words: CountWording) -> list[int]:
     """Return all choices in the order of the result; a motion's in ballot order."""
-    result, choices = words.result, range(len(words.names))
+    result = words.result
+    choices = range(len(words.names))
     if words.question.counting_method.is_motion:
         return list(choices)
     order = [choice for level in result.order for choice in level]
@@ -99,11 +100,14 @@ def best_first(words: CountWording) -> list[int]:
 
 def marks(words: CountWording, choice: int) -> list[str]:
     """Return the words that say what became of a choice."""
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     won = gettext("adopted") if question.default_option else words.winners_mark()
     dropped = gettext("dropped")
     if question.counting_method.lists:
-        won, dropped = words.seats(result.elected.count(choice)), gettext("below the threshold")
+        won = words.seats(result.elected.count(choice))
+        dropped = gettext("below the threshold")
     cases = (
         (won, result.elected if choice in question.candidates else ()),
         (gettext("run-off"), result.runoff),
@@ -115,14 +119,17 @@ def marks(words: CountWording, choice: int) -> list[str]:
 
 def round_charts(words: CountWording) -> list[Chart]:
     """Return a chart for each round, all on one scale for each kind of figure."""
-    question, result = words.question, words.result
+    question = words.question
+    result = words.result
     scales: dict[str, int] = {}
     for each in result.rounds:
         heading = round_step(question, each).heading
         scales[heading] = max(scales.get(heading, 1), *each.votes, _needed(words, each), each.lost)
-    order, charts = best_first(words), list[Chart]()
+    order = best_first(words)
+    charts = list[Chart]()
     for number, each in enumerate(result.rounds, 1):
-        step, needed = round_step(question, each), _needed(words, each)
+        step = round_step(question, each)
+        needed = _needed(words, each)
         before = result.rounds[number - 2] if step.moves_votes else each
         rows = list(_round_rows(words, order, each, before, scales[step.heading]))
         charts.append(Chart(words.round(number, each), rows, _label(words, needed)))
@@ -155,8 +162,11 @@ def _segments(scale: int, *parts: tuple[str, int]) -> list[Segment]:
 
 
 def _counts_chart(words: CountWording) -> Chart:
-    question, result, gettext = words.question, words.result, words.gettext
-    is_motion, majority = question.counting_method.is_motion, question.required_majority
+    question = words.question
+    result = words.result
+    gettext = words.gettext
+    is_motion = question.counting_method.is_motion
+    majority = question.required_majority
     is_scored = question.kind == "scoring"
     base = 0 if is_scored else result.base if majority else result.valid
     rule = majority.threshold if majority else question.threshold
@@ -203,7 +213,9 @@ def _label(words: CountWording, needed: int) -> str:
 
 
 def _yes_votes_chart(words: CountWording) -> Chart:
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     majority = question.majority or Majority()
     invalid = result.void + result.withheld if majority.of == "yes+no+invalid" else 0
     scale = max(result.valid, result.base, *result.needed_by_choice)
@@ -237,7 +249,8 @@ def _places(words: CountWording) -> list[str]:
 
 
 def _head_to_head_chart(words: CountWording) -> Chart:
-    pairs, gettext = words.result.pairs, words.gettext
+    pairs = words.result.pairs
+    gettext = words.gettext
     others = len(pairs) - len(words.result.withdrawn) - 1
     rows = list[Row]()
     for choice, place in enumerate(_places(words)):
@@ -249,7 +262,8 @@ def _head_to_head_chart(words: CountWording) -> Chart:
 
 
 def _grades_chart(words: CountWording) -> Chart:
-    result, gettext = words.result, words.gettext
+    result = words.result
+    gettext = words.gettext
     rows = list[Row]()
     for choice, place in enumerate(_places(words)):
         given = result.grades[choice]
@@ -279,7 +293,9 @@ def _needed(words: CountWording, each: Round) -> int:
 def _round_rows(
     words: CountWording, order: Sequence[int], now: Round, before: Round, scale: int
 ) -> Iterator[Row]:
-    gettext, unit, needed = words.gettext, words.result.unit, _needed(words, now)
+    gettext = words.gettext
+    unit = words.result.unit
+    needed = _needed(words, now)
 
     def row(name: str, votes: int, then: int, kind: str) -> Row:
         moved = ("gained", votes - then) if votes > then else ("lost", then - votes)
@@ -291,7 +307,8 @@ def _round_rows(
         )
 
     for choice in order:
-        mark, keep = words.round_mark(now, choice), now.keep[choice] if now.keep else 0
+        mark = words.round_mark(now, choice)
+        keep = now.keep[choice] if now.keep else 0
         if now.votes[choice] or before.votes[choice] or mark:
             factor = gettext("Keep factor {}").format(words.factor(keep))
             yield replace(

@@ -100,7 +100,8 @@ def _restore(
 def _times(
     publication: Publication, gettext: Translate, format_time: FormatTime | None
 ) -> Iterator[str]:
-    made, announced_us = publication.corrections, publication.definition.ends_us
+    made = publication.corrections
+    announced_us = publication.definition.ends_us
     if made.extensions_us and format_time:
         ends = (announced_us, *made.extensions_us)
         for before, after in pairwise(map(format_time, ends)):

@@ -174,14 +174,16 @@ def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
 
 def _csv_rows(question: Question, result: Result, outcome: str) -> Iterator[Sequence[str]]:
     """Yield the columns `round`, `what`, `choice`, `amount` and `elected`."""
-    words, places = CountWording(question, result, question.choices), _places(result)
+    words = CountWording(question, result, question.choices)
+    places = _places(result)
     for name, votes in _totals(result):
         yield "", name, "", words.figure(votes), ""
     for number, choice in enumerate(question.choices):
         amount = words.figure(result.counts[number]) if result.counts else ""
         what = counts_label(question) if result.counts else "place"
         if result.order:
-            what, amount = "place", str(result.place(number) or "")
+            what = "place"
+            amount = str(result.place(number) or "")
         yield "", what, choice, amount, places.get(number, "")
     for number, row in enumerate(result.grades):
         for grade, votes in zip(question.grades, row, strict=True):
@@ -209,7 +211,8 @@ def _totals(result: Result) -> Iterator[tuple[str, int]]:
 
 def _csv_rule_rows(words: CountWording) -> Iterator[Sequence[str]]:
     """Yield the decision, and the figures of the question's rules."""
-    result, names = words.result, words.names
+    result = words.result
+    names = words.names
     for what, word in (("decision", result.decision), ("casting vote", result.casting_vote)):
         if word:
             yield "", f"{what}: {word}", "", "", ""

@@ -21,7 +21,9 @@ def with_measures(words: CountWording, describe: Callable[[CountWording], str]) 
 
 
 def _figures(words: CountWording) -> str:
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     if question.counting_method.is_motion:
         labels = gettext("{} yes"), gettext("{} no"), gettext("{} abstained")
         totals = zip(labels, result.counts, strict=False)

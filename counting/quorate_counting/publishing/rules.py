@@ -162,7 +162,8 @@ def describe_quorum(
     weight_unit: str = "",
 ) -> list[str]:
     """Return the sentences for a quorum. With `entitled`, they give the number needed."""
-    threshold, rules = quorum.threshold, list[str]()
+    threshold = quorum.threshold
+    rules = list[str]()
     amount = share(threshold, gettext, weight_unit=weight_unit * (quorum.by == "weight"))
     if quorum.counts != "ballots":
         heads, part, weight = _ATTENDANCE[quorum.counts]
@@ -178,7 +179,8 @@ def describe_quorum(
         part = gettext("{} of the total weight must be cast")
         weight = gettext("ballots with a total weight of {} must be cast")
         if weight_unit:
-            part, weight = gettext("{} of all shares must vote"), gettext("{} shares must vote")
+            part = gettext("{} of all shares must vote")
+            weight = gettext("{} shares must vote")
         rules.append((part if threshold.denominator else weight).format(amount))
     if entitled and threshold.denominator:
         both = (entitled.voters, ""), (entitled.weight, weight_unit)
@@ -209,7 +211,8 @@ def share(
 
     `short` leaves out "at least", except before "half", where it matters most.
     """
-    top, bottom = threshold.numerator, threshold.denominator
+    top = threshold.numerator
+    bottom = threshold.denominator
     if top == bottom:
         return gettext("{}%").format(_PERCENT)
     if not bottom:
@@ -238,7 +241,8 @@ def of_base(question: Question, base: Base, amount: str, gettext: Translate) -> 
 
 
 def _majority_rules(question: Question, gettext: Translate, weight_unit: str) -> Iterator[str]:
-    majority, method = question.required_majority, question.counting_method
+    majority = question.required_majority
+    method = question.counting_method
     if majority is None:
         return
     if question.heads_majority:

@@ -124,12 +124,14 @@ def _section(
     final = [tie for tie in result.ties if tie.step == "elect" or not tie.chosen or not tie.round]
     title = capitalized(method(question, gettext))
     has_seats = not (question.counting_method.is_motion or question.default_option)
-    ballots, heads = words.counted_by(words.ballots()), None
+    ballots = words.counted_by(words.ballots())
+    heads = None
     if by_heads := words.by_heads():
         ballots = gettext("{}; by heads: {}").format(ballots, by_heads.ballots())
         heads = replace(totals_chart(by_heads), title=gettext("Votes by heads"))
     chart = totals_chart(words)
-    said, quorum = verdict(words), list(quorum_reasons(words))
+    said = verdict(words)
+    quorum = list(quorum_reasons(words))
     dispute = describe_dispute(publication, question, result, gettext)
     ties = (words.tie(tie) for tie in final if not words.is_in_outcome(tie))
     whole = [*said.explanation, *said.reasons, *ties]

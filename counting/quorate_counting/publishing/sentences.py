@@ -91,7 +91,8 @@ def capitalized(text: str) -> str:
 
 def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> str:
     """Format a non-negative amount whose last digits are decimals."""
-    units, rest = amount // 10**decimals, amount % 10**decimals
+    units = amount // 10**decimals
+    rest = amount % 10**decimals
     whole = f"{units:,}".replace(",", gettext("{thousands}{units}").format(thousands="", units=""))
     if not decimals:
         return whole
@@ -188,7 +189,8 @@ class CountWording:
 
     def _measures(self) -> str:
         """Return what follows a motion's figures if they are shares, or one of two counts."""
-        heads, gettext = self.result.heads, self.gettext
+        heads = self.result.heads
+        gettext = self.gettext
         if not self.question.counting_method.is_motion or self.result.decision in _NOTHING_DECIDED:
             return ""
         if heads is None:
@@ -219,12 +221,15 @@ class CountWording:
         gettext = self.gettext
         if not self.weighted:
             return text
-        shares, weight = gettext("{}, counted by shares"), gettext("{}, counted by weight")
+        shares = gettext("{}, counted by shares")
+        weight = gettext("{}, counted by weight")
         return (shares if self.weight_unit else weight).format(text)
 
     def _decision(self) -> tuple[str, Sequence[str]] | None:
         """Return the template and values of an outcome that elects nobody."""
-        question, result, gettext = self.question, self.result, self.gettext
+        question = self.question
+        result = self.result
+        gettext = self.gettext
         if result.decision == "undecided" and result.papers and result.papers.could_change:
             return gettext("no decision: uncounted paper ballots could change the outcome"), ()
         if result.decision in _NOTHING_DECIDED:
@@ -249,7 +254,8 @@ class CountWording:
         return gettext("rejected: “{}” prevails"), [default]
 
     def _winners(self) -> tuple[str, Sequence[str]]:
-        elected, gettext = self.result.elected, self.gettext
+        elected = self.result.elected
+        gettext = self.gettext
         if not elected:
             return gettext("no winner") if self._says_chosen else gettext("nobody is elected"), ()
         if self.question.counting_method.lists:
@@ -257,16 +263,20 @@ class CountWording:
             return gettext("seats: {}"), [", ".join(won)]
         if self._says_chosen:
             return gettext("chosen: {}"), [self.join(elected)]
-        one, several = gettext("{} is elected"), gettext("{} are elected")
+        one = gettext("{} is elected")
+        several = gettext("{} are elected")
         return several if elected[1:] else one, [self.join(elected)]
 
     def _open_seats(self) -> str:
-        result, seats, gettext = self.result, self.question.seats, self.gettext
+        result = self.result
+        seats = self.question.seats
+        gettext = self.gettext
         empty = seats - len(result.elected)
         if result.runoff:
             return gettext("; {} go to a run-off").format(self.join(result.runoff))
         if result.decision == "vacant" and not result.elected:
-            one, several = gettext("; the seat stays vacant"), gettext("; all seats stay vacant")
+            one = gettext("; the seat stays vacant")
+            several = gettext("; all seats stay vacant")
             return one if seats == 1 else several
         if not result.elected or empty <= 0:
             return ""
@@ -319,7 +329,8 @@ class CountWording:
 
     def seats(self, number: int) -> str:
         """Return "1 seat" or "3 seats"."""
-        one, several = self.gettext("{} seat"), self.gettext("{} seats")
+        one = self.gettext("{} seat")
+        several = self.gettext("{} seats")
         return (one if number == 1 else several).format(number)
 
     def round_mark(self, each: Round, choice: int) -> str:
@@ -341,9 +352,11 @@ class CountWording:
 
     def ballots(self) -> str:
         """Return how many answers there were, and the quota."""
-        result, gettext = self.result, self.gettext
+        result = self.result
+        gettext = self.gettext
         valid = self.figure(result.valid)
-        one, several = gettext("{} valid vote"), gettext("{} valid votes")
+        one = gettext("{} valid vote")
+        several = gettext("{} valid votes")
         sentence = [(one if valid == "1" else several).format(valid)]
         sentence.append(gettext("{} blank").format(self.figure(result.blank)))
         sentence += self._uncounted()
@@ -357,7 +370,8 @@ class CountWording:
         return [*[blank] * bool(self.result.blank), *self._uncounted()]
 
     def _uncounted(self) -> Iterator[str]:
-        result, gettext = self.result, self.gettext
+        result = self.result
+        gettext = self.gettext
         if result.void:
             is_spoilt = self._paper and not result.withdrawn
             void = gettext("{} spoilt") if is_spoilt else gettext("{} void")
@@ -393,7 +407,8 @@ class CountWording:
     def tie(self, tie: Tie) -> str:
         """Return who was tied, for what, and what broke the tie."""
         gettext = self.gettext
-        among, chosen = self.join(tie.among), self.join(tie.chosen)
+        among = self.join(tie.among)
+        chosen = self.join(tie.chosen)
         if not tie.chosen:
             return self._open_tie(tie)
         decided = gettext(tie_subject(self.question, tie))

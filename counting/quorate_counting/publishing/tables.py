@@ -35,7 +35,9 @@ class Table:
 
 def wide_tables(words: CountWording) -> list[Table]:
     """Return the tables that a result has, in parts that fit."""
-    result, names, gettext = words.result, words.names, words.gettext
+    result = words.result
+    names = words.names
+    gettext = words.gettext
     standing = [choice for choice in range(len(names)) if choice not in result.withdrawn]
     whole = list[Table]()
     if result.grades and not words.question.counting_method.yes_or_no:

@@ -17,10 +17,13 @@ def describe_turnout(
 
 
 def _turnout(publication: Publication, gettext: Translate) -> Iterator[str]:
-    definition, voted = publication.definition, publication.voted
-    electorate, weight = publication.electorate, publication.voted_weight
+    definition = publication.definition
+    voted = publication.voted
+    electorate = publication.electorate
+    weight = publication.voted_weight
     if not electorate or not electorate.voters:
-        one, several = gettext("{} ballot was cast."), gettext("{} ballots were cast.")
+        one = gettext("{} ballot was cast.")
+        several = gettext("{} ballots were cast.")
         if not definition.by_hands:
             yield (one if voted == 1 else several).format(voted)
         return
@@ -50,7 +53,8 @@ def describe_counting(
     """
     if publication.definition.by_hands:
         return [gettext("The vote was taken by show of hands.")]
-    paper, is_meetings = publication.paper, bool(publication.heading)
+    paper = publication.paper
+    is_meetings = bool(publication.heading)
     sentences: list[str] = []
     if paper and (paper.marks or not is_meetings):
         stated = paper if with_missing else replace(paper, marks=paper.ballots, uncounted=0)
@@ -62,7 +66,8 @@ def describe_counting(
 
 def describe_paper(paper: PaperCount, gettext: Translate = untranslated) -> Iterator[str]:
     """Yield the number of paper ballots, and of late marks and missing papers if there are any."""
-    one, several = gettext("1 ballot was on paper."), gettext("{} ballots were on paper.")
+    one = gettext("1 ballot was on paper.")
+    several = gettext("{} ballots were on paper.")
     yield (one if paper.ballots == 1 else several).format(paper.ballots)
     if paper.late_marks:
         one = gettext("1 voter was marked for paper after online voting had ended.")

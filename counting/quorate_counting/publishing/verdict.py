@@ -39,7 +39,8 @@ class Verdict:
 
 def verdict(words: CountWording) -> Verdict:
     """Return the verdict on a count."""
-    result, headline = words.result, words.outcome(capital=True) + "."
+    result = words.result
+    headline = words.outcome(capital=True) + "."
     if result.decision == "no-quorum":
         return Verdict(headline, (*quorum_reasons(words), *_withdrawals(words), *_doubts(words)))
     if result.decision == "undecided":
@@ -102,7 +103,8 @@ def outcome_json(
 
 def _misplaced_answers(words: CountWording) -> Iterator[str]:
     """Yield what answers in the wrong order count as. Releases up to 0.5 accepted most."""
-    question, gettext = words.question, words.gettext
+    question = words.question
+    gettext = words.gettext
     is_motion = question.counting_method.is_motion
     names = question.choices if is_motion else question.grades
     shown = words.names if is_motion else words.grades
@@ -115,7 +117,9 @@ def _misplaced_answers(words: CountWording) -> Iterator[str]:
 
 def quorum_reasons(words: CountWording) -> Iterator[str]:
     """Yield the quorum as it applied, if there is one. A verdict has these sentences."""
-    quorum, check, gettext = words.question.quorum, words.result.quorum, words.gettext
+    quorum = words.question.quorum
+    check = words.result.quorum
+    gettext = words.gettext
     if quorum is None or check is None:
         return
     is_one = check.heads is not None and check.heads.needed == 1
@@ -129,7 +133,8 @@ def quorum_reasons(words: CountWording) -> Iterator[str]:
             "The quorum was {share} of the total weight of {of}, that is {needed}; "
             "{voted} was cast."
         )
-    by_heads, by_weight = [heads], [weight]
+    by_heads = [heads]
+    by_weight = [weight]
     if words.weight_unit:
         by_weight = [_shares_quorum(quorum, gettext), gettext("Shares that voted: {voted}.")]
     if quorum.counts != "ballots":
@@ -182,7 +187,8 @@ def _both_majorities(words: CountWording) -> Iterator[str]:
 
 def _missed(words: CountWording) -> Iterator[str]:
     """Yield which of a rejected motion's two majorities it lacks."""
-    result, gettext = words.result, words.gettext
+    result = words.result
+    gettext = words.gettext
     if not result.heads or result.decision != "rejected" or result.casting_vote:
         return
     first, *more = missed_majorities(result)
@@ -197,7 +203,9 @@ def _missed(words: CountWording) -> Iterator[str]:
 
 
 def _majority(words: CountWording) -> Iterator[str]:
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     majority = question.required_majority
     if majority is None:
         return
@@ -216,7 +224,9 @@ def _majority(words: CountWording) -> Iterator[str]:
 
 
 def _motion_tie(words: CountWording) -> Iterator[str]:
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     if not question.counting_method.is_motion or result.casting_vote:
         return
     if result.decision == "tied":
@@ -228,12 +238,15 @@ def _motion_tie(words: CountWording) -> Iterator[str]:
 
 
 def _default_option(words: CountWording) -> Iterator[str]:
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     if not question.default_option or not result.pairs:
         return
     default = question.choices.index(question.default_option)
     for option in (*(each for each in result.elected if each != default), *result.dropped):
-        pro, con = result.pairs[option][default], result.pairs[default][option]
+        pro = result.pairs[option][default]
+        con = result.pairs[default][option]
         more, fewer = dict(question.ratios).get(question.choices[option], (1, 1))
         if option not in result.dropped:
             sentence = gettext("“{option}” beat “{default}” by {pro} to {con}.")
@@ -263,7 +276,9 @@ def _default_option(words: CountWording) -> Iterator[str]:
 
 
 def _vacancies(words: CountWording) -> Iterator[str]:
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     if question.none_of_the_above:
         none = question.choices.index(question.none_of_the_above)
         if not question.counting_method.transfers_surplus:
@@ -278,7 +293,9 @@ def _vacancies(words: CountWording) -> Iterator[str]:
 
 
 def _list_threshold(words: CountWording) -> Iterator[str]:
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     if question.threshold and result.needed:
         yield gettext("A list needed {share} of the valid votes, that is {needed}.").format(
             share=share(question.threshold, gettext, short=True), needed=words.figure(result.needed)
@@ -291,7 +308,9 @@ def _list_threshold(words: CountWording) -> Iterator[str]:
 
 
 def _withdrawals(words: CountWording) -> Iterator[str]:
-    result, majority, gettext = words.result, words.question.required_majority, words.gettext
+    result = words.result
+    majority = words.question.required_majority
+    gettext = words.gettext
     if not result.withdrawn:
         return
     one = gettext("{} withdrew, and is left out of the count.")
@@ -308,7 +327,9 @@ def _withdrawals(words: CountWording) -> Iterator[str]:
 
 def _doubts(words: CountWording) -> Iterator[str]:
     """Yield the withheld, uncounted and missing ballots, and whether they matter."""
-    result, papers, gettext = words.result, words.result.papers, words.gettext
+    result = words.result
+    papers = words.result.papers
+    gettext = words.gettext
     withheld = result.withheld and result.decision != "no-quorum"
     if withheld:
         yield gettext(
@@ -336,13 +357,16 @@ def _papers(words: CountWording, sentence: str) -> Iterator[str]:
     if papers := words.result.papers:
         yield sentence.format(papers.marks.voters)
         if papers.votes != papers.marks.voters or (words.weighted and words.weight_unit):
-            weight, gettext = words.figure(papers.votes), words.gettext
+            weight = words.figure(papers.votes)
+            gettext = words.gettext
             weight = gettext("at most {}").format(weight) if papers.at_most else weight
             yield gettext("Their weight is {}.").format(weight)
 
 
 def _explanation(words: CountWording) -> Iterator[str]:
-    question, result, gettext = words.question, words.result, words.gettext
+    question = words.question
+    result = words.result
+    gettext = words.gettext
     method = question.counting_method
     if method.is_motion:
         return
@@ -365,7 +389,8 @@ def _explanation(words: CountWording) -> Iterator[str]:
 
 
 def _quota(words: CountWording) -> Iterator[str]:
-    result, gettext = words.result, words.gettext
+    result = words.result
+    gettext = words.gettext
     quotas = [each.quota or result.quota for each in result.rounds]
     if result.quota:
         quota = words.figure(result.quota // result.unit)
@@ -389,11 +414,13 @@ def _quota(words: CountWording) -> Iterator[str]:
 
 def _final_rounds(words: CountWording) -> Iterator[str]:
     """Yield how each winner won an instant runoff, or the runoff of STAR."""
-    result, gettext = words.result, words.gettext
+    result = words.result
+    gettext = words.gettext
     for number, each in enumerate(result.rounds, 1):
         total = sum(each.votes)
         for choice in each.elected:
-            votes, name = each.votes[choice], words.names[choice]
+            votes = each.votes[choice]
+            name = words.names[choice]
             if choice not in result.elected or votes * 2 <= total:
                 continue  # the sentence of a tie explains it
             if words.question.kind == "ranking":
@@ -413,8 +440,10 @@ def _final_rounds(words: CountWording) -> Iterator[str]:
 
 
 def _head_to_head(words: CountWording) -> str:
-    result, gettext = words.result, words.gettext
-    first, pairs = result.elected[0], result.pairs
+    result = words.result
+    gettext = words.gettext
+    first = result.elected[0]
+    pairs = result.pairs
     others = set(range(len(pairs))) - {first, *result.withdrawn}
     if len(result.elected) == 1 and all(pairs[first][n] > pairs[n][first] for n in others):
         return gettext("{} beat every other choice head to head.").format(words.names[first])

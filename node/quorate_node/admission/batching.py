@@ -43,7 +43,9 @@ class _CallContext:
     __slots__ = ("_deadline", "_peer", "_request", "_stream", "_trailers", "error")
 
     def __init__(self, stream: Context, peer: str, request: bytes, timeout_s: float) -> None:
-        self._stream, self._peer, self._request = stream, peer, request
+        self._stream = stream
+        self._peer = peer
+        self._request = request
         self._deadline = monotonic() + timeout_s
         self._trailers: Trailers = ()
         self.error: pb.BatchedError | None = None
@@ -85,7 +87,8 @@ class _Stream:
         admission: AdmissionControl,
         handler_for: Callable[[str], Method],
     ) -> None:
-        self._context, self._peer = context, peer
+        self._context = context
+        self._peer = peer
         self._admission = admission
         self._handler_for = handler_for
         self._loop = asyncio.get_running_loop()
@@ -153,7 +156,9 @@ class _Stream:
         await written
 
     async def _write_answers(self) -> None:
-        answers, waiting, size = list[pb.BatchedAnswer](), list[asyncio.Future[None]](), 0
+        answers = list[pb.BatchedAnswer]()
+        waiting = list[asyncio.Future[None]]()
+        size = 0
         while self._answers and size < MAX_BATCH_BYTES:
             answer, written = self._answers.popleft()
             answers.append(answer)
@@ -202,7 +207,8 @@ class BatchService:
         routing: Callable[[], tuple[str, str]],
     ) -> None:
         self._admission = admission
-        self._handlers, self._no_such_method = handlers, no_such_method
+        self._handlers = handlers
+        self._no_such_method = no_such_method
         self._routing = routing
         self._streams = Counter[str]()  # by address
 

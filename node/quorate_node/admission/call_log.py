@@ -69,7 +69,8 @@ def with_metrics(method: str, serve: Method, observer: CallObserver) -> Method:
     """Wrap a handler so that `observer` receives each finished call."""
 
     async def count(request: object, context: Context) -> object:
-        started, result = perf_counter(), CallOutcome.GONE
+        started = perf_counter()
+        result = CallOutcome.GONE
         try:
             answer = await serve(request, context)
             result = CallOutcome.ANSWERED

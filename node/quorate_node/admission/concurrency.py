@@ -295,7 +295,8 @@ class CallSlot:
 
     def release(self) -> None:
         """Release the slot. Later calls do nothing."""
-        queue, self._queue = self._queue, None
+        queue = self._queue
+        self._queue = None
         if queue is not None:
             queue.release()
 
@@ -445,7 +446,8 @@ class StreamLimiter:
     @asynccontextmanager
     async def slot(self, context: Context) -> AsyncGenerator[None]:
         """Hold a slot for the duration of a block. Raises Refusal."""
-        peer_name, task = context.peer(), cast(Task, asyncio.current_task())
+        peer_name = context.peer()
+        task = cast(Task, asyncio.current_task())
         if self._by_connection[peer_name] >= self._max_per_connection:
             raise Refusal(
                 grpc.StatusCode.RESOURCE_EXHAUSTED,

@@ -79,7 +79,8 @@ class SocketScanner:
         for inode, descriptor in open_now.items():
             if inode not in seen:
                 seen[inode] = self._identify(inode, descriptor)
-        self._seen, self._descriptors = seen, open_now
+        self._seen = seen
+        self._descriptors = open_now
         return [connection for connection in seen.values() if connection is not None]
 
     def disconnect(self, connection: Connection) -> None:

@@ -66,10 +66,12 @@ class MessageBatcher:
     """
 
     def __init__(self, read: Callable[[], Awaitable[bytes | None]], max_bytes: int) -> None:
-        self._read, self._max_bytes = read, max_bytes
+        self._read = read
+        self._max_bytes = max_bytes
         self._waiting = list[bytes]()
         self._size = 0
-        self._arrived, self._taken = asyncio.Event(), asyncio.Event()
+        self._arrived = asyncio.Event()
+        self._taken = asyncio.Event()
         self._reading = asyncio.create_task(self._run())
 
     async def take(self) -> bytes | None:
@@ -80,7 +82,9 @@ class MessageBatcher:
                 return None
             self._arrived.clear()
             await self._arrived.wait()
-        joined, self._waiting, self._size = b"".join(self._waiting), [], 0
+        joined = b"".join(self._waiting)
+        self._waiting = []
+        self._size = 0
         self._taken.set()
         return joined
 
@@ -154,9 +158,11 @@ def check_login_lengths(request: object) -> None:
         Refusal: UNAUTHENTICATED.
     """
     if isinstance(request, auth_pb2.AuthenticateRequest):
-        name, signature = request.voter_name, request.signature
+        name = request.voter_name
+        signature = request.signature
     elif isinstance(request, course.AuthRequest):
-        name, signature = request.name.name, request.response.value
+        name = request.name.name
+        signature = request.response.value
     else:
         return
     long_name = len(name if isinstance(name, bytes) else name.encode()) > MAX_NAME_BYTES
@@ -421,7 +427,8 @@ class AdmissionInterceptor(grpc.aio.ServerInterceptor):
         return with_metrics(name, serve, self._observer)
 
     def _wrap(self, path: str, method: "Handler") -> "Handler":
-        decode, encode = method.request_deserializer, method.response_serializer
+        decode = method.request_deserializer
+        encode = method.response_serializer
         if method.unary_unary is not None:
             unary = UnaryMethod(path, decode, cast(Any, method.unary_unary))
             return _unary(self._wrap_unary(unary), encode)

@@ -21,7 +21,8 @@ IDLE_TIMEOUT_S = 120.0  # clients reconnect by themselves
 MAX_OFFICER_CONNECTIONS = 200  # only certificate holders get past the handshake
 MAX_STREAMS = 100  # per connection; the client's gRPC queues further calls
 # Each may hold 200 answers that its client does not read. A client has one or two.
-MAX_BATCH_STREAMS, MAX_BATCH_STREAMS_PER_ADDRESS = 100, 50
+MAX_BATCH_STREAMS = 100
+MAX_BATCH_STREAMS_PER_ADDRESS = 50
 
 MESSAGE_TIMEOUT_S = 5.0  # from a call's headers to its message
 MAX_PENDING_READS = 250  # beyond it the oldest is evicted; each may hold a partial message

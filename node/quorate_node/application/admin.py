@@ -178,10 +178,12 @@ class AdminApplication:
             return None
 
         def query(state: Elections) -> OfficerKey | None:
-            election, signers = state.sealed(e), state.signed.signers
+            election = state.sealed(e)
+            signers = state.signed.signers
             if election is None or election.box.restored is None:
                 return None
-            by, cluster = election.box.restored.registrar, election.box.terms.cluster
+            by = election.box.restored.registrar
+            cluster = election.box.terms.cluster
             message = action_message(cluster, act.id, act.what, act.object, act.officer)
             former = signers.get(by) if signers.signed(by, "", message, act.signature) else None
             return None if former is None else OfficerKey(*former)
@@ -438,7 +440,8 @@ def _definition_in(act: pb.Act) -> tuple[str, Definition] | None:
 def _read_attachment(attachment: bytes, field: str, named: bytes, read: Callable[[bytes], T]) -> T:
     """Parse the attachment whose hash is `named` in a field. Raises Refusal."""
     if len(attachment) > limits.MAX_DEFINITION_BYTES:
-        size, most = len(attachment), limits.MAX_DEFINITION_BYTES
+        size = len(attachment)
+        most = limits.MAX_DEFINITION_BYTES
         raise invalid_field("attachment", f"has {size} bytes, {most} are allowed")
     if sha256(attachment).digest() != named:
         raise invalid_field(field, "is not the hash of the attachment")

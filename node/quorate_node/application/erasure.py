@@ -86,8 +86,11 @@ def _plan(
     voter = find_person(state, request.name)
     if voter is None:
         return plan
-    plan.known, plan.registered, plan.number = True, voter.registered, voter.number
-    plan.display_name, plan.public_key = voter.display_name, voter.public_key
+    plan.known = True
+    plan.registered = voter.registered
+    plan.number = voter.number
+    plan.display_name = voter.display_name
+    plan.public_key = voter.public_key
     for reason, name in islice(obstacles(state, voter, reading_us), MAX_LISTED):
         is_secret = reason is Reason.HAS_VOTED and hides_voters(state.elections[name])
         shown = Reason.CAN_VOTE if is_secret else reason
@@ -163,7 +166,8 @@ def _subject(certificate: bytes) -> str:
 
 def _roll_mentions(frozen: FrozenElections, search: NameSearch, login: str) -> Iterator[pb.Mention]:
     """Yield the other people with that name, on the roll or in an electorate, and the groups."""
-    groups, named = set[str](), {login}
+    groups = set[str]()
+    named = {login}
     rolls = (frozen.voters, *(each.voters for each in frozen.electorates))
     for name, packed in chain.from_iterable(each.in_order() for each in rolls):
         if not search.may_be_in(packed.decode(errors="replace")):

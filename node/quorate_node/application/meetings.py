@@ -74,8 +74,10 @@ class MeetingApplication:
         clock_us: Callable[[], int],
         check_clock: Callable[[], None],
     ) -> None:
-        self._replica, self._tokens = replica, tokens
-        self._clock_us, self._check_clock = clock_us, check_clock
+        self._replica = replica
+        self._tokens = tokens
+        self._clock_us = clock_us
+        self._check_clock = check_clock
         self._live: dict[str, _Live] = {}  # used only in queries, which run in one thread
 
     async def check_in(self, command: commands.CheckIn, token: bytes, timeout_s: float) -> Outcome:
@@ -135,7 +137,8 @@ class MeetingApplication:
         """Return a meeting."""
 
         def query(state: Elections, meeting: Meeting) -> pb.GetMeetingResponse:
-            live, current = self._attendance(state, meeting), meeting.current
+            live = self._attendance(state, meeting)
+            current = meeting.current
             answer = pb.GetMeetingResponse(
                 terms=meeting.terms.written,
                 state=pb.MeetingState.ValueType(meeting.stage),
@@ -221,7 +224,8 @@ class MeetingApplication:
         """Return a page of the journal, and the start of the next page or 0."""
 
         def query(_: Elections, meeting: Meeting) -> tuple[Sequence[Event], int]:
-            journal, end = meeting.attendance.journal, start + size
+            journal = meeting.attendance.journal
+            end = start + size
             return journal[start:end], end if end < len(journal) else 0
 
         return await self._query(name, INSIDER, query, timeout_s)
@@ -242,7 +246,8 @@ class MeetingApplication:
         """Return whether a proxy could be given, and what its card needs."""
 
         def query(state: Elections) -> tuple[Outcome, pb.CheckProxyResponse]:
-            meeting, holder = state.meetings.get(request.meeting), request.holder
+            meeting = state.meetings.get(request.meeting)
+            holder = request.holder
             if meeting is None:
                 return Outcome.MEETING_NOT_FOUND, pb.CheckProxyResponse()
             outcome = check_proxy(state, meeting, request.member, holder)
@@ -253,12 +258,14 @@ class MeetingApplication:
             )
             voters = state.roll_of(meeting.electorate_id).voters
             if (voter := voters.voter(holder)) is not None:
-                answer.holder_name, answer.holder_key = voter.name, voter.public_key
+                answer.holder_name = voter.name
+                answer.holder_key = voter.public_key
             given = meeting.attendance.proxies.get(request.member)
             if outcome is Outcome.PROXY_EXISTS and given is not None and given.holder == holder:
                 answer.card = given.card
                 if (card := voters.voter(given.card)) is not None:
-                    answer.card_key, answer.card_key_pairs = card.public_key, card.pairs
+                    answer.card_key = card.public_key
+                    answer.card_key_pairs = card.pairs
             return outcome, answer
 
         return await self._replica.read_latest(query, timeout_s)
@@ -339,7 +346,8 @@ def _written(presence: Presence | None) -> bytes:
 
 
 def _summary(meeting: Meeting) -> pb.MeetingSummary:
-    terms, state = meeting.terms, pb.MeetingState.ValueType(meeting.stage)
+    terms = meeting.terms
+    state = pb.MeetingState.ValueType(meeting.stage)
     listed = pb.MeetingSummary(
         name=meeting.name, title=terms.title, state=state, groups=terms.groups
     )
@@ -357,11 +365,14 @@ def vote_message(state: Elections, vote: Vote) -> pb.MeetingVote:
     if vote.hands_us:
         shown.hands_time.FromMicroseconds(vote.hands_us)
     if (election := state.elections.get(vote.name)) is not None:
-        shown.state, shown.ballots = _state_of(state, election), election.voted.voters
+        shown.state = _state_of(state, election)
+        shown.ballots = election.voted.voters
         shown.deleted = vote.is_deleted
         if (paper := election.paper) is not None:
-            shown.takes_paper, shown.awaits_paper = True, paper.is_awaited
-            shown.paper_marks, shown.paper_ballots = paper.totals.marks, paper.totals.ballots
+            shown.takes_paper = True
+            shown.awaits_paper = paper.is_awaited
+            shown.paper_marks = paper.totals.marks
+            shown.paper_ballots = paper.totals.ballots
         if holds(election, SealedBox):
             shown.sealed = election.box.e
         if shown.state in (pb.VOTE_STATE_CLOSED, pb.VOTE_STATE_PUBLISHED):
@@ -385,8 +396,10 @@ def part_of(
     """Return a voter's part in a meeting and its stage, or None if their token is revoked."""
     if (login := state.login(bearer.message)) is None:
         return None
-    of, attendance = meeting.electorate_id, meeting.attendance
-    signed, voter = state.roll_of(of), state.entry_for(of, bearer.message)
+    of = meeting.electorate_id
+    attendance = meeting.attendance
+    signed = state.roll_of(of)
+    voter = state.entry_for(of, bearer.message)
     mine = pb.MyMeeting(
         name=login.name,
         display_name=login.display_name or login.name,
@@ -395,7 +408,8 @@ def part_of(
     if voter is None:
         mine.needs_other_code = signed.roll.get(login.name) is not None
         return mine, meeting.stage
-    voters, number = signed.voters, voter.number
+    voters = signed.voters
+    number = voter.number
     mine.number, mine.is_member = number, may_attend(state, meeting, number)
     mine.is_guest = is_guest(state, meeting, number)
     mine.present = mine.is_member and number in attendance.present

@@ -22,7 +22,8 @@ class StoreApplication:
     """Reads and writes the store. Methods raise Refusal and ClusterError."""
 
     def __init__(self, replica: Replica, check_clock: Callable[[], None]) -> None:
-        self._replica, self._check_clock = replica, check_clock
+        self._replica = replica
+        self._check_clock = check_clock
 
     async def read(self, after: int, timeout_s: float) -> pb.ReadRecordsResponse:
         """Return a page of the changes after a revision."""

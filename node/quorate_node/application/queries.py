@@ -97,7 +97,8 @@ def _result(progress: ElectionProgress, view: "ElectionView", outcome: Outcome) 
     board = progress.source.sealed.ballots
     voted = outcome.voted or Headcount(0 if board is None else board.count)
     electorate = outcome.electorate or Headcount()
-    named, counted = progress.terms.e, outcome.questions
+    named = progress.terms.e
+    counted = outcome.questions
     return encode_result(named, view.terms, counted, voted, electorate, view.paper)
 
 
@@ -300,7 +301,8 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
             return election.electorate_id == bearer.electorate
         return not is_hidden_from(state, election.name, bearer)
 
-    page, mine = _page(state, after, size, is_shown), list[VotersElection]()
+    page = _page(state, after, size, is_shown)
+    mine = list[VotersElection]()
     for election in page.records:
         has_entry = _has_entry(state, election, voter.name)
         if not has_entry and voter.group not in election.box.groups:
@@ -396,7 +398,8 @@ def list_excluded(state: Elections, name: str, which: VoterSelection) -> Page[Vo
 
 def disputes_in(state: Elections, electorate_id: bytes) -> dict[int, list[str]]:
     """Return, by an entry's number, the elections in which its ballot is disputed."""
-    electorate, found = state.electorates.get(electorate_id), dict[int, list[str]]()
+    electorate = state.electorates.get(electorate_id)
+    found = dict[int, list[str]]()
     for election in () if electorate is None else elections_of(state, electorate):
         for number in election.corrections.disputed:
             found.setdefault(number, []).append(election.name)
@@ -540,7 +543,8 @@ class ResultQueries:
         A published outcome never changes, so the answer is still true when the action is applied.
         Raises NotCommitted and StoreError.
         """
-        store, e = self.record_store, _election_hash(fields)
+        store = self.record_store
+        e = _election_hash(fields)
         progress = await store.progress(e, "", timeout_s, INSIDER) if store and e else None
         if store is None or progress is None:
             return ActOutcome.ELECTION_NOT_FOUND

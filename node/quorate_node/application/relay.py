@@ -19,7 +19,8 @@ class RelayApplication:
     """Reads and writes relays. Methods raise Refusal and ClusterError."""
 
     def __init__(self, replica: Replica, clock_is_sane: Callable[[], bool]) -> None:
-        self._replica, self._clock_is_sane = replica, clock_is_sane
+        self._replica = replica
+        self._clock_is_sane = clock_is_sane
 
     async def put(self, command: pb.PutRelay, timeout_s: float) -> None:
         """Create, change or delete a relay."""

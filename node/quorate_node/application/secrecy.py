@@ -52,7 +52,8 @@ async def closing_warnings(replica: Replica, e: bytes, *, is_open: bool) -> list
     def query(state: Elections) -> _Ballots | None:
         if (election := state.sealed(e)) is None:
             return None
-        terms, ballots = election.box.terms, election.participation
+        terms = election.box.terms
+        ballots = election.participation
         is_large = len(ballots) - len(election.marks) >= anonymity.enough_online(terms)
         if len(terms.classes) == 1 and is_large and not terms.meeting:
             return None  # no need to read them all
@@ -61,7 +62,8 @@ async def closing_warnings(replica: Replica, e: bytes, *, is_open: bool) -> list
 
     if (found := await replica.read(query)) is None:
         return []
-    terms, sets = found[0], await asyncio.to_thread(_count, *found)
+    terms = found[0]
+    sets = await asyncio.to_thread(_count, *found)
     by_post = is_open and bool(terms.paper_s) and not terms.meeting
     return _withheld(terms, sets) + anonymity.online_warnings(
         terms, sets, papers_may_follow=by_post
@@ -86,7 +88,8 @@ def _withheld(terms: Definition, sets: Mapping[int, AnonymitySet]) -> list[Messa
     withheld = terms.withheld({weight: it.ballots for weight, it in sets.items()})
     if not withheld or len(terms.classes) == 1:
         return []
-    count, least = sum(sets[weight].ballots for weight in withheld), terms.min_cast
+    count = sum(sets[weight].ballots for weight in withheld)
+    least = terms.min_cast
     weights = anonymity.list_weights(withheld, terms.weight_unit)
     text = (
         f"fewer than {least} ballots have the weight {weights}. If voting ends now, these ballots "

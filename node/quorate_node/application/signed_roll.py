@@ -75,7 +75,8 @@ class SignedRollApplication:
         """Return the head of the roll's log. Raises NotCommitted."""
 
         def query(state: Elections) -> RollHead:
-            signed, cluster = state.roll_of(electorate), state.signed.log.cluster or self._cluster
+            signed = state.roll_of(electorate)
+            cluster = state.signed.log.cluster or self._cluster
             log = signed.log
             return RollHead(
                 cluster, log.seq, log.before, len(log.rows), log.root, signed.roll.checksum
@@ -269,7 +270,8 @@ def _planned(state: Elections, election_id: bytes) -> Definition | None:
 def _freeze(state: Elections, election_id: bytes) -> RollFreeze:
     if (election := state.by_id(election_id)) is not None:
         return RollFreeze(election_id=election_id, name=election.name, announced=True)
-    planned, row = _planned(state, election_id), freeze_row(state, to_base64(election_id))
+    planned = _planned(state, election_id)
+    row = freeze_row(state, to_base64(election_id))
     return RollFreeze(
         election_id=election_id,
         name="" if planned is None else planned.title,

@@ -95,7 +95,8 @@ class BallotForm(NamedTuple):
         command = Command()
         cast = command.cast_ballot
         choice, cast.vote = self.truncate(ballot.choice, ballot.vote)
-        cast.request_id, cast.card = ballot.request_id, ballot.card
+        cast.request_id = ballot.request_id
+        cast.card = ballot.card
         cast.election_name, cast.choice = validation.name(ballot.election), validation.name(choice)
         sender = cast.bearer
         sender.voter_name, sender.key_version, sender.electorate = bearer
@@ -288,7 +289,8 @@ class Application(AdminApplication):
     async def cast(self, ballots: Sequence[Ballot], timeout_s: float) -> Sequence[Outcome]:
         """Cast a batch of ballots. A ClusterError applies to all of them."""
         self._check_clock()
-        now_us, forms = self._clock_us(), dict[str, BallotForm]()
+        now_us = self._clock_us()
+        forms = dict[str, BallotForm]()
         commands = list[pb.Command | Outcome]()
         bearers = [self._tokens.bearer(ballot.token, now_us) for ballot in ballots]
         await self.clock_checks.check_ballots(partial(_to_be_judged, ballots, bearers), timeout_s)

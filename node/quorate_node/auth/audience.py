@@ -73,11 +73,14 @@ def is_hidden_from(state: Elections, name: str, bearer: Bearer) -> bool:
 
 def _is_member(state: Elections, name: str, bearer: Bearer) -> bool:
     """Return whether a login has an entry, a ballot, or one of the groups."""
-    election, meeting = state.elections.get(name), _meeting_of(state, name)
+    election = state.elections.get(name)
+    meeting = _meeting_of(state, name)
     if meeting is not None:
-        electorate_id, groups = meeting.electorate_id, meeting.terms.groups
+        electorate_id = meeting.electorate_id
+        groups = meeting.terms.groups
     elif election is not None:
-        electorate_id, groups = election.electorate_id, tuple(election.box.groups)
+        electorate_id = election.electorate_id
+        groups = tuple(election.box.groups)
     else:
         return False
     if bearer.electorate:  # also with a token that has ended: its holder knows the election
@@ -134,7 +137,8 @@ def read_token_for(state: Elections, name: str, e: bytes, by: Applicant) -> byte
         name = "" if election is None else election.name
     is_member = by.bearer is not None and _is_member(state, name, by.bearer)
     is_named = bool(by.key) and by.key in _named_keys(state, name)
-    access, is_entitled = state.access(name), by.is_officer or is_member or is_named
+    access = state.access(name)
+    is_entitled = by.is_officer or is_member or is_named
     if not state.has_name(name) or (access.members_only and not is_entitled):
         raise not_found("election or meeting of that name or hash")
     return access.read_token if is_entitled else b""

@@ -208,7 +208,8 @@ class Authenticator:
         """Return a token if the signature verifies with the key on the roll or an electorate."""
 
         def query(state: Elections) -> tuple[bytes, int]:
-            key, known = state.roll_of(electorate).roll.key(name), state.electorates.get(electorate)
+            key = state.roll_of(electorate).roll.key(name)
+            known = state.electorates.get(electorate)
             is_announced = not electorate or (known is not None and bool(known.name))
             return key if key is not None and is_announced else DUMMY_KEY
 

@@ -25,7 +25,8 @@ from quorate_proto.signing.roll import signer_of
 
 OFFICER_URI = "urn:quorate:officer:"
 NAME_URI = "urn:quorate:officer-name:"
-REGISTRAR, OPERATOR = "registrar", "operator"
+REGISTRAR = "registrar"
+OPERATOR = "operator"
 
 
 @dataclass(frozen=True, slots=True)

@@ -150,8 +150,11 @@ def load_credentials(tls: TlsConfig, node: str) -> Credentials:
     Raises:
         SetupError: a file is missing or wrong, or they do not belong together.
     """
-    ca, certificate, key = _read(tls.ca), _read(tls.certificate), _read(tls.key)
-    trusted, own = _certificates(tls.ca, ca), _certificates(tls.certificate, certificate)[0]
+    ca = _read(tls.ca)
+    certificate = _read(tls.certificate)
+    key = _read(tls.key)
+    trusted = _certificates(tls.ca, ca)
+    own = _certificates(tls.certificate, certificate)[0]
     try:
         private = load_pem_private_key(key, password=None)
     except (ValueError, TypeError):
@@ -185,8 +188,10 @@ def _key_hash(authority: x509.Certificate) -> bytes:
 
 
 def _check_validity(path: Path, certificate: x509.Certificate) -> None:
-    now, clock = datetime.now(UTC), "and this machine's clock says"
-    begin, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
+    now = datetime.now(UTC)
+    clock = "and this machine's clock says"
+    begin = certificate.not_valid_before_utc
+    end = certificate.not_valid_after_utc
     if now < begin:  # a machine without a clock battery boots in the past
         raise TransientSetupError(
             f"{path} is valid from {begin:%Y-%m-%d %H:%M} UTC on, {clock} {now:%Y-%m-%d %H:%M}: is "
@@ -238,7 +243,8 @@ class CertificateReloader:
         self._tls = tls
         self._node = node
         self.current = credentials
-        self._warned, self._warned_at = "", 0.0
+        self._warned = ""
+        self._warned_at = 0.0
         self.renewals = 0
         """The number of reloads since startup."""
 
@@ -255,7 +261,8 @@ class CertificateReloader:
 
     def warning(self) -> str:
         """Return a warning about revocation or expiry with a hint, or ""."""
-        now, current = datetime.now(UTC), self.current
+        now = datetime.now(UTC)
+        current = self.current
         if current.is_revoked:
             # A revoked node is renewed only if it is named.
             hint = f"renew it: {_RENEW} {self._node}"
@@ -315,9 +322,11 @@ class CertificateReloader:
             if contents == seen:
                 continue
             known = self.current
-            previous, problem = problem, await asyncio.to_thread(self._reload)
+            previous = problem
+            problem = await asyncio.to_thread(self._reload)
             if not problem:
-                seen, logged = contents, ""
+                seen = contents
+                logged = ""
             if self.current is not known:
                 self._warned = ""
                 await on_reload(known)
@@ -333,10 +342,12 @@ class CertificateReloader:
 
     def _warn(self) -> None:
         """Log the warning when it changes, and once a day (rule 7)."""
-        warning, now = self.warning(), time.monotonic()
+        warning = self.warning()
+        now = time.monotonic()
         if warning and (warning != self._warned or now - self._warned_at >= REPEAT_WARNING_S):
             log.warning("%s", warning)
-            self._warned, self._warned_at = warning, now
+            self._warned = warning
+            self._warned_at = now
 
     def _reload(self) -> str:
         """Load the files. Return what is wrong with them, or ""."""

@@ -244,7 +244,8 @@ class TokenIssuer:
 
     def _keys_of(self, token: bytes) -> MacKeys | None:
         """Return the keys that made a token's MAC."""
-        body, proof = token[:-_MAC_BYTES], token[-_MAC_BYTES:]
+        body = token[:-_MAC_BYTES]
+        proof = token[-_MAC_BYTES:]
         for keys in self._ring:
             if bytes_eq(proof, mac(keys.token, body)):
                 return keys
@@ -258,14 +259,16 @@ class TokenIssuer:
         """
         if not _TOKEN.size + _MAC_BYTES < len(token) <= MAX_TOKEN_BYTES:
             return None
-        body, made_with = token[:-_MAC_BYTES], self._keys_of(token)
+        body = token[:-_MAC_BYTES]
+        made_with = self._keys_of(token)
         if made_with is None:
             return None
         version, expiry_us, key_version = _TOKEN.unpack_from(body)
         if version not in _ID_BYTES_BY_VERSION:
             return None
         name_at = _TOKEN.size + _ID_BYTES_BY_VERSION[version]
-        electorate, name = body[_TOKEN.size : name_at], body[name_at:].decode()
+        electorate = body[_TOKEN.size : name_at]
+        name = body[name_at:].decode()
         good = now_us < min(expiry_us, made_with.until_us)
         return Bearer(name, key_version if good else EXPIRED, electorate)
 
@@ -275,7 +278,8 @@ def _window_challenge(key: HMAC, name: str, number: int) -> bytes:
 
 
 def _signs_one_of(challenges: Iterator[bytes], public_key: bytes, response: bytes) -> bool:
-    signature, rest = response[:SIGNATURE_BYTES], response[SIGNATURE_BYTES:]
+    signature = response[:SIGNATURE_BYTES]
+    rest = response[SIGNATURE_BYTES:]
     return any(
         rest in (b"", challenge) and _verifies(public_key, signature, challenge)
         for challenge in challenges

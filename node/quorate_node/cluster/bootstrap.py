@@ -94,7 +94,8 @@ def _add_addresses(config: ClusterConfig, own: ClusterMember) -> ClusterConfig:
 
 def _warn_of_mismatch(known: ClusterMember, own: ClusterMember) -> None:
     for kind in ("peer", "client", "officer"):
-        listed, here = getattr(known, kind), getattr(own, kind)
+        listed = getattr(known, kind)
+        here = getattr(own, kind)
         if listed != here:
             log.warning(
                 "the members' list has %s for this node's %s address, its settings say %s: if it"

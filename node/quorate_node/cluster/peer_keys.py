@@ -31,7 +31,8 @@ class PeerKeys:
     """The keys that the members of a cluster have reported to this node, in `folder`."""
 
     def __init__(self, folder: Path, cluster_id: str) -> None:
-        self._folder, self._cluster_id = folder, cluster_id
+        self._folder = folder
+        self._cluster_id = cluster_id
         self._keys = self._load()
         self._saved = self._keys.copy()
         self._lock = asyncio.Lock()
@@ -63,7 +64,8 @@ class PeerKeys:
                     log.warning("cannot write %s: %s", self._folder / NAME, error)
                 self._has_warned = True
             else:
-                self._saved, self._has_warned = keys, False
+                self._saved = keys
+                self._has_warned = False
 
     def _load(self) -> _Keys:
         with suppress(OSError, ValueError, LookupError, TypeError, AttributeError):

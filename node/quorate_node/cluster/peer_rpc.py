@@ -52,7 +52,8 @@ class PeerRpc:
         self._status = status
         self._handlers: dict[int, RpcHandler] = {}
         self._listeners: dict[int, OnNotification] = {}
-        channel.reply, channel.on_notification = self._reply, self._on_notification
+        channel.reply = self._reply
+        channel.on_notification = self._on_notification
 
     def on(self, kind: int, answer: RpcHandler) -> None:
         """Register the handler for a kind of request."""

@@ -77,7 +77,8 @@ class PeerMonitor:
         keys: PeerKeys | None = None,
         silent_s: Callable[[str], float] = lambda _: 0.0,
     ) -> None:
-        self._keys, self._silent_s = keys, silent_s
+        self._keys = keys
+        self._silent_s = silent_s
         self._clock_us = clock_us
         self._limit_us = limit_us
         self._ask_one = ask_one
@@ -183,7 +184,8 @@ class PeerMonitor:
             *(self._poll_one(peer, digest_within_s) for peer in self._peers)
         )
         if digest_within_s is None:
-            self._polled_us, self._cached_verdict = own_us, None
+            self._polled_us = own_us
+            self._cached_verdict = None
         return statuses
 
     async def statuses(self, *, digest_within_s: float | None = None) -> list[pb.NodeStatus]:
@@ -284,7 +286,8 @@ async def log_format_upgrades(
     replica: Replica, last_statuses: Callable[[], Iterable[pb.NodeStatus]]
 ) -> None:
     """Log each new format, and once each member that holds it back, until cancelled."""
-    previous, logged = replica.status.configuration.format, set[str]()
+    previous = replica.status.configuration.format
+    logged = set[str]()
     while True:
         current = replica.status.configuration.format
         if current > previous:

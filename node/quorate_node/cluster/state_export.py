@@ -98,7 +98,8 @@ class StateDigest:
 
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
-        self._index, self._digest = -1, b""
+        self._index = -1
+        self._digest = b""
         self._task: asyncio.Task[None] | None = None
         self._due = 0.0
 

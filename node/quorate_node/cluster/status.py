@@ -48,7 +48,8 @@ class StatusReporter:
         self._endpoints = {"client": "", "officer": ""}
         self._digest = StateDigest(replica)
         self._current = False  # whether it has caught up with the current leader
-        self._applied, self._applied_at = 0, 0.0
+        self._applied = 0
+        self._applied_at = 0.0
         self._started_at = monotonic()
         self._has_been_ready = False
         self.stopping = False
@@ -144,10 +145,12 @@ class StatusReporter:
 
         Under load some entries are always in flight, which does not count as lag.
         """
-        now, status = monotonic(), self.replica.status
+        now = monotonic()
+        status = self.replica.status
         self._current |= status.caught_up
         if status.caught_up or status.applied_index != self._applied:
-            self._applied, self._applied_at = status.applied_index, now
+            self._applied = status.applied_index
+            self._applied_at = now
         return not self._current or now - self._applied_at > STUCK_S
 
     async def answer(self, request: bytes, within_s: float) -> bytes:
@@ -163,8 +166,11 @@ class StatusReporter:
         time. NotCommitted is then raised if the replica is stopped.
         """
         made = None if digest_within_s is None else await self._digest.get(digest_within_s)
-        now, reason = self.replica.status, self.not_ready_reason()
-        clock, offset, member = Timestamp(), Duration(), self.member
+        now = self.replica.status
+        reason = self.not_ready_reason()
+        clock = Timestamp()
+        offset = Duration()
+        member = self.member
         clock.FromMicroseconds(self._clock_us())
         offset.FromMicroseconds(self._peers.offset_us)
         return pb.NodeStatus(

@@ -17,7 +17,9 @@ from quorate_replication.storage.check import FolderReport, as_dict, inspect_fol
 from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
 from quorate_replication.storage.disk import OsDisk
 
-EXIT_INTACT, EXIT_DAMAGED, EXIT_NO_DATA_FOLDER = 0, 1, 6
+EXIT_INTACT = 0
+EXIT_DAMAGED = 1
+EXIT_NO_DATA_FOLDER = 6
 CONFIG = "node.toml"
 DEFAULT_DATA = "data"
 MAX_NODES = 15  # of a cluster
@@ -117,7 +119,8 @@ def _compare(report: FolderReport, config: _Config) -> FolderReport:
     member = report.member
     if member is None:
         return report
-    name, cluster_id = config.name or member.name, config.cluster_id or member.cluster_id
+    name = config.name or member.name
+    cluster_id = config.cluster_id or member.cluster_id
     if (name, cluster_id) == (member.name, member.cluster_id):
         return report
     problem = (

@@ -116,7 +116,9 @@ def _write(target: Path, stream: Iterator[bytes]) -> None:
 
 
 def _summary(state: Elections) -> dict[str, object]:
-    clock, office, config = state.clock, state.office.summary, state.cluster_config
+    clock = state.clock
+    office = state.office.summary
+    config = state.cluster_config
     return {
         "data_format": 0 if config is None else config.format,
         "members": clock.members,

@@ -22,7 +22,9 @@ from quorate_common.files.reading import read_bytes
 from quorate_node.commands import streams
 from quorate_node.services import READINESS
 
-EXIT_READY, EXIT_NOT_READY, EXIT_UNFIT = 0, 1, 6
+EXIT_READY = 0
+EXIT_NOT_READY = 1
+EXIT_UNFIT = 6
 ADDRESS_VARIABLE = "QUORATE_NODE_LISTEN__{}"
 TIMEOUT_S = 5.0
 # Ignore proxy settings in the environment.

@@ -58,7 +58,8 @@ def _export(data: Path, target: Path) -> str:
         raise SetupError(f"{data} has no receipt key yet: the node creates it on its first start")
     if target.exists():
         raise SetupError(f"{target} already exists; choose another name")
-    key, passphrase = receipt_key.load_or_create_key(data), _passphrase()
+    key = receipt_key.load_or_create_key(data)
+    passphrase = _passphrase()
     try:
         atomic_write(target, receipt_key.to_encrypted_pem(key, passphrase), replace=False)
     except OSError as error:

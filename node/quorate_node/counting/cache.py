@@ -140,7 +140,8 @@ async def _count(frozen: _Frozen) -> bytes:
 
 
 def _is_small(frozen: _Frozen) -> bool:
-    box, terms = frozen.contest, frozen.contest.terms
+    box = frozen.contest
+    terms = frozen.contest.terms
     layout = zip(profile_layout(terms), box.profiles, strict=True)
     sizes = ((terms.questions[place], len(profile)) for (place, _), profile in layout)
     return is_small(sizes, max(box.weight, frozen.facts.voted.voters))

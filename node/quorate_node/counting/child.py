@@ -80,7 +80,8 @@ def main() -> None:
     with suppress(OSError):  # a sandbox may forbid it
         os.nice(NICE)
     parts = _parts(sys.stdin.buffer)
-    definition, facts = next(parts), _read_facts(next(parts))
+    definition = next(parts)
+    facts = _read_facts(next(parts))
     terms = parse_definition(definition)
     profiles = [dict[bytes, int]() for _ in profile_layout(terms)]
     for part in parts:

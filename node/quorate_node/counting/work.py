@@ -27,7 +27,8 @@ def is_small(questions: Iterable[tuple[Question, int]], weight: int) -> bool:
 
 
 def _steps(question: Question, answers: int, weight: int) -> int:
-    choices, seats = len(question.choices), question.seats
+    choices = len(question.choices)
+    seats = question.seats
     reading = answers * (_STEPS_PER_ANSWER + choices)
     row = choices * _STEPS_PER_NUMBER
     match question.counting_method.counter:

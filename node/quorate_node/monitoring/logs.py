@@ -33,7 +33,8 @@ class RateLimitFilter(logging.Filter):
         if record.name.startswith("grpc"):
             record.exc_info = None  # gRPC's traceback for a client that left is noise
         if suffix:
-            record.msg, record.args = record.getMessage() + suffix, None
+            record.msg = record.getMessage() + suffix
+            record.args = None
         return True
 
 

@@ -138,8 +138,12 @@ class ElectionAttester:
         comparer: BoardComparer,
         documents: DocumentSource,
     ) -> None:
-        self._e, self._own, self._replica = e, own, replica
-        self._receipts, self._comparer, self._documents = receipts, comparer, documents
+        self._e = e
+        self._own = own
+        self._replica = replica
+        self._receipts = receipts
+        self._comparer = comparer
+        self._documents = documents
         self.is_over = self.is_dormant = False
         self._reported_loss = False
         self._refused: set[int] = set()  # kinds that it will not sign
@@ -212,7 +216,8 @@ class ElectionAttester:
         message = sealed.message(kind, subject)
         if message is None or not self._owes(sealed, kind):
             return
-        terms, number = sealed.terms, self._number(sealed)
+        terms = sealed.terms
+        number = self._number(sealed)
         name = terms.election_id if kind == Attest.KIND_ANNOUNCED else self._e
         key = terms.nodes[number - 1].key
         signature = await self._receipts.sign_statement(kind, name, message, key)
@@ -360,7 +365,8 @@ class AttestationService:
         documents: DocumentSource,
         clock_is_sane: Callable[[], bool],
     ) -> None:
-        self._replica, self._receipts = replica, receipts
+        self._replica = replica
+        self._receipts = receipts
         self._clock_is_sane = clock_is_sane
         self._attester_for: Callable[[bytes], ElectionAttester] = lambda e: ElectionAttester(
             e, own, replica, receipts, comparer, documents
@@ -372,7 +378,8 @@ class AttestationService:
         running = dict[bytes, asyncio.Task[None]]()
         async with asyncio.TaskGroup() as tasks:
             while True:
-                since, lost = self._replica.changes, self._receipts.signed_log.lost
+                since = self._replica.changes
+                lost = self._receipts.signed_log.lost
                 due = await self._replica.read(partial(_due, lost=lost))
                 for e in due:
                     if e not in running or running[e].done():

@@ -30,8 +30,10 @@ NODE_TIMEOUT_S = 60.0
 MAX_REPORTED = 100
 """The missing ballots per node that go into the audit log. An investigation needs no more."""
 MAX_REQUESTS = 100_000
-_NAME, _PART = 32, 16
-_LISTED, _CUT = b"l", b"c"
+_NAME = 32
+_PART = 16
+_LISTED = b"l"
+_CUT = b"c"
 _MAX_LISTED = MAX_PAYLOAD_BYTES // _NAME - 1
 
 
@@ -80,7 +82,9 @@ class BoardComparer:
         on: Callable[[int, RpcHandler], None],
         silent_s: Callable[[str], float] = lambda _: 0.0,
     ) -> None:
-        self._receipts, self._ask, self.silent_s = receipts, ask, silent_s
+        self._receipts = receipts
+        self._ask = ask
+        self.silent_s = silent_s
         # By election hash, with the version of the signed log that they were built from.
         self._cached_ids: dict[bytes, tuple[object, asyncio.Task[BallotIds]]] = {}
         self._has_forgeries = set[bytes]()  # election hashes
@@ -103,9 +107,11 @@ class BoardComparer:
         self, e: bytes, node: Signer, board: BallotIds, found: list[pb.PutNote]
     ) -> bool:
         """Add a node's evidence to `found`. Return whether it answered every request."""
-        to_ask, asked = [b""], 0
+        to_ask = [b""]
+        asked = 0
         while to_ask and len(found) < MAX_REPORTED and asked < MAX_REQUESTS:
-            prefix, asked = to_ask.pop(), asked + 1
+            prefix = to_ask.pop()
+            asked = asked + 1
             summary = await self._request(node, e + prefix)
             if summary is None:
                 return False
@@ -115,7 +121,8 @@ class BoardComparer:
                 elif (shown := await self._request(node, e + name)) is None:
                     return bool(found)
                 elif shown:
-                    number, payload = int.from_bytes(shown[:8]), shown[8:]
+                    number = int.from_bytes(shown[:8])
+                    payload = shown[8:]
                     found.append(pb.PutNote(what="differs", object=payload, number=number))
         return True
 
@@ -125,7 +132,8 @@ class BoardComparer:
         return await self._ask(node.name, COMPARE_SIGNED, request, REQUEST_TIMEOUT_S)
 
     async def _answer(self, request: bytes) -> bytes:
-        e, prefix = request[:_NAME], request[_NAME:]
+        e = request[:_NAME]
+        prefix = request[_NAME:]
         if len(prefix) >= _NAME:
             return await self._evidence(e, prefix)
         return (await self._ids(e)).summary(prefix)
@@ -134,7 +142,8 @@ class BoardComparer:
         """Return the ids in the signed log. The work continues if the caller is cancelled."""
         await self._receipts.definition(e)  # do not create a file for an unknown election
         await self._receipts.flush()
-        signed_log, verify_all = self._receipts.signed_log, e in self._has_forgeries
+        signed_log = self._receipts.signed_log
+        verify_all = e in self._has_forgeries
         known = await asyncio.to_thread(signed_log.count, e), verify_all
 
         def names() -> BallotIds:
@@ -187,7 +196,9 @@ def _name(cast: AcceptedBallot) -> bytes:
 
 def _differing(prefix: bytes, summary: bytes, board: BallotIds) -> Iterator[bytes]:
     """Yield the ids, or prefixes of ids, that a node has and the board lacks."""
-    own, kind, payload = board.summary(prefix), summary[:1], summary[1:]
+    own = board.summary(prefix)
+    kind = summary[:1]
+    payload = summary[1:]
     if summary == own:
         return
     if kind == _LISTED:

@@ -94,7 +94,8 @@ class Batcher(Generic[T, R]):
 
     async def _run(self) -> None:
         while self._waiting:
-            now, self._waiting = self._waiting[:MAX_BATCH_SIZE], self._waiting[MAX_BATCH_SIZE:]
+            now = self._waiting[:MAX_BATCH_SIZE]
+            self._waiting = self._waiting[MAX_BATCH_SIZE:]
             try:
                 results = await self._work([each for each, _ in now])
             except Exception as error:  # noqa: BLE001 - passed on to the callers
@@ -110,7 +111,8 @@ class ReceiptTree:
     """A Merkle tree of one election's ballots, and its signatures. Larger trees cost less each."""
 
     def __init__(self, definition: Definition, ballots: Sequence[AcceptedBallot]) -> None:
-        self.definition, self.ballots = definition, ballots
+        self.definition = definition
+        self.ballots = ballots
         self._hashes = [digest(cast.ballot) for cast in ballots]
         leaves = [
             signed_messages.receipt_leaf(cast.election, cast.key, hashed, cast.signature)
@@ -200,7 +202,8 @@ class ReceiptSigner:
         """By public key: its own, and those that only finish elections from before a restore."""
         self._loop = asyncio.get_running_loop()
         self._unlogged = deque[AcceptedBallot]()  # appended to by the Raft thread
-        self._arrived, self._is_notified = asyncio.Event(), False
+        self._arrived = asyncio.Event()
+        self._is_notified = False
         self._writing = asyncio.Lock()
         self._worker = WorkerThread("receipts")
         self.definitions: dict[bytes, Definition] = {}
@@ -218,7 +221,8 @@ class ReceiptSigner:
         restored: Iterable[Ed25519PrivateKey] = (),
     ) -> None:
         """Start signing, once the data folder is known to be this node's."""
-        self._key, self.signed_log = key, signed_log
+        self._key = key
+        self.signed_log = signed_log
         self.public_key = key.public_key().public_bytes_raw()
         self.statement_keys = {it.public_key().public_bytes_raw(): it for it in (key, *restored)}
 
@@ -377,7 +381,8 @@ MAX_EAGER_LAG = 32
 """In committed entries. A node that is catching up does not sign old ballots."""
 MAX_HANDOFF_ITEMS = 1000
 """The unclaimed ballots or signatures that are kept."""
-_ROOT_BYTES, _NOTIFICATION_BYTES = 32, 32 + 64
+_ROOT_BYTES = 32
+_NOTIFICATION_BYTES = 32 + 64
 
 
 class Handoff(Generic[K, V]):
@@ -421,7 +426,9 @@ class EagerSigner:
     """
 
     def __init__(self, name: str, receipts: ReceiptSigner, rpc: PeerRpc) -> None:
-        self.name, self._receipts, self._rpc = name, receipts, rpc
+        self.name = name
+        self._receipts = receipts
+        self._rpc = rpc
         self._loop = asyncio.get_running_loop()
         self.pending = Handoff[AcceptedBallot, tuple[PendingTree, int]]()
         """Each ballot's tree and index, stored before the proposal returns."""
@@ -476,7 +483,8 @@ class EagerSigner:
 
 REQUEST_TIMEOUT_S = 0.25
 HEDGE_DELAY_S = 0.03
-_E_BYTES, _NUMBER_BYTES = 32, 8
+_E_BYTES = 32
+_NUMBER_BYTES = 8
 
 Ask = Callable[[str, int, bytes, float], Awaitable[bytes | None]]
 
@@ -500,7 +508,9 @@ class ReceiptCollector:
         ask: Ask,
         on: Callable[[int, RpcHandler], None],
     ) -> None:
-        self.receipts, self._eager_signer, self._ask = receipts, eager_signer, ask
+        self.receipts = receipts
+        self._eager_signer = eager_signer
+        self._ask = ask
         # By election hash.
         self._signing: dict[bytes, Batcher[AcceptedBallot, Receipt]] = {}
         self._finishing: dict[ReceiptTree, asyncio.Task[None]] = {}
@@ -541,7 +551,8 @@ class ReceiptCollector:
 
     async def _await_pushed(self, pending: PendingTree) -> None:
         """Wait briefly for pushed signatures, except from nodes that timed out last time."""
-        eager_signer, root = self._eager_signer, pending.batch.root
+        eager_signer = self._eager_signer
+        root = pending.batch.root
         news = eager_signer.awaited[root] = asyncio.Event()
         try:
             async with asyncio.timeout(HEDGE_DELAY_S):
@@ -564,7 +575,8 @@ class ReceiptCollector:
 
     async def _gather(self, batch: ReceiptTree, *, own_too: bool) -> None:
         """Request the missing signatures, and add those that arrive in time."""
-        nodes, numbers = batch.definition.nodes, [cast.number for cast in batch.ballots]
+        nodes = batch.definition.nodes
+        numbers = [cast.number for cast in batch.ballots]
         request = batch.ballots[0].election + b"".join(map(u64, numbers))
         others = self._others(batch)
         asked = dict[asyncio.Future[bytes | None], tuple[int, str]]()
@@ -609,7 +621,8 @@ class ReceiptCollector:
         return False
 
     async def _answer(self, request: bytes) -> bytes:
-        e, packed = request[:_E_BYTES], request[_E_BYTES:]
+        e = request[:_E_BYTES]
+        packed = request[_E_BYTES:]
         starts = range(0, len(packed), _NUMBER_BYTES)
         if not 0 < len(starts) <= MAX_BATCH_SIZE:
             raise LookupError(f"a tree has 1 to {MAX_BATCH_SIZE} ballots")

@@ -71,7 +71,8 @@ class ScheduledBackups:
     def take_report(self, report: ReportSchedulerRequest) -> None:
         """Merge a scheduler's report into `last`."""
         with self._lock:
-            now, before = time.monotonic(), self.last or LastBackup()
+            now = time.monotonic()
+            before = self.last or LastBackup()
             self._reports.pop(report.scheduler, None)
             self._reports[report.scheduler] = now, report
             latest = list(self._reports.items())[-MAX_SCHEDULERS:]

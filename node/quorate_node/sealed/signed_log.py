@@ -25,13 +25,20 @@ from quorate_replication.state.roll.signed import CompactKeySet
 from quorate_replication.storage.disk import AppendFile, Disk
 
 STATEMENTS = "statements"
-BEGUN, DELETED, SEALED, LOST = 0, 253, 254, 255
+BEGUN = 0
+DELETED = 253
+SEALED = 254
+LOST = 255
 """Kinds of records in `statements`; the others are those of `Attest`."""
-MAX_UNSYNCED_BYTES, MAX_STATEMENT_BYTES = 1 << 20, 1024
+MAX_UNSYNCED_BYTES = 1 << 20
+MAX_STATEMENT_BYTES = 1024
 """The most bytes between two syncs. A longer unreadable tail is damage, not a torn write."""
 LOCK_TIMEOUT_S = 0.01
 _HEAD = Struct("<II")
-_E, _NUMBER, _KEY, _SIGNATURE = 32, 8, 32, 64
+_E = 32
+_NUMBER = 8
+_KEY = 32
+_SIGNATURE = 64
 _ID = 16
 _BALLOT = _NUMBER + _KEY + _SIGNATURE
 
@@ -52,7 +59,9 @@ class SignedLog:
         """Whether statements were lost, so that the node might contradict one."""
 
     def _load(self, record: bytes) -> None:
-        kind, name, message = record[0], record[1 : 1 + _E], record[1 + _E :]
+        kind = record[0]
+        name = record[1 : 1 + _E]
+        message = record[1 + _E :]
         self._messages.setdefault((kind, name), message)
 
     # ------------------------------------------------------------------ statements
@@ -187,7 +196,9 @@ class _AppendLog:
     def __init__(
         self, disk: Disk, name: str, on_record: Callable[[bytes], None], write_bytes: int
     ) -> None:
-        self._disk, self._name, self._write_bytes = disk, name, write_bytes
+        self._disk = disk
+        self._name = name
+        self._write_bytes = write_bytes
         self.damaged = False
         if name not in disk.names():
             self._file: AppendFile = disk.create(name)
@@ -251,7 +262,8 @@ def _packed(cast: AcceptedBallot) -> bytes:
 
 
 def _unpacked(e: bytes, record: bytes) -> AcceptedBallot:
-    number, key = int.from_bytes(record[:_NUMBER]), record[_NUMBER : _NUMBER + _KEY]
+    number = int.from_bytes(record[:_NUMBER])
+    key = record[_NUMBER : _NUMBER + _KEY]
     return AcceptedBallot(e, number, key, record[_BALLOT:], record[_NUMBER + _KEY : _BALLOT])
 
 

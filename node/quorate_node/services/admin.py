@@ -42,7 +42,8 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
     def __init__(
         self, application: Application, officers: OfficerAuthorizer, record_store: RecordStore
     ) -> None:
-        self._attachments, self._adopter = record_store.attachments, record_store.adopter
+        self._attachments = record_store.attachments
+        self._adopter = record_store.adopter
         self._application = application
         self._officers = officers
 

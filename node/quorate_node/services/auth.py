@@ -39,7 +39,8 @@ class AuthService(auth_pb2_grpc.AuthServiceServicer):
     async def GetChallenge(
         self, request: pb.GetChallengeRequest, context: Context
     ) -> pb.GetChallengeResponse:
-        logins, typed = self._application.logins, request.voter_name
+        logins = self._application.logins
+        typed = request.voter_name
         owner = None
         if request.code_lookup:
             owner = await logins.find_by_code(request.code_lookup, typed, call_timeout(context))

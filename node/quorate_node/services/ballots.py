@@ -48,7 +48,8 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
         self, request: pb.CastBallotRequest, context: Context
     ) -> pb.CastBallotResponse:
         """Cast a ballot. The call is idempotent by request id."""
-        ballot, answer = _ballot(request), pb.CastBallotResponse()
+        ballot = _ballot(request)
+        answer = pb.CastBallotResponse()
         (outcome,) = await self._application.cast((ballot,), call_timeout(context))
         _check_understood([request], [outcome])
         await self._fill_in(answer, ballot, check_well_formed(outcome))
@@ -73,7 +74,9 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
     ) -> Answers:
         """Cast ballots in one log entry. An invalid ballot is refused in its own response."""
         check_count(requests)
-        ballots, slots, add = list[Ballot](), list[pb.CastBallotResponse](), response.answers.add
+        ballots = list[Ballot]()
+        slots = list[pb.CastBallotResponse]()
+        add = response.answers.add
         for request in requests:
             try:
                 ballots.append(_ballot(request))
@@ -139,7 +142,8 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
         return pb.CheckBallotResponse(outcome=outcome)
 
     def _issue(self, receipt: pb.Receipt, election: str, ballot_id: bytes) -> None:
-        receipt.election_name, receipt.ballot_id = election, ballot_id
+        receipt.election_name = election
+        receipt.ballot_id = ballot_id
         receipt.cluster_time.seconds = self._application.receipt_us() // 1_000_000
 
 

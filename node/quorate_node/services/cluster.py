@@ -265,7 +265,8 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
 
     async def _write(self, copy: StateCopy, context: Context) -> backup_pb2.BackupEnd:
         await _send(context, backup_pb2.GetBackupResponse(header=self._header(copy)))
-        sha, size = sha256(), 0
+        sha = sha256()
+        size = 0
         async for chunk in copy.chunks():
             sha.update(chunk)
             size += len(chunk)

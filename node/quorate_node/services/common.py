@@ -37,7 +37,8 @@ Reply = TypeVar("Reply")
 MAX_CALL_S = 10.0  # regardless of the client's deadline
 MARGIN = 0.9  # of the client's deadline, so that our response arrives in time
 MIN_REQUEST_ID_BYTES = 16
-MAX_PAGE, DEFAULT_PAGE = 1000, 100
+MAX_PAGE = 1000
+DEFAULT_PAGE = 100
 MAX_OFFSET_DIGITS = 16  # or a voter's number
 
 _FULL = "the audit log is full: officers can make no more changes; set up a new cluster"

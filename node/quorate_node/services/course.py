@@ -42,8 +42,13 @@ _CAST = {
     Outcome.ALREADY_CAST: 4,
     Outcome.ON_PAPER: 4,
 }
-REGISTER_UNDEFINED, UNREGISTER_UNDEFINED, CREATE_UNKNOWN, CAST_OTHER = 2, 2, 3, 5
-RESULT_AVAILABLE, RESULT_NO_ELECTION, RESULT_ONGOING = 0, 1, 2
+REGISTER_UNDEFINED = 2
+UNREGISTER_UNDEFINED = 2
+CREATE_UNKNOWN = 3
+CAST_OTHER = 5
+RESULT_AVAILABLE = 0
+RESULT_NO_ELECTION = 1
+RESULT_ONGOING = 2
 
 
 class CourseService(voting_pb2_grpc.eVotingServicer):
@@ -82,7 +87,8 @@ class CourseService(voting_pb2_grpc.eVotingServicer):
 
     @unary_rpc
     async def CastVote(self, request: course.Vote, context: Context) -> course.Status:
-        election, choice = _text(request.election_name), _text(request.choice_name)
+        election = _text(request.election_name)
+        choice = _text(request.choice_name)
         ballot = Ballot(request.token.value, _own_id(), election, choice)
         (outcome,) = await self._application.cast((ballot,), call_timeout(context))
         if outcome is Outcome.ELECTION_DELETED:
@@ -96,7 +102,8 @@ class CourseService(voting_pb2_grpc.eVotingServicer):
         found = await self._application.results.find(_text(request.name), call_timeout(context))
         if found.stage not in (Stage.MISSING, Stage.ANNULLED, Stage.AVAILABLE):
             return course.ElectionResult(status=RESULT_ONGOING)
-        view, counts = found.view, found.counts
+        view = found.view
+        counts = found.counts
         if view is None or found.stage is Stage.ANNULLED or not counts:
             # "Ongoing" would make the client wait forever, and other ballots have no format here.
             return course.ElectionResult(status=RESULT_NO_ELECTION)

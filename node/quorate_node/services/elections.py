@@ -65,7 +65,8 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         restore=None if view.restore is None else _restore(view.restore),
     )
     if view.box.definition or view.box.e:
-        election.title, election.sealed = view.title, view.box.e
+        election.title = view.title
+        election.sealed = view.box.e
     if view.box.definition:
         election.definition_hash = sha256(view.box.definition).digest()
     if view.opens_us:
@@ -134,7 +135,9 @@ def _mine(found: VotersElection) -> pb.MyElection:
         on_paper=found.on_paper,
     )
     if (entry := found.entry) is not None:
-        mine.number, mine.weight, mine.ballot_key = entry.number, entry.weight, entry.ballot_key
+        mine.number = entry.number
+        mine.weight = entry.weight
+        mine.ballot_key = entry.ballot_key
     return mine
 
 
@@ -142,7 +145,8 @@ async def watch_election(
     application: Application, name: str, reader: Reader, context: Context, *, officer: bool
 ) -> None:
     """Stream an election's status until it is final. Raises Refusal and NotCommitted."""
-    sent, sent_at = pb.Election(), 0.0
+    sent = pb.Election()
+    sent_at = 0.0
     while True:
         # A linearizable read, so that an isolated node does not keep sending heartbeats.
         if monotonic() - sent_at >= MAX_WATCH_INTERVAL_S:
@@ -156,7 +160,8 @@ async def watch_election(
             now = timestamp(application.now_us())
             message = pb.WatchElectionResponse(election=election, cluster_time=now)
             await write_within(context, message, WRITE_TIMEOUT_S, NOT_READ)
-            sent, sent_at = election, monotonic()
+            sent = election
+            sent_at = monotonic()
         if _is_settled(view):
             return
         await asyncio.sleep(MIN_WATCH_INTERVAL_S)
@@ -182,7 +187,8 @@ def _is_settled(view: ElectionView) -> bool:
 
 
 def _turnout(view: ElectionView, eligible: Headcount) -> pb.Turnout:
-    terms, voted = view.terms, view.voted
+    terms = view.terms
+    voted = view.voted
     is_weight_kept = not view.box.e or (terms.version > 1 and needs_weights(terms.questions))
     weighted = terms.uses_weights and is_weight_kept
     return pb.Turnout(
@@ -215,7 +221,8 @@ _RESULTS = {
     Stage.UNPUBLISHED: pb.GET_RESULTS_OUTCOME_NOT_PUBLISHED,
     Stage.AVAILABLE: pb.GET_RESULTS_OUTCOME_AVAILABLE,
 }
-MAX_WATCHES, MAX_WATCHES_PER_CONNECTION = 500, 20
+MAX_WATCHES = 500
+MAX_WATCHES_PER_CONNECTION = 20
 
 
 class ElectionService(election_pb2_grpc.ElectionServiceServicer):

@@ -69,10 +69,8 @@ class MeetingService(meeting_pb2_grpc.MeetingServiceServicer):
     async def GetMeeting(
         self, request: pb.GetMeetingRequest, context: Context
     ) -> pb.GetMeetingResponse:
-        timeout_s, reader = (
-            call_timeout(context),
-            self._officers.reader(context, request.read_token),
-        )
+        timeout_s = call_timeout(context)
+        reader = self._officers.reader(context, request.read_token)
         return await self._meetings.meeting(
             request.name, timeout_s, reader, numbers=request.numbers
         )

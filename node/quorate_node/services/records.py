@@ -31,9 +31,12 @@ from quorate_replication.storage.disk import ReadFile
 
 CHUNK_BYTES = 64 << 10
 WRITE_TIMEOUT_S = 20.0  # for the client to read one chunk
-MAX_DOWNLOADS, MAX_DOWNLOADS_PER_CONNECTION = 50, 2
-MAX_UPLOADS, MAX_UPLOADS_PER_CONNECTION = 4, 1
-MAX_DRAINED_MESSAGES, DRAIN_TIMEOUT_S = 256, 2.0
+MAX_DOWNLOADS = 50
+MAX_DOWNLOADS_PER_CONNECTION = 2
+MAX_UPLOADS = 4
+MAX_UPLOADS_PER_CONNECTION = 1
+MAX_DRAINED_MESSAGES = 256
+DRAIN_TIMEOUT_S = 2.0
 
 
 class RecordService(record_pb2_grpc.RecordServiceServicer):
@@ -59,7 +62,8 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         )
         if progress is None:
             raise not_found(UNKNOWN)
-        source, sealed = progress.source, progress.source.sealed
+        source = progress.source
+        sealed = progress.source.sealed
         since_us = await self._record_store.since_us(progress.last_step)
         lost = await self._record_store.losses(progress)
         return pb.GetSealedElectionResponse(
@@ -126,7 +130,8 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
     async def _open(
         self, begin: pb.PutOpeningRequest.Begin, upload: AsyncIterator[pb.PutOpeningRequest]
     ) -> bytes:
-        openings, store = self._record_store.openings, self._record_store.store
+        openings = self._record_store.openings
+        store = self._record_store.store
         try:
             source = await openings.check_layer(begin.election, begin.layer)
         except Refusal:

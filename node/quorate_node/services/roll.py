@@ -102,7 +102,9 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         selection = VoterSelection(
             after, size, request.numbers, request.names, electorate, request.guests
         )
-        voted, excluded, asked = None, None, (selection, call_timeout(context))
+        voted = None
+        excluded = None
+        asked = (selection, call_timeout(context))
         if request.voted_in:
             self._officers.check(context, REGISTRAR)
             voted = await self._application.participants(request.voted_in, *asked)

@@ -27,7 +27,8 @@ _DASHES = {"Pd", "Zs", "Zl", "Zp", "Cc", "Cf"}
 """Unicode categories to ignore: dashes, spaces, line breaks and invisible characters."""
 _MINUS = "\u2212"  # looks like a dash, but Unicode calls it a symbol
 _CHECK = tag("voter-code")
-_LOGIN, _BALLOT = tag("login-key"), tag("ballot-key")
+_LOGIN = tag("login-key")
+_BALLOT = tag("ballot-key")
 _LOOKUP = tag("code-lookup")
 _CARD = tag("card-code")
 

@@ -125,7 +125,8 @@ def name_key(name: str) -> str:
 
 def code_spellings(name: str) -> list[str]:
     """Return `lookalikes`, and then the capitalized name if it was typed in one case."""
-    found, tidied = lookalikes(name), tidy(name)
+    found = lookalikes(name)
+    tidied = tidy(name)
     if " " not in tidied or tidied not in (tidied.lower(), tidied.upper()):
         return found
     capitalized = re.sub(r"(?<![^ '-])[^ '-]", lambda first: first[0].upper(), tidied.lower())

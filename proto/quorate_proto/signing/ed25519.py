@@ -38,7 +38,8 @@ def is_voter_key(key: bytes) -> bool:
     if y >= _P:  # another way to write y - p
         return False
     # x^2 = u/v, which has a root exactly if u*v has one (Euler's criterion).
-    u, v = y * y - 1, _D * y * y + 1
+    u = y * y - 1
+    v = _D * y * y + 1
     return pow(u * v, (_P - 1) // 2, _P) == 1
 
 

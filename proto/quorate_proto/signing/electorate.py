@@ -18,7 +18,8 @@ OWN_KEYS = "own-keys"
 """The kind of an entry whose keys only its member knows. They are never replaced."""
 GUEST = "guest"
 """The kind of a meeting's entry that only holds proxies. Its weight is 1, and counts nowhere."""
-MAX_NOTICES, MAX_NOTICE_BYTES = 20, 500
+MAX_NOTICES = 20
+MAX_NOTICE_BYTES = 500
 
 
 def electorate_message(

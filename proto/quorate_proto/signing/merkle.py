@@ -83,15 +83,19 @@ def root_by_path(entry: bytes, index: int, size: int, path: Sequence[bytes]) -> 
     """
     if not 0 <= index < size:
         return None
-    position, last, reached = index, size - 1, leaf(entry)
+    position = index
+    last = size - 1
+    reached = leaf(entry)
     for sibling in path:
         if last == 0:
             return None
         if position & 1 or position == last:
             reached = sha256(b"\1" + sibling + reached).digest()
             while not position & 1 and position:
-                position, last = position >> 1, last >> 1
+                position = position >> 1
+                last = last >> 1
         else:
             reached = sha256(b"\1" + reached + sibling).digest()
-        position, last = position >> 1, last >> 1
+        position = position >> 1
+        last = last >> 1
     return reached if last == 0 else None

@@ -175,8 +175,10 @@ class ActionAuditor:
         steps: Sequence[bytes],
         cast: Callable[[bytes], bytes | None],
     ) -> None:
-        self._definition, self._officers = definition, officers
-        self.steps, self.cast = steps, cast
+        self._definition = definition
+        self._officers = officers
+        self.steps = steps
+        self.cast = cast
         self.has_ballot: Callable[[int], bool] = lambda _: True  # unknown until there is a board
         self._ids: set[bytes] = set()
         self.history = ElectionHistory(definition.ends_us, definition.opening_days)
@@ -220,7 +222,8 @@ class ActionAuditor:
         Without `commit` the row is only checked. This also applies the rules that depend on which
         steps are complete now, which a record does not show.
         """
-        before, knew = self.history.copy(), row.id in self._ids
+        before = self.history.copy()
+        knew = row.id in self._ids
         if problem := self._too_late(row):
             return problem
         problem = next((problem for _, problem in self.problems([row])), "")
@@ -231,7 +234,8 @@ class ActionAuditor:
         return problem
 
     def _too_late(self, row: Action) -> str:
-        layer, step = row.payload.get("layer"), row.payload.get("step")
+        layer = row.payload.get("layer")
+        step = row.payload.get("step")
         if not isinstance(layer, int) or not self._is_about_election(row):
             return ""
         if row.what == "here" and len(self.steps) > layer:
@@ -343,7 +347,8 @@ class ActionAuditor:
 
     def _withdraw_candidate(self, row: Action, members: FieldReader) -> Iterator[str]:
         question_id, name = read_withdrawal(members)
-        question, history = self._question(question_id), self.history
+        question = self._question(question_id)
+        history = self.history
         choice = question.choices.index(name) if name in question.choices else -1
         withdrawn = history.withdrawn.get(question.id, ())
         if not history.announced:
@@ -376,7 +381,8 @@ class ActionAuditor:
 
     def _paper_done(self, row: Action, members: FieldReader) -> Iterator[str]:
         """Check all but the exact number of papers, which only the board shows."""
-        marks, papers = members.integer("marks"), members.integer("papers")
+        marks = members.integer("marks")
+        papers = members.integer("papers")
         if reason := self._why_no_paper(row):
             yield f"finishes the paper ballots {reason}"
         elif not self.history.has_ended(row.at_us):
@@ -407,7 +413,8 @@ class ActionAuditor:
         elif history.has_ended(row.at_us):
             yield "ends the voting after it has ended"
         else:
-            history.ends_us, history.closed_early = row.at_us, True
+            history.ends_us = row.at_us
+            history.closed_early = True
 
     def _close(self, row: Action, _: FieldReader) -> Iterator[str]:
         if self.history.closed_us:
@@ -424,8 +431,10 @@ class ActionAuditor:
         yield from ()
 
     def _differs(self, row: Action, members: FieldReader) -> Iterator[str]:
-        key, ballot = members.data("key"), members.data("ballot")
-        signature, node = members.data("signature"), members.integer("node", 1, 255)
+        key = members.data("key")
+        ballot = members.data("ballot")
+        signature = members.data("signature")
+        node = members.integer("node", 1, 255)
         proof = members.inner("proof", Proof.read)
         receipt = Receipt(digest(ballot), self._definition.e, key, (proof,), signature)
         if self.cast(key) in (None, ballot):
@@ -436,7 +445,8 @@ class ActionAuditor:
 
     def _seen(self, _: Action, members: FieldReader) -> Iterator[str]:
         number = members.integer("auditor", 1, len(self._definition.auditors))
-        step, time_us = members.data("step", HASH_BYTES), members.integer("time")
+        step = members.data("step", HASH_BYTES)
+        time_us = members.integer("time")
         signature = members.data("signature")
         if step not in (self._step(0), self._step(len(self._definition.trustees) - 1)):
             yield "is about a step that this record does not have"
@@ -448,11 +458,10 @@ class ActionAuditor:
 
     def _lost(self, row: Action, members: FieldReader) -> Iterator[str]:
         trustees = self._definition.trustees
-        layer, by = (
-            members.integer("layer", 1, len(trustees)),
-            members.integer("by", 1, len(trustees)),
-        )
-        step, signature = members.data("step", HASH_BYTES), members.data("signature")
+        layer = members.integer("layer", 1, len(trustees))
+        by = members.integer("by", 1, len(trustees))
+        step = members.data("step", HASH_BYTES)
+        signature = members.data("signature")
         if by == layer:
             yield "names a trustee as their own substitute"
         if step not in self.steps[:layer]:
@@ -474,7 +483,8 @@ class ActionAuditor:
 
     def _here(self, _: Action, members: FieldReader) -> Iterator[str]:
         layer = members.integer("layer", 1, len(self._definition.trustees))
-        lost, signature = members.data("lost", ID_BYTES), members.data("signature")
+        lost = members.data("lost", ID_BYTES)
+        signature = members.data("signature")
         if not any(each.id == lost and each.layer == layer for each in self.history.losses):
             yield "answers no loss that was declared"
         trustee = self._definition.trustees[layer - 1]
@@ -516,7 +526,8 @@ class ActionAuditor:
     def _casting_vote(self, _: Action, members: FieldReader) -> Iterator[str]:
         """Check all but the tie itself, which only the outcome shows (see `audit.outcome`)."""
         question_id, yes = read_casting_vote(members)
-        question, history = self._question(question_id), self.history
+        question = self._question(question_id)
+        history = self.history
         if not question.casting_vote:
             yield "gives a casting vote on a question that has none"
         elif not history.outcome:

@@ -107,7 +107,8 @@ def misplaced_rows(record: Record, steps: Sequence[bytes]) -> Iterator[tuple[int
             continue
         if index >= all_opened_at:
             complete = last
-        layer, step = row.payload.get("layer"), numbers.get(str(row.payload.get("step")))
+        layer = row.payload.get("layer")
+        step = numbers.get(str(row.payload.get("step")))
         if row.what == "differs" and not is_closed:
             yield index, "says that a ballot is missing from the board before voting has closed"
         if isinstance(layer, int):
@@ -132,7 +133,8 @@ def audit(
     record = read_record(files, report)
     if record is None:
         return report, None
-    report.e, report.title = record.definition.e, record.definition.title
+    report.e = record.definition.e
+    report.title = record.definition.title
     _anchor(record, e, ca, report)
     steps = step_hashes(record)
     coverage = signature_coverage(record, steps[-1] if steps else b"", report)
@@ -248,7 +250,8 @@ def _report_corrections(
     record: Record, roll: RollAuditor, history: ElectionHistory, report: Report
 ) -> None:
     doubts = doubts_of(record, history)
-    disputed, weight = len(history.disputed), doubts.disputed.weight if record.board else 0
+    disputed = len(history.disputed)
+    weight = doubts.disputed.weight if record.board else 0
     notices = tuple(str(row.payload["text"]) for row in history.notices)
     report.corrections = Corrections(roll.added_late, roll.reissued, disputed, weight, notices)
     if record.board is None:
@@ -313,7 +316,8 @@ def _audit_actions(
     def check_rows(first: int, end: int) -> ElectionHistory:
         rows = record.actions[first:end]
         for at, problem in auditor.problems(rows):
-            row, where = rows[at], f"{archive.ACTIONS}, row {first + at + 1}"
+            row = rows[at]
+            where = f"{archive.ACTIONS}, row {first + at + 1}"
             is_known = not (row.by and row.signature) or row.by in record.officers.known
             report.add_finding(
                 where, problem, coverage.of_action(first + at, row.what) if is_known else ()
@@ -434,11 +438,13 @@ def witness(record: Record, key: Ed25519PrivateKey, now_us: int) -> dict[str, ob
 
     Raises ValueError if the key is not an auditor's, or there is nothing to witness now.
     """
-    definition, public = record.definition, key.public_key().public_bytes_raw()
+    definition = record.definition
+    public = key.public_key().public_bytes_raw()
     keys = [auditor.key for auditor in definition.auditors]
     if public not in keys:
         raise ValueError("this key does not belong to an auditor of this election")
-    steps, last = step_hashes(record), len(definition.trustees)
+    steps = step_hashes(record)
+    last = len(definition.trustees)
     if len(steps) not in (1, last):
         raise ValueError(
             "there is nothing to witness now: witness when voting has closed, and again before "

@@ -98,7 +98,8 @@ def _cover_outcome(
         and record.outcome.step == step
     )
     if whole and signers:
-        found.outcome, found.counted = signers, head.count
+        found.outcome = signers
+        found.counted = head.count
         found.actions += ((head.count, signers),)
     if record.board is not None and head.count < record.board.actions.count:
         what = "names an audit log that ends before the election had closed"

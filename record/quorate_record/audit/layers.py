@@ -39,7 +39,8 @@ def step_hashes(record: Record) -> list[bytes]:
 
 def audit_layers(record: Record, report: Report) -> None:
     """Check every opening against what its own signature covers."""
-    weights, opened = record.weights(), 0
+    weights = record.weights()
+    opened = 0
     for (layer, weight), opening in record.openings.items():
         name = archive.account_name(layer, weight)
         if (opening.layer, opening.weight) != (layer, weight):
@@ -217,7 +218,8 @@ def check_next_layer(files: Mapping[str, bytes], layer: int) -> tuple[list[str],
     `files` are the record so far and the new layer; of the earlier lists, only the previous layer's
     are needed. Returns the problems, and the step's hash, which is empty for an incomplete layer.
     """
-    report, own = Report(), f"layer-{layer}/"
+    report = Report()
+    own = f"layer-{layer}/"
     record = read_record(files, report)
     if record is None or record.board is None:
         return ["the record so far can't be read"], b""

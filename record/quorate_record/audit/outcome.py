@@ -67,7 +67,8 @@ def _audit_final_action(
     if record.final is not None and len(record.actions) > rows:
         report.add_finding(archive.ACTIONS, f"continues after the final action, row {rows}")
     if history.final_action.what == "annul":
-        board, outcome = record.board, record.outcome
+        board = record.board
+        outcome = record.outcome
         if board is not None and board.actions.count >= rows:
             report.add_finding(
                 archive.BOARD, "was signed after the election was annulled", coverage.board
@@ -180,7 +181,8 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
     coverage: Coverage,
     report: Report,
 ) -> None:
-    last, lists = len(record.definition.trustees), _last_lists(record)
+    last = len(record.definition.trustees)
+    lists = _last_lists(record)
     counted = count_record(record, history, outcome.actions, step)
     if counted.written == record.files[archive.OUTCOME]:
         _report_results(record, history, _decided(record, counted, history, report), report)
@@ -220,7 +222,8 @@ def withheld_ballots(record: Record) -> Headcount:
 
 def doubts_of(record: Record, history: ElectionHistory) -> Doubts:
     """Return the doubts about the count of a record that has a board."""
-    disputed, cast = set(history.disputed), {row.number: row.weight for row in record.rows}
+    disputed = set(history.disputed)
+    cast = {row.number: row.weight for row in record.rows}
     absent = {
         number: record.definition.ballot_weight(number, record.people[number].weight)
         for number in (record.marks.keys() & record.people.keys()) - cast.keys()
@@ -253,7 +256,8 @@ def _report_results(
 
 def _notes(record: Record, outcome: Outcome) -> Iterator[str]:
     if outcome.electorate is not None and outcome.voted is not None:
-        entitled, voted = outcome.electorate.voters, outcome.voted.voters
+        entitled = outcome.electorate.voters
+        voted = outcome.voted.voters
         yield f"By the signed roll, {entitled:,} were entitled to vote, and {voted:,} voted."
     reasons = Counter(str(ballots.read(record.definition, each)) for each in outcome.invalid)
     for reason, times in reasons.items():

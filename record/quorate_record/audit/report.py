@@ -169,7 +169,8 @@ class Report:
 
 COLUMNS = 80
 _MAX_FINDINGS_SHOWN = 30  # one error can invalidate every row
-EXIT_OK, EXIT_FINDINGS = 0, 1
+EXIT_OK = 0
+EXIT_FINDINGS = 1
 _CHECK_LABELS = {"acts": "actions"}  # JSON keeps the released name
 UNKNOWABLE = (
     "that the opened votes are those that were cast",

@@ -84,7 +84,8 @@ class RollAuditor:
         self._definition = definition
         self._officers = officers
         self.keys: set[bytes] = set()
-        self._before, self._seq = EMPTY_HASH, 0
+        self._before = EMPTY_HASH
+        self._seq = 0
         self.people: dict[int, RollEntry] = {}
         self.reissued = self.added_late = 0
         self.unknown: set[int] = set()
@@ -146,7 +147,8 @@ class RollAuditor:
 
     def _check_batch(self, batch: _Batch, place: int) -> Iterator[str]:
         """Check a batch as a whole. The next batch must hash it even if it is invalid."""
-        d, chained = self._definition, (batch.seq, self._before, batch.acts)
+        d = self._definition
+        chained = (batch.seq, self._before, batch.acts)
         message = (
             electorate_message(d.cluster, d.electorate_id, *chained)
             if d.codes
@@ -172,7 +174,8 @@ class RollAuditor:
             yield f"a {type(act).__name__.lower()} of voter {act.number}, after the freeze"
 
     def _check_in_electorate(self, act: Act, *, is_late: bool) -> Iterator[str]:
-        person, is_meeting = self.people.get(act.number), self._definition.meeting is not None
+        person = self.people.get(act.number)
+        is_meeting = self._definition.meeting is not None
         if isinstance(act, Add):
             if act.group not in self._kinds:
                 yield f"number {act.number} is of an unknown kind"
@@ -216,7 +219,9 @@ class RollAuditor:
             return
         match act:
             case Change():
-                person.group, person.weight, person.is_removed = act.group, act.weight, False
+                person.group = act.group
+                person.weight = act.weight
+                person.is_removed = False
             case Remove():
                 person.is_removed = True
             case Reissue():
@@ -236,10 +241,8 @@ class RollAuditor:
         def parts(members: FieldReader) -> tuple[NewKeys, list[bytes]]:
             if members.text("act") != "replace-key":
                 raise members.error("act", "is not a change of the roll")
-            ballot, login = (
-                members.data("ballot_key", PUBLIC_KEY_BYTES),
-                members.data("login_key"),
-            )
+            ballot = members.data("ballot_key", PUBLIC_KEY_BYTES)
+            login = members.data("login_key")
             keys = NewKeys(
                 members.integer("number", 1), members.integer("version", 1), login, ballot
             )
@@ -261,7 +264,9 @@ class RollAuditor:
         ):
             yield f"voter {keys.number} has not signed their new keys"
         yield from self._register_keys(keys.login_key, keys.ballot_key)
-        person.ballot_key, person.key_version, person.own_keys = keys.ballot_key, keys.version, True
+        person.ballot_key = keys.ballot_key
+        person.key_version = keys.version
+        person.own_keys = True
 
     def _register_keys(self, *keys: bytes) -> Iterator[str]:
         for key in keys:

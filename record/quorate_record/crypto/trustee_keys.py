@@ -103,7 +103,8 @@ def make_deposit(definition: Definition, owner: int, keys: TrusteeKeys) -> Depos
     """Return a trustee's encrypted key shares, or None if there are too few trustees to share."""
     if not definition.helpers:
         return None
-    e, shares = definition.e, _split(definition, owner, keys)
+    e = definition.e
+    shares = _split(definition, owner, keys)
     boxes: list[Box] = []
     for holder, other in enumerate(definition.trustees, 1):
         if holder == owner:

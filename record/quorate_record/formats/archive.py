@@ -130,7 +130,8 @@ def _sort_key(name: str) -> tuple[int, int, int, bool]:
 
 
 SUFFIX = ".qrecord"
-_BLOCK, _RECORD = tarfile.BLOCKSIZE, tarfile.RECORDSIZE
+_BLOCK = tarfile.BLOCKSIZE
+_RECORD = tarfile.RECORDSIZE
 MAX_FILES = 20_000
 MAX_BYTES = 8 << 30
 
@@ -150,7 +151,8 @@ class ArchiveFile(NamedTuple):
     @classmethod
     def of(cls, name: str, chunks: Callable[[], Iterable[bytes]]) -> "ArchiveFile":
         """Measure and hash a file, holding one chunk in memory at a time."""
-        size, sha = 0, sha256()
+        size = 0
+        sha = sha256()
         for chunk in chunks():
             size += len(chunk)
             sha.update(chunk)
@@ -199,7 +201,8 @@ def header(name: str, size: int) -> bytes:
 def read(archive: bytes | memoryview) -> dict[str, bytes]:
     """Return the files of an archive, `record.json` too. Raises ArchiveError."""
     files: dict[str, bytes] = {}
-    at, whole = 0, memoryview(archive)
+    at = 0
+    whole = memoryview(archive)
     while at + _BLOCK <= len(whole) and any(whole[at : at + _BLOCK]):
         name, size = _read_header(bytes(whole[at : at + _BLOCK]), at)
         at += _BLOCK

@@ -54,10 +54,12 @@ def read(written: bytes) -> Action:
 
     def row(members: FieldReader) -> Action:
         at_us = members.integer("at")
-        by, action_id = members.data("by"), members.data("id")
+        by = members.data("by")
+        action_id = members.data("id")
         if len(by) not in (0, SIGNER_BYTES) or len(action_id) not in (0, ID_BYTES):
             raise members.error("by", f"and id must have {ID_BYTES} bytes or none")
-        payload, signature = members.mapping("object"), members.data("signature")
+        payload = members.mapping("object")
+        signature = members.data("signature")
         names_officer = bool(action_id) and members.has("officer")
         officer = members.text("officer", MAX_OFFICER_BYTES, least=1) if names_officer else ""
         what = members.text("what")

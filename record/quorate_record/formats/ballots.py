@@ -79,7 +79,8 @@ def read(definition: Definition, plain: bytes) -> Vote | str:
     except ValueError:
         return "it is not canonical JSON"
     members = cast("dict[str, object]", payload) if isinstance(payload, dict) else {}
-    tracker, vote = members.get("tracker"), members.get("vote")
+    tracker = members.get("tracker")
+    vote = members.get("vote")
     if len(members) != len(("tracker", "vote")) or not isinstance(vote, list):
         return "it is not a ballot"
     if not isinstance(tracker, str) or not _TRACKER.fullmatch(tracker):

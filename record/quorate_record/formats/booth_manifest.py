@@ -22,7 +22,8 @@ from quorate_record.formats.module_bundle import with_bundles
 
 PATH = "booth/"
 """Relative to the address of the voting site."""
-MANIFEST, INDEX = "files.json", "index.html"
+MANIFEST = "files.json"
+INDEX = "index.html"
 MAX_FILES = 200
 MAX_BYTES = 16 << 20
 """For all files together."""

@@ -56,8 +56,12 @@ def _longest_answer(question: Question) -> object:
 HASH_BYTES = PUBLIC_KEY_BYTES = 32
 ID_BYTES = 16
 SUITE = [32, 1, 1]  # of RFC 9180: X25519, HKDF-SHA256, AES-128-GCM
-MAX_TRUSTEES, MAX_NODES, MAX_AUDITORS = 7, 25, 100
-MAX_CLASSES, MAX_GROUPS, MAX_QUESTIONS = 1000, 200, 100
+MAX_TRUSTEES = 7
+MAX_NODES = 25
+MAX_AUDITORS = 100
+MAX_CLASSES = 1000
+MAX_GROUPS = 200
+MAX_QUESTIONS = 100
 MAX_OTHER_CAS = 20
 RULES_VERSION = 3
 """The version with decision rules, descriptions, early closing, a key holder and meetings.
@@ -68,8 +72,10 @@ WEIGHTS_VERSION = 4
 """The version with electorates, paper, shares, `by_heads`, and meetings that count every ballot."""
 OFFICER = "officer"
 """The only value of `key_holder`."""
-MAX_TITLE_BYTES, MAX_NAME_BYTES = 1000, 256
-PADDED_STEP, MAX_PADDED = 64, 4096
+MAX_TITLE_BYTES = 1000
+MAX_NAME_BYTES = 256
+PADDED_STEP = 64
+MAX_PADDED = 4096
 SMALL_CLASS_POLICIES = ("accept", "withhold")
 FINGERPRINT_BYTES = 20
 FINGERPRINT_LENGTH = 32

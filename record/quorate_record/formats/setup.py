@@ -193,7 +193,8 @@ def announcement_extras(definition: Definition, announcement: Announcement) -> l
 
     An invalid signature beside enough valid ones does not prevent voting, but it fails the audit.
     """
-    signers, e = trustees_as_signers(definition), definition.e
+    signers = trustees_as_signers(definition)
+    e = definition.e
     everything = signed_messages.checked_by(e, encode_accepts(announcement.accepts))
     node_message = signed_messages.announced(definition.election_id, e)
     false = len(announcement.checked) + len(announcement.nodes)

@@ -103,7 +103,8 @@ class AuditedRecord:
         for row in self.record.actions:
             payload = row.payload
             if row.what == "seen" and payload.get("step") == to_base64(step):
-                auditor, time_us = payload["auditor"], payload["time"]
+                auditor = payload["auditor"]
+                time_us = payload["time"]
                 if row.is_about(self.record.definition.e) and isinstance(time_us, int):
                     first[auditor] = min(time_us, first.get(auditor, time_us))
         return sorted(first.values())
@@ -187,9 +188,11 @@ def _waits(
     context: DecryptionContext, layer: int, loss: KeyLoss | None
 ) -> Iterator[tuple[str, int]]:
     """Yield the reason and the end of each wait. This starts waits that have not begun."""
-    audited, definition = context.audited, context.audited.record.definition
+    audited = context.audited
+    definition = context.audited.record.definition
     step = audited.steps[layer - 1]
-    since_us, seen = _first_seen_us(context, step), audited.seen_us(step)
+    since_us = _first_seen_us(context, step)
+    seen = audited.seen_us(step)
     if len(seen) >= _MIN_WITNESSES:
         since_us = min(since_us, max(seen[_MIN_WITNESSES - 1], audited.history.closed_us))
     until_us = since_us + wait_s(definition, layer) * SECOND_US
@@ -229,7 +232,8 @@ def begin(
     another copy of the key began. With `first` the trustee states that no other copy has decrypted
     anything. Raises RefusedError if the key may not decrypt this input.
     """
-    session, step = context.session, context.audited.steps[layer - 1]
+    session = context.session
+    step = context.audited.steps[layer - 1]
     log_key = _log_key(layer)
     if paper is not None and not step.startswith(paper):
         if any(each.startswith(paper) for each in context.audited.steps):  # as a substitute notes
@@ -261,7 +265,9 @@ def open_ballots(
 
     `progress` is called after each ballot.
     """
-    session, audited, layer = context.session, context.audited, layer_key.layer
+    session = context.session
+    audited = context.audited
+    layer = layer_key.layer
     if session.signing_log.get(_log_key(layer)) != audited.steps[layer - 1]:
         raise RefusedError("the ballots to open have not been recorded yet")
     files: dict[str, bytes] = {}
@@ -279,7 +285,8 @@ def open_ballots(
 
 def is_opened(context: DecryptionContext, layer: int, files: Mapping[str, bytes]) -> bool:
     """Return whether these files are the trustee's output for the layer that is still next."""
-    audited, after = context.audited, context.session.signing_log.get(f"opened {layer}")
+    audited = context.audited
+    after = context.session.signing_log.get(f"opened {layer}")
     if after is None or audited.turn != layer:
         return False
     accounts: list[bytes] = []
@@ -300,8 +307,10 @@ def _open_weight(
     context: DecryptionContext, layer_key: LayerKey, weight: int, progress: Callable[[], object]
 ) -> tuple[tuple[bytes, ...], Opening]:
     """Return the output list of one weight, and its signed account."""
-    audited, layer = context.audited, layer_key.layer
-    definition, layer_input = audited.record.definition, audited.layer_input(layer, weight)
+    audited = context.audited
+    layer = layer_key.layer
+    definition = audited.record.definition
+    layer_input = audited.layer_input(layer, weight)
     opened = open_layer(definition, layer, weight, layer_key.key, layer_input, progress=progress)
     account = Opening(
         layer=layer,

@@ -40,7 +40,8 @@ class DepositError(RefusedError):
 
 def offer_takeover(session: TrusteeSession, audited: AuditedRecord, layer: int) -> Takeover:
     """Return the trustee's offer to decrypt a layer whose key is lost. Raises RefusedError."""
-    definition, by = audited.record.definition, session.number
+    definition = audited.record.definition
+    by = session.number
     _require_deposits(audited)
     # A substitute is still needed after their own layer.
     later = range(audited.turn, len(definition.trustees) + 1)
@@ -57,10 +58,8 @@ def offer_takeover(session: TrusteeSession, audited: AuditedRecord, layer: int) 
         )
     if audited.loss(layer) is not None:
         raise RefusedError(f"the loss of {audited.name(layer)}'s key is declared already")
-    step, refuted = (
-        audited.steps[:layer][-1],
-        sum(each.layer == layer for each in audited.history.losses),
-    )
+    step = audited.steps[:layer][-1]
+    refuted = sum(each.layer == layer for each in audited.history.losses)
     action_id = secrets.token_bytes(ID_BYTES)
     signature = session.keys.signing.sign(
         signed_messages.lost(definition.e, layer, by, step, action_id)
@@ -80,7 +79,8 @@ def offer_takeover(session: TrusteeSession, audited: AuditedRecord, layer: int) 
 
 def object_to_loss(session: TrusteeSession, audited: AuditedRecord) -> LossObjection:
     """Return the trustee's objection that their key is not lost. Raises RefusedError."""
-    definition, layer = audited.record.definition, session.number
+    definition = audited.record.definition
+    layer = session.number
     losses = audited.history.active_losses(layer)
     if not losses:
         raise RefusedError("nobody has declared your key lost, or you have answered already")
@@ -101,9 +101,12 @@ def object_to_loss(session: TrusteeSession, audited: AuditedRecord) -> LossObjec
 
 def release_shares(context: DecryptionContext) -> RecoveryShares:
     """Return the trustee's shares of the next layer's lost key. Raises RefusedError."""
-    session, audited = context.session, context.audited
-    loss, definition = current_loss(audited), audited.record.definition
-    layer, me = loss.layer, session.number
+    session = context.session
+    audited = context.audited
+    loss = current_loss(audited)
+    definition = audited.record.definition
+    layer = loss.layer
+    me = session.number
     if me in (layer, loss.by):
         raise RefusedError(
             f"only the other trustees can help {audited.name(loss.by)} with this key"
@@ -128,9 +131,12 @@ def release_shares(context: DecryptionContext) -> RecoveryShares:
 
 def recover_key(context: DecryptionContext, helps: Sequence[RecoveryShares]) -> LayerKey:
     """Reconstruct the next layer's lost key from the helpers' shares. Raises RefusedError."""
-    session, audited = context.session, context.audited
-    loss, definition = current_loss(audited), audited.record.definition
-    layer, me = loss.layer, session.number
+    session = context.session
+    audited = context.audited
+    loss = current_loss(audited)
+    definition = audited.record.definition
+    layer = loss.layer
+    me = session.number
     if loss.by != me:
         raise RefusedError(f"only {audited.name(loss.by)} may open for {audited.name(layer)}")
     require_ready(context, layer, loss)
@@ -158,7 +164,8 @@ def _shares_in(
     session: TrusteeSession, audited: AuditedRecord, loss: KeyLoss, given: RecoveryShares
 ) -> dict[int, bytes]:
     """Decrypt and verify a helper's shares. Raises RefusedError."""
-    definition, helper = audited.record.definition, given.signed.by
+    definition = audited.record.definition
+    helper = given.signed.by
     if given.e != definition.e or given.layer != loss.layer or helper > len(definition.trustees):
         raise RefusedError("this help is for another key than the one that is to be rebuilt")
     name = audited.name(helper)

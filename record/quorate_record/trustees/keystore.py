@@ -184,7 +184,8 @@ class KeyFile(TrusteeFile):
 
 def unlock_seed(locked_seed: bytes, passphrase: str) -> bytes:
     """Decrypt a `KeyFile.locked_seed`. Only the public keys tell whether the result is right."""
-    salt, encrypted = locked_seed[:_SALT_BYTES], locked_seed[_SALT_BYTES:]
+    salt = locked_seed[:_SALT_BYTES]
+    encrypted = locked_seed[_SALT_BYTES:]
     cipher = AESGCM(passphrase_key(passphrase, salt))
     return cipher.encrypt(_NONCE, encrypted, None)[:-_TAG_BYTES]  # counter mode is its own inverse
 

@@ -83,7 +83,8 @@ class _Section(SigningLog):
 
     def __init__(self, whole: SigningLog, prefix: str) -> None:
         super().__init__()
-        self._whole, self._prefix = whole, prefix
+        self._whole = whole
+        self._prefix = prefix
 
     @property
     def is_key_copy(self) -> bool:
@@ -180,7 +181,8 @@ def accepted_definition(signing_log: SigningLog) -> Definition:
     return Definition.read(accepted)
 
 
-_ACCEPTED, _CHECKED = "accepted", "checked"
+_ACCEPTED = "accepted"
+_CHECKED = "checked"
 _TEST_MESSAGE = b"OK"
 
 
@@ -201,7 +203,8 @@ def accept(session: TrusteeSession, definition: Definition) -> Accepted:
 
 def check(session: TrusteeSession, accepted: AllAccepted) -> Checked:
     """Check all acceptances and sign them. Raises RefusedError if one is invalid."""
-    definition, number = session.definition(), session.number
+    definition = session.definition()
+    number = session.number
     if accepted.e != definition.e:
         raise RefusedError("these acceptances are for a different definition than yours")
     if problems := acceptance_gaps(definition, accepted.accepts):

@@ -61,7 +61,8 @@ def check_ballot(ballot: BallotFile, number: int, record: Record) -> Iterator[Ba
     yield BallotCheck(
         f"your key is that of number {number}", _check_key(record, number, ballot.key)
     )
-    sealed, trustees = ballot.sealed(), record.definition.trustees
+    sealed = ballot.sealed()
+    trustees = record.definition.trustees
     if record.board is None:
         yield BallotCheck("your ballot on the board", CheckState.NOT_YET)
         return
@@ -117,7 +118,8 @@ def has_voted(record: Record, number: int) -> bool:
 
 def complaint(ballot: BallotFile, record: Record) -> Complaint | None:
     """Return the evidence that a ballot was dropped, if there is any."""
-    sealed, trustees = ballot.sealed(), record.definition.trustees
+    sealed = ballot.sealed()
+    trustees = record.definition.trustees
     if record.board is None or mismatched_weight(ballot, record):
         return None
     if not any(row.key == ballot.key and row.ballot == sealed.cast for row in record.rows):
@@ -255,8 +257,10 @@ def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> V
 
     `number` is the voter's, from the letter. Raises ValueError for a record of another election.
     """
-    definition, found = ballot.definition, tuple(check_ballot(ballot, number, record))
-    sealed, lines = ballot.sealed(), tuple[str, ...]()
+    definition = ballot.definition
+    found = tuple(check_ballot(ballot, number, record))
+    sealed = ballot.sealed()
+    lines = tuple[str, ...]()
     last = record.lists.get((len(definition.trustees), ballot.weight), ())
     if sealed.layers[-1] in last:
         vote = ballots.read(definition, sealed.layers[-1])

@@ -70,7 +70,10 @@ def _install_initial_state(
     found = next((matched for name in disk.names() if (matched := _NAME.fullmatch(name))), None)
     if found is None:
         return
-    name, index, term, digest = found[0], int(found[1]), int(found[2]), found[3]
+    name = found[0]
+    index = int(found[1])
+    term = int(found[2])
+    digest = found[3]
     if store.header() is None:
         load_snapshot(machine, _read_verified(disk, name, digest))
         machine.leave_cluster()
@@ -84,7 +87,8 @@ def _install_initial_state(
 
 
 def _read_verified(disk: Disk, name: str, digest: str) -> Iterator[bytes]:
-    sha, offset = sha256(), 0
+    sha = sha256()
+    offset = 0
     with closing(disk.open(name)) as file:
         while piece := file.read(offset, _READ_BYTES):
             sha.update(piece)
@@ -200,7 +204,8 @@ def salvage_node(disk: Disk, machine: StateMachine[Any]) -> SalvagedNode:
                 raise EngineStartError(error)
             for entry in log.log[max(0, index + 1 - log.first_index) :]:
                 _apply(machine, entry)
-                index, term = entry.index, entry.term
+                index = entry.index
+                term = entry.term
     except FileNotFoundError as error:
         raise EngineStartError(f"{disk.path} holds no member's data: {error.filename}") from error
     except (MemberFileError, SnapshotDamaged, FailStop) as error:
@@ -215,7 +220,8 @@ def salvage_node(disk: Disk, machine: StateMachine[Any]) -> SalvagedNode:
 
 def _apply(machine: StateMachine[Any], entry: Entry) -> None:
     """Apply an entry as `node.Applier` does. Raises FailStop."""
-    kind, command = entry.command[:1], entry.command[1:]
+    kind = entry.command[:1]
+    command = entry.command[1:]
     if kind == REGULAR:
         machine.apply(command)
     elif kind == CONFIG_ENTRY:

@@ -272,7 +272,8 @@ class Snapshotter:
 
     def _compaction_index(self, index: int, *, trailing: bool = True) -> int:
         """Return the first index to keep after a snapshot at `index`."""
-        raft, size = self._raft, self._raft.wal.content_bytes
+        raft = self._raft
+        size = self._raft.wal.content_bytes
         if size > MAX_RETAINED_BYTES:
             return index
         needed = [self._sender.oldest_index or index]

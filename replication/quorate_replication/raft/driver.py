@@ -76,9 +76,13 @@ class Driver(Generic[S]):
         segment_bytes: int = SEGMENT_BYTES,
     ) -> None:
         self._options = options
-        self._disk, self._make_network, self._background = disk, network, background
-        self._rng, self._segment_bytes = rng, segment_bytes
-        self._on_applied, self._on_failure = on_applied, on_failure
+        self._disk = disk
+        self._make_network = network
+        self._background = background
+        self._rng = rng
+        self._segment_bytes = segment_bytes
+        self._on_applied = on_applied
+        self._on_failure = on_failure
         self._on_rpc = on_rpc
         self._machine = machine
         self._wal: WriteAheadLog
@@ -140,7 +144,8 @@ class Driver(Generic[S]):
         self._close()
 
     def _close(self) -> None:
-        failed, self._stopped = self._stopped, True
+        failed = self._stopped
+        self._stopped = True
         if self._timer is not None:
             self._timer.cancel()
         try:
@@ -219,7 +224,8 @@ class Driver(Generic[S]):
         return answers[-1]
 
     def on_welcome(self, peer: str, welcome: Welcome) -> bool:
-        known, asked = [False], self._identity.standing is Standing.ASKING
+        known = [False]
+        asked = self._identity.standing is Standing.ASKING
         self._enter(lambda: known.append(self._node.handshake.on_welcome(peer, welcome)))
         if asked and self._identity.counts:
             log.warning("no other member knows this one: it starts as a new, empty member")
@@ -323,14 +329,16 @@ class Driver(Generic[S]):
             if self._timer_at <= due:
                 return
             self._timer.cancel()
-        self._timer, self._timer_at = self._loop.call_later(idle_s, self._on_timer), due
+        self._timer = self._loop.call_later(idle_s, self._on_timer)
+        self._timer_at = due
 
     def _on_timer(self) -> None:
         self._timer = None
         self._schedule_step()
 
     def _publish(self) -> None:
-        status, before = self._node.status, self.status
+        status = self._node.status
+        before = self.status
         if status == before:
             return
         self.status = status

@@ -134,7 +134,8 @@ class LeaderElection:
     def before_tick(self) -> None:
         """Let SyncObj campaign only after a successful pre-vote."""
         raft = self._raft
-        self.is_transfer, raft.may_campaign = raft.transfer_requested, False
+        self.is_transfer = raft.transfer_requested
+        raft.may_campaign = False
         if raft.is_leader or self.deadline >= raft.now():
             return
         if not (self._counts() and raft.is_voter):
@@ -167,7 +168,8 @@ class LeaderElection:
             return
         self._granted.add(peer)
         if raft.is_majority(len(self._granted.intersection(raft.voters)) + 1):
-            self._pre_vote_term, self._won_pre_vote = 0, True
+            self._pre_vote_term = 0
+            self._won_pre_vote = True
             self._set_deadline(0.0)
 
     def on_vote(self, peer: str, message: Vote) -> None:

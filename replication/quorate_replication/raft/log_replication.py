@@ -126,7 +126,8 @@ class Replicator:
 
         An overdue follower is unreachable, and is retried with the next heartbeat.
         """
-        commit, now = self._raft.commit_index, self._raft.now()
+        commit = self._raft.commit_index
+        now = self._raft.now()
         if any(sent_commit != commit for _, sent_commit in self._last_sent.values()):
             return COMMIT_LAG_S
         left = (when + self._heartbeat_s - now for when, _ in self._last_sent.values())
@@ -142,7 +143,8 @@ class Replicator:
         self._last_sent.pop(peer, None)
 
     def _send_to(self, peer: str) -> None:
-        raft, inflights = self._raft, self._inflights[peer]
+        raft = self._raft
+        inflights = self._inflights[peer]
         if raft.next_index(peer) <= raft.log[0].index:
             self._snapshot_sender.send(peer)
             self._heartbeat(peer, raft.log[0])
@@ -154,7 +156,8 @@ class Replicator:
         self._heartbeat(peer, raft.log[raft.next_index(peer) - 1 - raft.log[0].index])
 
     def _send_entries(self, peer: str, inflights: _Inflights) -> bool:
-        raft, log = self._raft, self._raft.log
+        raft = self._raft
+        log = self._raft.log
         start = raft.next_index(peer) - log[0].index
         entries, size = _take_entries(log, start)
         if not self._send_append(peer, log[start - 1], entries):
@@ -166,7 +169,8 @@ class Replicator:
     def _heartbeat(self, peer: str, previous: Entry) -> None:
         """Send a heartbeat or a new commit index if one is due (rule 3)."""
         when, sent_commit = self._last_sent.get(peer, (float("-inf"), 0))
-        silent_s, commit = self._raft.now() - when, self._raft.commit_index
+        silent_s = self._raft.now() - when
+        commit = self._raft.commit_index
         news = sent_commit != commit and (
             silent_s >= COMMIT_LAG_S or self._commit_waiters.is_waiting(peer, commit)
         )
@@ -186,7 +190,8 @@ class Replicator:
 
 def _take_entries(log: list[Entry], start: int) -> tuple[tuple[Entry, ...], int]:
     """Return the entries from a position on that fit into one message, and their size."""
-    size, end = 0, start
+    size = 0
+    end = start
     while end < len(log) and size < MAX_MESSAGE_BYTES and end - start < MAX_MESSAGE_ENTRIES:
         size += len(log[end].command) + ENTRY_OVERHEAD_BYTES
         end += 1
@@ -266,7 +271,8 @@ class SyncGate:
     def sync_and_send(self, term: int) -> None:
         """Sync the log, then send the held acknowledgements."""
         self.sync()
-        held, self._held = self._held, {}
+        held = self._held
+        self._held = {}
         for peer, reply in held.items():
             is_due = reply.term == term and self._should_send(peer, reply, self._now())
             if is_due and self._network.send(peer, reply):

@@ -53,9 +53,12 @@ class Dispatcher:
         handshake: Handshake,
     ) -> None:
         self._raft = raft
-        self._fixes, self._election = fixes, election
-        self._proposals, self._reads = proposals, reads
-        self._snapshots, self._snapshot_sender = snapshots, snapshot_sender
+        self._fixes = fixes
+        self._election = election
+        self._proposals = proposals
+        self._reads = reads
+        self._snapshots = snapshots
+        self._snapshot_sender = snapshot_sender
         self._replicator = replicator
         self._handshake = handshake
 
@@ -169,7 +172,8 @@ class Applier:
         until = raft.now() + MAX_APPLY_S
         while True:
             entry = raft.log[raft.applied_index + 1 - raft.log[0].index]
-            kind, command = entry.command[:1], entry.command[1:]
+            kind = entry.command[:1]
+            command = entry.command[1:]
             outcomes: Sequence[Any] = []
             if kind == REGULAR:
                 outcomes = self._machine.apply(command)
@@ -210,7 +214,8 @@ class RaftNode:
         rng: random.Random,
         on_applied: Callable[[], None],
     ) -> None:
-        self._wal, self._identity = wal, identity
+        self._wal = wal
+        self._identity = identity
         self._on_applied = on_applied
         self._transfer_attempts = 0
         low, high = options.election_timeout_s

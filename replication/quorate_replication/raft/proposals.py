@@ -69,7 +69,8 @@ class Proposals:
 
     def propose_config(self, config: ClusterConfig, done: Done, *, forced: bool) -> None:
         """Propose a configuration, which the leader must accept."""
-        term, number = self._raft.term, self._next_id()
+        term = self._raft.term
+        number = self._next_id()
         self._submit(ProposeConfig(term, number, forced, config.encode()), done)
 
     def _submit(self, message: Propose | ProposeConfig, done: Done) -> None:
@@ -139,7 +140,8 @@ class Proposals:
         """Complete all pending proposals as indeterminate."""
         pending = [done for waiting in self._in_log.values() for _, done in waiting]
         pending += self._forwarded.values()
-        self._in_log, self._forwarded = {}, {}
+        self._in_log = {}
+        self._forwarded = {}
         for done in pending:
             complete(done, Indeterminate(why))
 

@@ -96,12 +96,14 @@ class Purger:
 
     def _begin(self) -> None:
         self._raft.wal.rotate()
-        self._round, self._begin_at = _Round(self._need(), self._raft.log[-1].index), None
+        self._round = _Round(self._need(), self._raft.log[-1].index)
+        self._begin_at = None
         self._snapshots.request(self._round.last_index)
 
     def _finish(self, done: _Round) -> None:
         self._snapshots.drop_covered()
-        self._met, self._round = done.need, None
+        self._met = done.need
+        self._round = None
         pause_s = min(PAUSE_FACTOR * self._snapshots.took_s, MAX_PAUSE_S)
         self._not_before = self._raft.now() + pause_s
         log.info("purged the log up to index %d, and older snapshots", done.last_index)

@@ -60,7 +60,8 @@ class ForwardedReads:
 
     def abort_all(self) -> None:
         """Fail all requests."""
-        waiting, self._pending = list(self._pending.values()), {}
+        waiting = list(self._pending.values())
+        self._pending = {}
         for _, ready in waiting:
             ready(False)
 
@@ -228,7 +229,9 @@ class ReadIndexTracker:
         waiting = [
             respond for _, waiters in self._rounds.values() for respond in waiters
         ] + self._queued
-        self._rounds, self._queued, self._confirmed = {}, [], {}
+        self._rounds = {}
+        self._queued = []
+        self._confirmed = {}
         for respond in waiting:
             respond(None)
         self._forwarded.abort_all()

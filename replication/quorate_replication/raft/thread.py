@@ -195,8 +195,10 @@ class _Worker(JobRunner):
         on_done: Callable[[Callable[[], object]], None],
         on_failure: Callable[[FailStop], None],
     ) -> None:
-        self._loop, self._folder = loop, folder
-        self._on_done, self._on_failure = on_done, on_failure
+        self._loop = loop
+        self._folder = folder
+        self._on_done = on_done
+        self._on_failure = on_failure
         self._pool = ThreadPoolExecutor(1, thread_name_prefix="raft-background")
         self._closed = False
 

@@ -68,7 +68,8 @@ class AuditLog:
         self._rows: list[Entry] = []
         self._chains: dict[bytes, list[Entry]] = {}
         self._positions: dict[bytes, int] = {}  # by id; rows of the cluster have none
-        self._tree, self._shared_tree = MerkleTree(), MerkleTree()
+        self._tree = MerkleTree()
+        self._shared_tree = MerkleTree()
         self._bytes = 0
 
     def __len__(self) -> int:

@@ -156,7 +156,8 @@ class SortedMap(SortedView[V]):
             if keys[at - 1] in (chunk := self._chunks[-1]):
                 end = min(len(keys), at + CHUNK_KEYS - len(chunk))
                 chunk.update(zip(keys[at:end], values[at:end], strict=True))
-                self._size, at = self._size + end - at, end
+                self._size = self._size + end - at
+                at = end
 
     def __delitem__(self, key: str) -> None:
         self.delete_all((key,))
@@ -230,7 +231,8 @@ def paginate(
     is bounded too, because readers block the writer.
     """
     found: list[V] = []
-    room, last = limits.MAX_PAGE_BYTES, ""
+    room = limits.MAX_PAGE_BYTES
+    last = ""
     for scanned, (name, record, length) in enumerate(records):
         wanted = belongs(record)
         room -= length if wanted else 0

@@ -57,7 +57,8 @@ class Eligible:
         """Record that a voter's weight changed while voting is open; 0 means not entitled."""
         counted = self.former.get(name, before)
         greatest = max(counted, after)
-        was_gone, is_gone = counted > 0 and not before, greatest > 0 and not after
+        was_gone = counted > 0 and not before
+        is_gone = greatest > 0 and not after
         self.surplus = Headcount(
             self.surplus.voters + is_gone - was_gone,
             self.surplus.weight + (greatest - after) - (counted - before),
@@ -334,7 +335,8 @@ class Election(Generic[Box_co]):
         number: int = 0,
     ) -> Outcome:
         """Count a ballot: the answers in `vote`, or one named `choice` if `vote` is empty."""
-        box, previous = self.box, self.participation.get(voter)
+        box = self.box
+        previous = self.participation.get(voter)
         if previous is not None and not box.may_revote(voter):
             return Outcome.ALREADY_CAST
         try:

@@ -102,7 +102,8 @@ class Electorates:
     def bind(self, electorate_id: bytes, name: str, *, is_meeting: bool = False) -> None:
         """Give an election or a meeting the electorate with a free id."""
         electorate = self.get_or_empty(electorate_id)
-        electorate.name, electorate.is_meeting = name, is_meeting
+        electorate.name = name
+        electorate.is_meeting = is_meeting
         self.add(electorate)
 
     def drop(self, electorate_id: bytes) -> bool:
@@ -128,7 +129,9 @@ class Electorates:
         if record.id in self._by_id:
             raise ValueError("an electorate appears twice")
         electorate = self.get_or_empty(record.id)
-        electorate.name, electorate.is_meeting = record.name, record.is_meeting
-        electorate.last_added, electorate.is_sorted = record.last_added, record.is_sorted
+        electorate.name = record.name
+        electorate.is_meeting = record.is_meeting
+        electorate.last_added = record.last_added
+        electorate.is_sorted = record.is_sorted
         self.add(electorate)
         return electorate

@@ -89,7 +89,8 @@ class EligibleTracker:
     def voter_changed(self, before: Voter, after: Voter) -> None:
         """Record in every open election that a voter left, returned, or changed group or weight."""
         for name, groups in self._running.items():
-            had, has = _weight_in(groups, before), _weight_in(groups, after)
+            had = _weight_in(groups, before)
+            has = _weight_in(groups, after)
             if had == has:
                 continue
             election = self._elections[name]
@@ -117,7 +118,8 @@ class EligibleTracker:
         self._running.pop(election.name, None)
         if election.eligible is None or election.eligible.final is not None:
             return
-        size, voted = self.size(election), election.voted
+        size = self.size(election)
+        voted = election.voted
         if holds(election, SealedBox) and not election.box.terms.late_roll:
             late = self._joined_late(election.box)
             size = Headcount(size.voters - late.voters, size.weight - late.weight)

@@ -192,7 +192,8 @@ class Elections(StateStore):
         return Outcome.ACCEPTED
 
     def _change_roll(self, command: pb.Command, batch: pb.Batch) -> Outcome:
-        register, unregister = command.register_voter, command.unregister_voter
+        register = command.register_voter
+        unregister = command.unregister_voter
         if not _is_request_id(register.request_id or unregister.request_id):
             return Outcome.MALFORMED
         if command.HasField("unregister_voter"):

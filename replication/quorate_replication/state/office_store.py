@@ -153,7 +153,8 @@ class OfficeStore:
 
     def page(self, after: int) -> ChangePage:
         """Return the changes after a revision: up to `PAGE_BYTES`, and at least one."""
-        changes, room = list[bytes](), PAGE_BYTES
+        changes = list[bytes]()
+        room = PAGE_BYTES
         if after < self.summary.revision:
             for change in self._changes.after(_key(after)):
                 room -= len(change) + 8  # with its framing
@@ -192,7 +193,8 @@ class OfficeStore:
         """Take, renew or release a lease. `start_us` is as in rule 4."""
         if lease_error(command):
             return Outcome.MALFORMED
-        name, holder = command.lease.name, command.lease.holder
+        name = command.lease.name
+        holder = command.lease.holder
         is_own = self._holds(command.lease)
         if not command.duration_ms:
             if is_own:
@@ -237,7 +239,8 @@ class OfficeStore:
 
     def leave_cluster(self) -> None:
         """Drop the leases and uploads, whose desks belong to the former cluster."""
-        self.leases, self._uploads = {}, {}
+        self.leases = {}
+        self._uploads = {}
 
     def _holds(self, lease: pb.StoreLease) -> bool:
         known = self.leases.get(lease.name)
@@ -280,13 +283,16 @@ class OfficeStore:
         own = self.summary.revision + 1
         summary = replace(self.summary, revision=own + len(records), head=command.head)
         if changes.clear:
-            self._changes, self._keys, self._tombstones = SortedMap[bytes](), {}, {}
+            self._changes = SortedMap[bytes]()
+            self._keys = {}
+            self._tombstones = {}
             summary = replace(summary, horizon=own)
         if changes.public_record is not None:
             summary = summary.with_public_record(changes.public_record)
         if command.HasField("recovery_key"):
             summary = replace(summary, recovery_key=command.recovery_key)
-        self.summary, self.size = summary, size
+        self.summary = summary
+        self.size = size
         self._remove(replaced)
         self._append(range(own + 1, summary.revision + 1), records)
         self._drop_tombstones()
@@ -340,7 +346,8 @@ class OfficeStore:
         self.leases = {each.name: Lease(each.holder, each.end_us) for each in state.leases}
 
     def _load_chunk(self, chunk: snapshot_pb2.StoreChunk) -> None:
-        revisions, changes = chunk.revisions[:], chunk.changes[:]
+        revisions = chunk.revisions[:]
+        changes = chunk.changes[:]
         last = int(next(reversed(self._keys.values()), "0"), 16)
         if not all(map(lt, (last, *revisions), (*revisions, self.summary.revision + 1))):
             raise SnapshotError("snapshot: the store's records are not in sorted order")
@@ -368,7 +375,9 @@ def _parse_changes(pieces: deque[bytes]) -> _Changes | Outcome:
 
     Each piece is freed once it is parsed. Joining them first would take four times the memory.
     """
-    changes, count, rest = _Changes({}), 0, b""
+    changes = _Changes({})
+    count = 0
+    rest = b""
     while pieces:
         content = rest + pieces.popleft()
         end = _end_of_whole_fields(content)
@@ -379,7 +388,8 @@ def _parse_changes(pieces: deque[bytes]) -> _Changes | Outcome:
         if (count := count + len(some.records)) > api.MAX_COMMIT_RECORDS:
             return Outcome.STORE_FULL
         for record in some.records:
-            record_id, value = record.id, record.value
+            record_id = record.id
+            value = record.value
             if len(record_id) != RECORD_ID_BYTES or len(value) > api.MAX_RECORD_BYTES:
                 return Outcome.MALFORMED
             changes.records[record_id] = record_id + value
@@ -400,7 +410,9 @@ def _end_of_whole_fields(content: bytes) -> int:
     end = 0
     with suppress(IndexError):
         while True:
-            at, number, shift = end + 1, 0, 0
+            at = end + 1
+            number = 0
+            shift = 0
             while content[at] & 0x80 and shift < _MAX_VARINT_BITS:
                 at, number, shift = at + 1, number | (content[at] & 0x7F) << shift, shift + 7
             at += 1 + (number | content[at] << shift if content[end] & 7 == _HAS_LENGTH else 0)
@@ -411,13 +423,15 @@ def _end_of_whole_fields(content: bytes) -> int:
 
 
 def _chunks(changes: Iterable[tuple[str, bytes]]) -> Iterator[list[tuple[str, bytes]]]:
-    some, room = list[tuple[str, bytes]](), SNAPSHOT_CHUNK_BYTES
+    some = list[tuple[str, bytes]]()
+    room = SNAPSHOT_CHUNK_BYTES
     for change in changes:
         some.append(change)
         room -= len(change[1])
         if room <= 0:
             yield some
-            some, room = [], SNAPSHOT_CHUNK_BYTES
+            some = []
+            room = SNAPSHOT_CHUNK_BYTES
     if some:
         yield some
 

@@ -91,7 +91,8 @@ class Relays:
     def put(self, command: pb.PutRelay) -> Outcome:
         """Create, change or delete a relay."""
         size = len(command.draft) + len(command.definition) + len(command.accepts)
-        links, election_id = list(command.links), command.election_id
+        links = list(command.links)
+        election_id = command.election_id
         if len(election_id) != ID_BYTES or size > MAX_OFFICER_BYTES or len(links) > MAX_TRUSTEES:
             return Outcome.MALFORMED
         if len(set(links)) < len(links) or any(len(link) != HASH_BYTES for link in links):

@@ -105,7 +105,9 @@ class SnapshotLoader:
         self._section = 0
         self._has_header = False
         self._last_voter = self._last_election = self._last_draft = ""
-        self._part, self._last_key, self._fresh = 0, "", True
+        self._part = 0
+        self._last_key = ""
+        self._fresh = True
 
     def take(self, records: Sequence[pb.SnapshotRecord]) -> None:
         """Load consecutive records of one kind. Raises SnapshotError."""
@@ -136,7 +138,8 @@ class SnapshotLoader:
                 self.state.electorates.retired[record.retired_electorate] = None
             case "electorate":
                 self._signed = _parsed(self.state.electorates.load, record.electorate)
-                self._roll_section, self._last_voter = 0, ""
+                self._roll_section = 0
+                self._last_voter = ""
             case "freeze":
                 self.state.freezes.begin(record.freeze.election_id, _freeze(record.freeze))
             case "relay":
@@ -157,9 +160,11 @@ class SnapshotLoader:
                 self._election_part(record)
 
     def _check_order(self, kind: str) -> None:
-        section, last = _RECORD_ORDER[kind], self._section
+        section = _RECORD_ORDER[kind]
+        last = self._section
         if kind in _OF_A_ROLL and last == _RECORD_ORDER["electorate"]:
-            last, self._roll_section = self._roll_section, section
+            last = self._roll_section
+            self._roll_section = section
         else:
             self._section = section
         if section < last or (section == last and kind in _ONCE):
@@ -243,7 +248,8 @@ class SnapshotLoader:
 
     def _meeting_record(self, record: pb.SnapshotRecord) -> None:
         """Load a meeting or a part of it. An opened vote gives its election the entitled set."""
-        meetings, last = self.state.meetings, self._meeting
+        meetings = self.state.meetings
+        last = self._meeting
         if record.HasField("meeting"):
             _next("" if last is None else last.name, record.meeting.name)
             self._meeting = _parsed(meetings.load, record.meeting)
@@ -256,7 +262,8 @@ class SnapshotLoader:
 
     def _begin_election(self, record: pb.ElectionState) -> None:
         self._last_election = _next(self._last_election, record.name)
-        self._part, self._last_key = 0, ""
+        self._part = 0
+        self._last_key = ""
         self._election = Election(
             name=record.name,
             creator=record.creator,
@@ -303,7 +310,8 @@ class SnapshotLoader:
             election.participation.extend(names, [each.request_id for each in voted])
         for voter in record.late.voters:
             election.late[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
-        contest, question = election.box, record.profile.question
+        contest = election.box
+        question = record.profile.question
         if self._part < _PARTS["replaced"]:
             return
         if not isinstance(contest, ContestBox) or question >= len(contest.profiles):
@@ -325,7 +333,8 @@ class SnapshotLoader:
         if self._election is None or part < self._part:
             raise SnapshotError("snapshot: participation that follows no election")
         if part > self._part:
-            self._part, self._last_key = part, ""
+            self._part = part
+            self._last_key = ""
             self._fresh = True
         return self._election
 
@@ -333,7 +342,8 @@ class SnapshotLoader:
         """Return a key that comes after the last one; only the first may be blank."""
         if key <= self._last_key and not (blank and self._fresh and not key):
             _next(self._last_key, key)  # raises
-        self._last_key, self._fresh = key, False
+        self._last_key = key
+        self._fresh = False
         return key
 
 
@@ -442,7 +452,10 @@ def load(chunks: Iterable[bytes]) -> Elections:
 
 def load_steps(chunks: Iterable[bytes]) -> Generator[None, None, Elections]:
     """Do what `load` does in short steps, as a background job."""
-    rebuilder, sha, records, footer = SnapshotLoader(), sha256(), 0, None
+    rebuilder = SnapshotLoader()
+    sha = sha256()
+    records = 0
+    footer = None
     for frames in _steps(chunks):
         some = list[pb.SnapshotRecord]()
         try:
@@ -467,7 +480,8 @@ def load_steps(chunks: Iterable[bytes]) -> Generator[None, None, Elections]:
 
 
 def _dump(frozen: FrozenElections) -> Iterator[bytes]:
-    sha, records = sha256(), 0
+    sha = sha256()
+    records = 0
     for frame in _frames_of(frozen):
         sha.update(frame)
         records += 1
@@ -492,10 +506,15 @@ def _framed(content: bytes) -> bytes:
 
 def _steps(chunks: Iterable[bytes]) -> Iterator[list[bytes]]:
     """Yield a stream's frames in lists of about `STEP_BYTES`."""
-    rest, frames, room = b"", list[bytes](), STEP_BYTES
-    head, length_at = _LENGTH.size, _LENGTH.unpack_from
+    rest = b""
+    frames = list[bytes]()
+    room = STEP_BYTES
+    head = _LENGTH.size
+    length_at = _LENGTH.unpack_from
     for chunk in chunks:
-        data, offset, size = rest + chunk, 0, len(rest) + len(chunk)
+        data = rest + chunk
+        offset = 0
+        size = len(rest) + len(chunk)
         while size - offset >= head:
             length = head + length_at(data, offset)[0]
             if length > MAX_RECORD_BYTES:
@@ -503,10 +522,12 @@ def _steps(chunks: Iterable[bytes]) -> Iterator[list[bytes]]:
             if size - offset < length:
                 break
             frames.append(data[offset : offset + length])
-            offset, room = offset + length, room - length
+            offset = offset + length
+            room = room - length
             if room <= 0:
                 yield frames
-                frames, room = list[bytes](), STEP_BYTES
+                frames = list[bytes]()
+                room = STEP_BYTES
         rest = data[offset:]
     yield frames
     if rest:

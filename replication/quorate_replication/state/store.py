@@ -279,7 +279,8 @@ class StateStore:
         """Make another voter the election's creator. An empty name means nobody."""
         election = self.mutable(election)
         self.quotas.release(election.creator, election.name, election.text_bytes)
-        election.creator, election.creator_since = to, since
+        election.creator = to
+        election.creator_since = since
         self.quotas.add(to, election.name, election.text_bytes)
 
     # ------------------------------------------------------------------ reading

@@ -192,7 +192,8 @@ def _known(value: object) -> KnownPeer:
     if isinstance(value, str):  # the version without starts
         return KnownPeer(_incarnation(value))
     content = cast(dict[str, Any], value)
-    starts, run = _count(content["starts"]), _incarnation(content["run"])
+    starts = _count(content["starts"])
+    run = _incarnation(content["run"])
     answered = _incarnation(content["answered"]) if content.get("answered") else b""
     return KnownPeer(_incarnation(content["incarnation"]), starts, run, answered)
 

@@ -154,7 +154,8 @@ class OsAppendFile:
     def __init__(
         self, descriptors: DescriptorReserve, path: Path, flags: int, timing: Timing
     ) -> None:
-        self._descriptors, self._timing = descriptors, timing
+        self._descriptors = descriptors
+        self._timing = timing
         self._descriptor = descriptors.open(path, flags | os.O_WRONLY | os.O_APPEND)
         self._size = os.fstat(self._descriptor).st_size
 
@@ -172,7 +173,8 @@ class OsAppendFile:
 
     def close(self) -> None:
         if self._descriptor >= 0:
-            descriptor, self._descriptor = self._descriptor, -1
+            descriptor = self._descriptor
+            self._descriptor = -1
             self._descriptors.close(descriptor)
 
 
@@ -201,7 +203,8 @@ class OsReadFile:
 
     def close(self) -> None:
         if self._descriptor >= 0:
-            descriptor, self._descriptor = self._descriptor, -1
+            descriptor = self._descriptor
+            self._descriptor = -1
             self._descriptors.close(descriptor)
 
 
@@ -220,7 +223,8 @@ class OsDisk:
         descriptors: DescriptorReserve | None = None,
         timing: Timing = nullcontext,
     ) -> None:
-        self._folder, self._timing = folder, timing
+        self._folder = folder
+        self._timing = timing
         self._descriptors = descriptors or DescriptorReserve()
 
     @property

@@ -164,7 +164,8 @@ class NodeIdentity:
         runs = (*self._member.runs, run)[-MAX_PREVIOUS_RUNS:]
         member = replace(self._member, starts=self._member.starts + 1, runs=runs, wal_end=None)
         data_dir.write(self._disk, member)
-        self._member, self._run = member, run
+        self._member = member
+        self._run = run
 
     def record_stop(self, wal_end: tuple[str, int]) -> None:
         """Record where the log ends at a clean shutdown. Raises OSError."""
@@ -202,10 +203,12 @@ class NodeIdentity:
 
         Raises DiskFailure, and Removed (rule 6).
         """
-        saved, name = self._member.config, self._member.name
+        saved = self._member.config
+        name = self._member.name
         if config == saved or config.number < saved.number:
             return
-        ours, now = saved.get(name), config.get(name)
+        ours = saved.get(name)
+        now = config.get(name)
         if self.counts and ours is not None and now is not None and now.since > ours.since:
             self.record_rejection(RejectReason.REMOVED)
             raise rejection_error(RejectReason.REMOVED, "the log", name, self._disk.path)

@@ -70,11 +70,13 @@ def encode(index: int, term: int, stream: Iterable[bytes]) -> Generator[bytes, N
         while len(buffer) >= BLOCK_BYTES:
             block = bytes(buffer[:BLOCK_BYTES])
             del buffer[:BLOCK_BYTES]
-            total, crc = total + len(block), extend(crc, block)
+            total = total + len(block)
+            crc = extend(crc, block)
             yield _encode_block(block)
     if buffer:
         block = bytes(buffer)
-        total, crc = total + len(block), extend(crc, block)
+        total = total + len(block)
+        crc = extend(crc, block)
         yield _encode_block(block)
     yield _encode_block(b"", _END.pack(total, crc))
 
@@ -106,7 +108,9 @@ def read_blocks(file: ReadFile, path: str) -> Generator[bytes, None, None]:
     Raises SnapshotDamaged, OSError.
     """
     read_header(file, path)
-    offset, total, crc = HEADER_BYTES, 0, 0
+    offset = HEADER_BYTES
+    total = 0
+    crc = 0
     while True:
         head = file.read(offset, _BLOCK.size)
         if len(head) < _BLOCK.size:
@@ -120,7 +124,8 @@ def read_blocks(file: ReadFile, path: str) -> Generator[bytes, None, None]:
         offset += _BLOCK.size + len(rest)
         if not length:
             break
-        total, crc = total + length, extend(crc, rest)
+        total = total + length
+        crc = extend(crc, rest)
         yield rest
     if _END.unpack(rest) != (total, crc) or offset != file.size:
         raise _damaged(path, "its parts don't belong together")
@@ -248,7 +253,8 @@ class SnapshotStore:
 
     def _install(self, name: str) -> SnapshotHeader:
         with self._install_lock:
-            new, old = self._header(name), self.header()
+            new = self._header(name)
+            old = self.header()
             if new is None:
                 raise FileNotFoundError(f"{self._disk.path}/{name} is gone")
             if old is not None and old.index > new.index:

@@ -116,7 +116,8 @@ class SegmentWriter:
     def flush(self) -> None:
         """Write and sync the buffered records. Raises DiskFailure."""
         self.check_usable()
-        buffer, self._buffer = self._buffer, bytearray()
+        buffer = self._buffer
+        self._buffer = bytearray()
         if self._file is not None:
             with self.guarded("write to", self._name):
                 self._file.append(buffer)

@@ -309,7 +309,8 @@ def scan(disk: Disk, name: str, first: int, seed: int = 0) -> SegmentScan:
                 bodies.append(decode(data, frame))
             except ValueError as error:
                 raise damaged(disk, name, end, str(error)) from None
-            durable, end = frame.durable, frame.end
+            durable = frame.durable
+            end = frame.end
     if end == len(data) and bodies:
         tail = Tail.NOTHING
     elif proves_durable(data, end, first + len(bodies), seed):

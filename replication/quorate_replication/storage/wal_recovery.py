@@ -96,7 +96,8 @@ class LogState:
     def begin(self, name: str, body: Begin) -> None:
         """Continue with the next segment. Raises ValueError if it does not follow."""
         if not self.segments:
-            self.term, self.voted_for = body.vote.term, body.vote.voted_for
+            self.term = body.vote.term
+            self.voted_for = body.vote.voted_for
             self.commit_index = body.commit_index
             if body.last_index:
                 self._start_at(body.last_index, body.last_term)
@@ -121,7 +122,8 @@ class LogState:
                 self._truncate(index)
                 self.rewinds += 1
             case SaveVote(term, voted_for):
-                self.term, self.voted_for = term, voted_for
+                self.term = term
+                self.voted_for = voted_for
             case Commit(index):
                 self.commit_index = index
             case Reset(index, term):

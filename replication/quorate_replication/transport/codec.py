@@ -321,7 +321,8 @@ def decode(frame: bytes) -> Message | HandshakeMessage:
 
 
 def _check_entries(message: AppendEntries) -> None:
-    index, term = message.previous_index, message.previous_term
+    index = message.previous_index
+    term = message.previous_term
     for entry in message.entries:
         index += 1
         if entry.index != index:

@@ -68,7 +68,8 @@ class Listener:
 
     async def close(self) -> None:
         """Stop accepting, and end all connections."""
-        sockets, self._sockets = self._sockets, ()
+        sockets = self._sockets
+        self._sockets = ()
         self._closed = True
         for each in sockets:
             self._loop.remove_reader(each)
@@ -205,7 +206,8 @@ class InboundConnection(Connection):
     def on_message(self, message: Message | HandshakeMessage) -> None:
         self.last_message_at = self._loop.time()
         if isinstance(message, Hello) and not self.run:
-            self.incarnation, self.run = message.incarnation, message.run
+            self.incarnation = message.incarnation
+            self.run = message.run
             self._check_duplicate(message)
         elif isinstance(message, HandshakeMessage) or not self._welcomed:
             self.disconnect(f"it said {type(message).__name__} out of turn")

@@ -37,7 +37,8 @@ class PeerContexts:
     def __init__(self, files: PeerTls) -> None:
         self._files = files
         self._renewals = files.renewals()
-        self._server, self._client = server_context(files), client_context(files)
+        self._server = server_context(files)
+        self._client = client_context(files)
 
     @property
     def server(self) -> ssl.SSLContext:

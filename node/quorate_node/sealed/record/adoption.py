@@ -33,8 +33,10 @@ class RecordAdopter:
     def __init__(
         self, replica: Replica, store: BlobStore, blob_sync: BlobSync, documents: DocumentBuilder
     ) -> None:
-        self._replica, self._store = replica, store
-        self._blob_sync, self._documents = blob_sync, documents
+        self._replica = replica
+        self._store = store
+        self._blob_sync = blob_sync
+        self._documents = documents
         self._lock = asyncio.Lock()
 
     async def receive(self, chunks: AsyncIterator[bytes]) -> None:

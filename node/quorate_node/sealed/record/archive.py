@@ -63,7 +63,8 @@ def record_source(state: Elections, e: bytes) -> RecordSource | None:
     election = state.sealed(e)
     if election is None:
         return None
-    box, log = election.box.copy(), state.audit_log.freeze()
+    box = election.box.copy()
+    log = state.audit_log.freeze()
     logs = (
         state.roll_of(election.electorate_id).log.freeze(),
         box.record_log(log),
@@ -146,7 +147,8 @@ class RecordBuilder:
 
     def certificates(self, source: RecordSource) -> bytes:
         """Return the record's file of certificates."""
-        terms, end = source.sealed.terms, self._end_of(source)
+        terms = source.sealed.terms
+        end = self._end_of(source)
         version = end, source.sealed.ballots is None
         known = self._certificates.get(terms.e)
         if known is not None and known[0] == version:
@@ -159,7 +161,8 @@ class RecordBuilder:
         return written
 
     def _members(self, source: RecordSource, board: Blob | None) -> Iterator[ArchiveFile]:
-        sealed, end = source.sealed, self._end_of(source)
+        sealed = source.sealed
+        end = self._end_of(source)
         yield _text(archive.DEFINITION, sealed.definition)
         yield _text(archive.CERTIFICATES, self.certificates(source))
         if Attest.KIND_ANNOUNCED in sealed.attested:

@@ -53,7 +53,9 @@ class AttachmentStore:
     """One node's attachments. Methods raise Refusal and ClusterError."""
 
     def __init__(self, replica: Replica, store: BlobStore, blob_sync: BlobSync) -> None:
-        self._replica, self._store, self._blob_sync = replica, store, blob_sync
+        self._replica = replica
+        self._store = store
+        self._blob_sync = blob_sync
         self.named = frozenset[bytes]()
         """The hashes that the state named at the last `refresh`."""
         self._public = frozenset[bytes]()
@@ -62,7 +64,8 @@ class AttachmentStore:
         self._audit_rows = -1
         self._by_definition: dict[bytes, tuple[bytes, ...]] = {}
         self._uploaded = set[bytes]()
-        self._refreshing, self._uploading = asyncio.Lock(), asyncio.Lock()
+        self._refreshing = asyncio.Lock()
+        self._uploading = asyncio.Lock()
 
     async def refresh(self) -> None:
         """Update `named`, and start fetching the new files that this node lacks."""
@@ -75,7 +78,8 @@ class AttachmentStore:
             self._note_readers(found)
             named = frozenset[bytes]().union(*self._by_definition.values())
             self._blob_sync.want(await asyncio.to_thread(self._store.missing, named - self.named))
-            self.named, self._audit_rows = named, found.audit_rows
+            self.named = named
+            self._audit_rows = found.audit_rows
 
     async def put(self, content: bytes, timeout_s: float) -> bytes:
         """Store a file on a majority of the nodes, and return its hash."""
@@ -159,7 +163,9 @@ class AttachmentStore:
 
     def _note_readers(self, found: _Definitions) -> None:
         """Work out who may read each file (rule 3)."""
-        public, drafted, tokens = set[bytes](), set[bytes](), dict[bytes, set[bytes]]()
+        public = set[bytes]()
+        drafted = set[bytes]()
+        tokens = dict[bytes, set[bytes]]()
         for definition, read_token in found.elections:
             for digest in self._by_definition[definition]:
                 if read_token:

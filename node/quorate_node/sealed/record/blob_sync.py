@@ -27,14 +27,16 @@ from quorate_replication.membership import ClusterConfig
 
 log = logging.getLogger(__name__)
 
-HASH_BYTES, SIZE_BYTES = 32, 8
+HASH_BYTES = 32
+SIZE_BYTES = 8
 CHUNK_BYTES = MAX_PAYLOAD_BYTES - SIZE_BYTES
 MAX_PARALLEL_CHUNKS = 8
 MAX_HASHES_PER_REQUEST = 500
 MAX_WANTED = 8000
 MAX_ATTEMPTS = 3
 REQUEST_TIMEOUT_S = 5.0
-FIRST_POLL_S, POLL_S = 0.02, 0.25
+FIRST_POLL_S = 0.02
+POLL_S = 0.25
 PAUSE_S = 1.0
 _FILES, _NOTE = b"f", b"n"  # the subtypes of HAVE_FILE
 
@@ -211,7 +213,8 @@ class BlobSync:
 
     async def _serve_chunk(self, request: bytes) -> bytes:
         """Return a blob's size and one chunk, or b"" if it is not stored here."""
-        digest, at = request[:HASH_BYTES], int.from_bytes(request[HASH_BYTES:])
+        digest = request[:HASH_BYTES]
+        at = int.from_bytes(request[HASH_BYTES:])
         return await asyncio.to_thread(self._read_chunk, digest, at)
 
     def _read_chunk(self, digest: bytes, at: int) -> bytes:
@@ -223,7 +226,8 @@ class BlobSync:
 
     async def _serve_inventory(self, request: bytes) -> bytes:
         """Return a note, or a byte for each hash: 1 if the blob is stored here."""
-        kind, asked = request[:1], request[1:]
+        kind = request[:1]
+        asked = request[1:]
         if kind == _NOTE:
             return await asyncio.to_thread(self._store.read_note, asked.decode())
         digests = [asked[at : at + HASH_BYTES] for at in range(0, len(asked), HASH_BYTES)]
@@ -242,7 +246,9 @@ class CaArchive:
     """
 
     def __init__(self, store: BlobStore, blob_sync: BlobSync, trusted: Callable[[], bytes]) -> None:
-        self._store, self._blob_sync, self._trusted = store, blob_sync, trusted
+        self._store = store
+        self._blob_sync = blob_sync
+        self._trusted = trusted
 
     def certificate(self, key: bytes) -> bytes:
         """Return the certificate (DER) for a key hash. Blocks; raises StoreError and OSError."""

@@ -28,7 +28,8 @@ MAX_BLOB_BYTES = 1 << 30
 MAX_NOTE_BYTES = 8 << 10
 GC_GRACE_S = 3600.0
 """How long an unreferenced blob is kept."""
-_TEMPORARY, _NOTE = ".begun", ".note"
+_TEMPORARY = ".begun"
+_NOTE = ".note"
 _DIGEST = re.compile("[0-9a-f]{64}")
 _NAME = re.compile("[a-z]+-[0-9a-f]+")  # other members supply note names too
 
@@ -48,7 +49,8 @@ class BlobWriter:
     """A context manager that writes a blob. An unfinished blob leaves nothing behind."""
 
     def __init__(self, disk: Disk, name: str) -> None:
-        self._disk, self._name = disk, name
+        self._disk = disk
+        self._name = name
         self._file = disk.create(name)
         self._sha = sha256()
         self._is_there = True
@@ -155,7 +157,9 @@ class BlobStore:
 
     def chunks(self, digest: bytes) -> Iterator[bytes]:
         """Yield a blob's bytes. Raises StoreError at the end if they are corrupt."""
-        file, sha, at = self.open(digest), sha256(), 0
+        file = self.open(digest)
+        sha = sha256()
+        at = 0
         if file is None:
             raise StoreError("this node does not have a required file yet: ask another one")
         with closing(file):

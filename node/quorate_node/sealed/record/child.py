@@ -46,7 +46,8 @@ def main() -> None:
 
 def make_board(task: Json, store: BlobStore) -> Json:
     """Build the board from the validly signed `rows` of election `e`."""
-    e, tree = from_base64(task["e"]), MerkleTree()
+    e = from_base64(task["e"])
+    tree = MerkleTree()
 
     def good() -> Iterator[bytes]:
         for written in store.lines(from_base64(task["rows"])):
@@ -73,7 +74,8 @@ def count_outcome(task: Json, store: BlobStore) -> Json:
     }
     actions = Head(task["actions"]["count"], from_base64(task["actions"]["root"]))
     standing = (actions, from_base64(task["step"]))
-    electorate, withdrawn = Headcount(*task.get("electorate", ())), task.get("withdrawn", {})
+    electorate = Headcount(*task.get("electorate", ()))
+    withdrawn = task.get("withdrawn", {})
     given = tally.Circumstances(electorate, record.voted(), withdrawn, record.withheld())
     counted = tally.tally(definition, lists, given, standing)
     return _named(store.put([counted.written]))
@@ -100,7 +102,8 @@ def unpack_record(task: Json, store: BlobStore) -> Json:
         return {"error": "is the record of another election"}
     if record is None or report.findings:
         return {"error": "fails the audit; see `quorate audit`"}
-    whole, steps = pb.Adoption(rows=[row.written for row in record.actions]), step_hashes(record)
+    whole = pb.Adoption(rows=[row.written for row in record.actions])
+    steps = step_hashes(record)
     for der in map(from_base64, json.loads(record.files[archive.CERTIFICATES])["officers"]):
         officer = record.officers.known[signer_of(der)]
         whole.signers.add(certificate=der, key=officer.key, roles=sorted(officer.roles))

@@ -53,7 +53,8 @@ class OpeningReader:
     """Reads the trustees' accounts of their layers."""
 
     def __init__(self, store: BlobStore, blob_sync: BlobSync) -> None:
-        self._store, self._blob_sync = store, blob_sync
+        self._store = store
+        self._blob_sync = blob_sync
 
     async def read(self, sha256: bytes) -> Opening:
         """Return an account, fetching it if necessary. Raises StoreError."""
@@ -62,7 +63,8 @@ class OpeningReader:
         return await asyncio.to_thread(lambda: Opening.read(self._store.read(sha256)))
 
 
-HASH_BYTES, SIZE_BYTES = 32, 8
+HASH_BYTES = 32
+SIZE_BYTES = 8
 CHILD_TIMEOUT_S = 3600.0
 MAX_BYTES_IN_THREAD = 256 << 10
 """The size of all files that a task reads. It limits the signatures to verify, too."""
@@ -85,7 +87,8 @@ class StoredBoard(NamedTuple):
         """Decode a note, or return None if it is malformed."""
         if len(note) != 2 * (HASH_BYTES + SIZE_BYTES):
             return None
-        file, head = note[: HASH_BYTES + SIZE_BYTES], note[HASH_BYTES + SIZE_BYTES :]
+        file = note[: HASH_BYTES + SIZE_BYTES]
+        head = note[HASH_BYTES + SIZE_BYTES :]
         return cls(
             Blob(file[:HASH_BYTES], int.from_bytes(file[HASH_BYTES:])),
             Head(int.from_bytes(head[:SIZE_BYTES]), head[SIZE_BYTES:]),
@@ -166,7 +169,8 @@ class DocumentBuilder:
         return self._losses[sealed.outcome]
 
     async def _query_board(self, e: bytes, query: Callable[[Record], _T]) -> _T:
-        board, sealed = await self.board_of(e), await self._sealed(e)
+        board = await self.board_of(e)
+        sealed = await self._sealed(e)
         return await asyncio.to_thread(
             lambda: query(board_record(sealed.terms, self._store.lines(board.file.sha256)))
         )
@@ -317,9 +321,11 @@ def board_rows(definition: Definition, cast: _FrozenBallots) -> Iterator[bytes]:
     """Yield the candidate rows of the board by voter number, with line ends."""
     numbers = ((unpack(cast.voters[name]).number, name) for name in cast.ballots)
     for number, name in sorted(numbers):
-        voter, ballot = unpack(cast.voters[name]), cast.ballots[name]
+        voter = unpack(cast.voters[name])
+        ballot = cast.ballots[name]
         if number:
-            signature, c_0 = ballot[:SIGNATURE_BYTES], ballot[SIGNATURE_BYTES:]
+            signature = ballot[:SIGNATURE_BYTES]
+            c_0 = ballot[SIGNATURE_BYTES:]
             weight = definition.ballot_weight(number, voter.weight)
             key = cast.marks[number].key if number in cast.marks else voter.ballot_key
             row = BoardRow(number, key, c_0, signature, weight)

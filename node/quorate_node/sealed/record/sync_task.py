@@ -128,7 +128,8 @@ class ElectionProgress:
 
 def progress_of(state: Elections, e: bytes) -> ElectionProgress | None:
     """Return an election's progress, or None if there is no such election."""
-    source, election = record_source(state, e), state.sealed(e)
+    source = record_source(state, e)
+    election = state.sealed(e)
     if source is None or election is None:
         return None
     life = history_of(state, election.box).copy()
@@ -185,7 +186,9 @@ class RecordStore:
         authorities: Callable[[], bytes],
         clock_us: Callable[[], int],
     ) -> None:
-        self._name, self._replica, self._clock_us = name, replica, clock_us
+        self._name = name
+        self._replica = replica
+        self._clock_us = clock_us
         self._folder = data / FOLDER
         self.store = BlobStore(OsDisk(self._folder))
         self.blob_sync = BlobSync(name, self.store, rpc, lambda: replica.status.configuration)
@@ -274,7 +277,8 @@ class RecordStore:
         return now_us
 
     async def _sync(self) -> None:
-        collected_s, logged = monotonic(), ""
+        collected_s = monotonic()
+        logged = ""
         while True:
             since = self._replica.changes
             with suppress(OSError):

@@ -13,7 +13,8 @@ from quorate_replication.raft.pysyncobj import subclass
 from quorate_replication.raft.pysyncobj.subclass import EmbeddedSyncObj, TransportAdapter
 from quorate_replication.transport.messages import Entry, Message
 
-REGULAR, NO_OP = b"\x00", b"\x01"
+REGULAR = b"\x00"
+NO_OP = b"\x01"
 """PySyncObj's command types; besides them only `CONFIG_ENTRY` may be in our log."""
 _ROLES = (Role.FOLLOWER, Role.CANDIDATE, Role.LEADER)
 
@@ -186,5 +187,6 @@ class RaftCore(EmbeddedSyncObj):
 
 def has_entry(log: Sequence[Entry], index: int, term: int) -> bool:
     """Return whether the log holds that very entry."""
-    first, last = log[0].index, log[-1].index
+    first = log[0].index
+    last = log[-1].index
     return first <= index <= last and log[index - first].term == term

@@ -45,9 +45,12 @@ class LogFixes:
             self._check_no_conflict(proven)
             rest = message.entries[known:]
             proof = log[proven - log[0].index]
-            previous, entries, proven = proof, rest, rest[-1].index
+            previous = proof
+            entries = rest
+            proven = rest[-1].index
         else:  # it contradicts nothing: keep our tail
-            previous, entries = log[-1], ()
+            previous = log[-1]
+            entries = ()
         commit = self.commit_only_proven(message, proven)
         trimmed = AppendEntries(message.term, commit, previous.index, previous.term, entries)
         self._handle(peer, trimmed, proven)
@@ -119,7 +122,8 @@ class LogFixes:
 
     def _just_resent(self, peer: str, index: int) -> bool:
         """Return whether this gap is being filled already."""
-        known, now = self._resent.get(peer), self._raft.now()
+        known = self._resent.get(peer)
+        now = self._raft.now()
         if known is not None and known[0] == index and now - known[1] < self._resend_after_s:
             return True
         self._resent[peer] = (index, now)

@@ -277,7 +277,9 @@ class EmbeddedSyncObj(SyncObj):
         self.wal = wal
         self.peers, self.voters, self.is_voter = _split_members(config, name)
         self.send_out = send_out
-        self._apply, self._replicate, self._rng = apply, replicate, rng
+        self._apply = apply
+        self._replicate = replicate
+        self._rng = rng
         self.election_deadline = 0.0
         """When this member has waited long enough for a leader."""
         self.awaits_leader = False

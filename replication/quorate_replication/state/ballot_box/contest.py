@@ -245,7 +245,8 @@ class ContestBox:
     def annul(self) -> None:
         self.close()
         self.delete_ballots()
-        self.weight, self.result = 0, b""
+        self.weight = 0
+        self.result = b""
 
     def delete_ballots(self) -> None:
         self.profiles = [Profile() for _ in self.profiles]
@@ -266,16 +267,21 @@ class ContestBox:
     def load(cls, record: pb.ContestState) -> "ContestBox":
         """Restore a box from a snapshot, without its extra records. Raises ValueError."""
         box = cls.create(record.definition)
-        box.weight, box.closed = record.weight, record.closed
-        box.result, box.published = record.result, record.published
+        box.weight = record.weight
+        box.closed = record.closed
+        box.result = record.result
+        box.published = record.published
         box.withdrawn = {each.question_id: tuple(each.choices) for each in record.withdrawn}
         box.casting_votes = {each.question_id: each.yes for each in record.casting_votes}
         return box
 
     def save(self, record: pb.ElectionState) -> None:
         saved = record.contest
-        saved.definition, saved.weight, saved.closed = self.definition, self.weight, self.closed
-        saved.result, saved.published = self.result, self.published
+        saved.definition = self.definition
+        saved.weight = self.weight
+        saved.closed = self.closed
+        saved.result = self.result
+        saved.published = self.published
         for question_id, choices in sorted(self.withdrawn.items()):
             saved.withdrawn.add(question_id=question_id, choices=choices)
         for question_id, yes in sorted(self.casting_votes.items()):

@@ -85,7 +85,8 @@ def chain_of(state: StateStore, name: str) -> bytes:
 
     It is the shared one, unless that has any of the settings that came with electorates.
     """
-    meeting, election = state.meetings.get(name), state.elections.get(name)
+    meeting = state.meetings.get(name)
+    election = state.elections.get(name)
     is_apart = (
         (meeting is not None and meeting.electorate_id)
         or (holds(election, SealedBox) and election.electorate_id)
@@ -107,7 +108,8 @@ def log_unsigned_call(
     """Log an officer's unsigned call."""
     what, fields = _describe_call(command)
     act = pb.Act(id=row_id(command), what=what, object=to_json(fields))
-    act.by, act.officer = command.by, command.officer
+    act.by = command.by
+    act.officer = command.officer
     state.audit_log.add(action_row(state, act, reading_us), act.id, chain)
 
 

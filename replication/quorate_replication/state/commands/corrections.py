@@ -40,10 +40,13 @@ class Summary(NamedTuple):
 
 def corrections_of(state: StateStore, election: Election) -> Summary:
     """Return the corrections of an election of any kind, also after its deletion."""
-    counts, extensions, closed_early = election.corrections, (*election.extensions.values(),), False
+    counts = election.corrections
+    extensions = (*election.extensions.values(),)
+    closed_early = False
     if holds(election, SealedBox):
         history = history_of(state, election.box)
-        extensions, closed_early = tuple(history.extensions), history.closed_early
+        extensions = tuple(history.extensions)
+        closed_early = history.closed_early
     elif holds(election, ContestBox) and not election.annulled_because:
         closed_early = election.end_us < max((election.box.terms.ends_us, *extensions))
     return Summary(

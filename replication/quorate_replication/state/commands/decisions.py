@@ -104,10 +104,8 @@ def has_open_tie(state: StateStore, election: Election[ContestBox]) -> bool:
 
 def _is_tied(state: StateStore, election: Election[ContestBox], motion: Question) -> bool:
     box = election.box
-    profiles, facts = (
-        box.profiles_of(box.terms.questions.index(motion)),
-        state.count_facts(election),
-    )
+    profiles = box.profiles_of(box.terms.questions.index(motion))
+    facts = state.count_facts(election)
     result = facts.count_question(box.terms, motion, profiles, b"")  # it draws no lot
     return awaits_casting_vote(motion, result)
 
@@ -118,7 +116,8 @@ def give_sealed_casting_vote(state: StateStore, act: pb.Act, row: Action) -> Out
     if election is not None and not election.annulled_because:
         question_id, _ = read_casting_vote(FieldReader(row.payload))
         history = history_of(state, election.box)
-        given, counted = history.casting_votes, bool(history.outcome)
+        given = history.casting_votes
+        counted = bool(history.outcome)
         motion = _find_motion(election, question_id, given, counted=counted)
         if isinstance(motion, Outcome):
             return motion

@@ -133,7 +133,8 @@ def obstacles(state: StateStore, voter: Voter, reading_us: int) -> Iterator[Obst
 
 
 def _meeting_obstacles(state: StateStore, meeting: Meeting, name: str) -> Iterator[Obstacle]:
-    voter, attendance = state.roll_of(meeting.electorate_id).roll.get(name), meeting.attendance
+    voter = state.roll_of(meeting.electorate_id).roll.get(name)
+    attendance = meeting.attendance
     if voter is None or not voter.number or meeting.stage is Stage.ENDED:
         return
     if meeting.stage is Stage.OPEN and may_attend(state, meeting, voter.number):

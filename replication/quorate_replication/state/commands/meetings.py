@@ -160,7 +160,8 @@ def _add_meeting(state: StateStore, meeting: Meeting) -> Outcome:
 def _change_terms(state: StateStore, meeting: Meeting, terms: MeetingTerms) -> Outcome:
     if meeting.stage is Stage.ENDED:
         return Outcome.MEETING_ENDED
-    before, attendance = meeting.terms, meeting.attendance
+    before = meeting.terms
+    attendance = meeting.attendance
     if (
         terms.meeting_id != before.meeting_id
         or _settings(terms) != _settings(before)
@@ -189,7 +190,8 @@ def begin(state: StateStore, meeting: Meeting, _: object, __: pb.Act, now_us: in
     """Let members check in, and votes open. A meeting that has begun stays as it is."""
     if meeting.stage is Stage.PLANNED:
         meeting = state.meetings.mutable(meeting)
-        meeting.stage, meeting.began_us = Stage.OPEN, now_us
+        meeting.stage = Stage.OPEN
+        meeting.began_us = now_us
     return Outcome.ACCEPTED
 
 
@@ -200,7 +202,9 @@ def end(state: StateStore, meeting: Meeting, _: object, __: pb.Act, now_us: int)
     if has_open_vote(state, meeting):
         return Outcome.ANOTHER_VOTE_OPEN
     meeting = _drop_unannounced(state, meeting)
-    meeting.stage, meeting.ended_us, meeting.shown = Stage.ENDED, now_us, ""
+    meeting.stage = Stage.ENDED
+    meeting.ended_us = now_us
+    meeting.shown = ""
     return Outcome.ACCEPTED
 
 
@@ -326,7 +330,8 @@ def _check_opening(
 
 def _is_recent(meeting: Meeting, revision: int, now_us: int) -> bool:
     """Return whether a vote may open with the attendance of this revision (rule 3)."""
-    journal, last = meeting.attendance.journal, meeting.current
+    journal = meeting.attendance.journal
+    last = meeting.current
     if revision >= len(journal):
         return revision == len(journal)
     if last is not None and revision < EntitledSet.read(last.entitled).revision:
@@ -377,7 +382,8 @@ def entitled_set(
 
     `weights` caches `member_weight`. It holds for as long as `state.version` does.
     """
-    terms, attendance = meeting.terms, meeting.attendance
+    terms = meeting.terms
+    attendance = meeting.attendance
     known = {} if weights is None else weights
 
     def weight_of(number: int) -> int:
@@ -450,7 +456,8 @@ def attach(state: StateStore, election: Election) -> None:
     vote = None if meeting is None else meeting.vote(election.name)
     if meeting is not None and vote is not None and vote.presence is not None:
         election.electorate_id = meeting.electorate_id
-        election.entitled, election.presence = vote.entitled, vote.presence
+        election.entitled = vote.entitled
+        election.presence = vote.presence
         election.eligible = Eligible(final=vote.presence.voting)
 
 
@@ -482,7 +489,9 @@ def give_proxy(
     state: StateStore, meeting: Meeting, action: GiveProxy, _: pb.Act, now_us: int
 ) -> Outcome:
     """Link a voting card to a member and a holder."""
-    member, holder, number = action.member, action.holder, action.card
+    member = action.member
+    holder = action.holder
+    number = action.card
     if (outcome := check_proxy(state, meeting, member, holder)) is not Outcome.ACCEPTED:
         return outcome
     card = state.roll_of(meeting.electorate_id).voters.sealed_voter(number)
@@ -518,8 +527,10 @@ def show_code(state: StateStore, meeting: Meeting, action: ShowCode, *_: object)
 
 def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome:
     """Record that a member arrives or leaves. A repeated request changes nothing."""
-    meeting, at_door = state.meetings.get(command.meeting), command.HasField("member")
-    bearer, electorate_id = command.bearer, b"" if meeting is None else meeting.electorate_id
+    meeting = state.meetings.get(command.meeting)
+    at_door = command.HasField("member")
+    bearer = command.bearer
+    electorate_id = b"" if meeting is None else meeting.electorate_id
     voter = None if at_door else state.roll_of(electorate_id).roll.get(bearer.voter_name)
     number = command.member if voter is None else voter.number
     request = _hash(bytes([command.present]) + command.request_id)[:_REQUEST_HASH_BYTES]

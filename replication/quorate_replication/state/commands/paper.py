@@ -62,7 +62,8 @@ def mark(
 def mark_sealed(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     """Let a number vote on paper in a sealed election, with a new ballot key."""
     fields = FieldReader(row.payload)
-    election, number = state.sealed(fields.data("election")), fields.integer("number", 1)
+    election = state.sealed(fields.data("election"))
+    number = fields.integer("number", 1)
     if election is None or election.annulled_because:
         return log_if_allowed(state, act, row)
     if (outcome := _check_mark(state, election, number, row.at_us)) is not Outcome.ACCEPTED:
@@ -167,7 +168,8 @@ def _read_papers(box: ContestBox, papers: Sequence[Papers]) -> Iterator[Sequence
 
 def _marks_for(paper: Paper, papers: Sequence[Papers]) -> list[int] | None:
     """Return a mark's number for each paper, or None if there are too few (rule 3)."""
-    is_named, free = bool(papers[0].member), defaultdict[tuple[int, int], list[int]](list)
+    is_named = bool(papers[0].member)
+    free = defaultdict[tuple[int, int], list[int]](list)
     for number, each in sorted(paper.marks.items(), reverse=True):
         if not each.counted:
             free[each.weight, each.member if is_named else 0].append(number)
@@ -221,7 +223,8 @@ def finish(
 
 def finish_sealed(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     """Accept the action after which a sealed election that awaits paper closes."""
-    election, fields = state.sealed(from_base64(row.payload["election"])), FieldReader(row.payload)
+    election = state.sealed(from_base64(row.payload["election"]))
+    fields = FieldReader(row.payload)
     if election is not None and not election.annulled_because:
         stated = fields.integer("marks"), fields.integer("papers")
         outcome = _check_finish(election, *stated, row.at_us)

@@ -29,7 +29,8 @@ from quorate_replication.state.store import StateStore
 
 def hold(state: StateStore, command: pb.HoldElection) -> Outcome:
     """Put an election on hold. It may have been restored before."""
-    election, log = state.sealed(command.election), state.audit_log.freeze()
+    election = state.sealed(command.election)
+    log = state.audit_log.freeze()
     if election is None:
         return Outcome.ELECTION_NOT_FOUND
     box = state.mutable(election).box
@@ -57,7 +58,8 @@ def awaits_statement(box: SealedBox) -> bool:
 
 def resume(state: StateStore, action: Resume, act: pb.Act, _: pb.Batch) -> Outcome:
     """End an election's hold, with what the proposing node took from the officer's record."""
-    election, adopted = state.elections.get(action.name), act.adopted
+    election = state.elections.get(action.name)
+    adopted = act.adopted
     if not holds(election, SealedBox):
         return Outcome.ELECTION_NOT_FOUND
     restored = election.box.restored

@@ -21,7 +21,8 @@ MAX_RESTORES = 20
 
 def note(state: StateStore, command: pb.NoteRestore) -> Outcome:
     """Note a restore, and give the open plain elections the time that the operator asks for."""
-    restore, until_us = Restore(command.to_us, command.at_us), command.open_until_us
+    restore = Restore(command.to_us, command.at_us)
+    until_us = command.open_until_us
     if not all(map(limits.is_time, (*restore, until_us))):
         return Outcome.MALFORMED
     state.restores = (*state.restores, restore)[-MAX_RESTORES:]

@@ -168,7 +168,8 @@ def _replay(audit: ActionAuditor, row: Action) -> None:
 
 
 def _may_be_about(sealed: SealedBox, row: bytes) -> bool:
-    e, election_id = to_base64(sealed.e).encode(), to_base64(sealed.terms.election_id).encode()
+    e = to_base64(sealed.e).encode()
+    election_id = to_base64(sealed.terms.election_id).encode()
     return e in row or election_id in row
 
 
@@ -179,7 +180,8 @@ def _ballot_of(state: StateStore, sealed: SealedBox, number: int, key: bytes) ->
     ballots are deleted. A ballot with a bad signature does not count and reaches no board. In an
     electorate, an entry's replaced keys are known too.
     """
-    signed, election = state.roll_of(sealed.terms.electorate_id), state.sealed(sealed.e)
+    signed = state.roll_of(sealed.terms.electorate_id)
+    election = state.sealed(sealed.e)
     voter = signed.voters.voter(number)
     if sealed.roll is None or voter is None or election is None or election.deletion is not None:
         return None
@@ -204,7 +206,8 @@ def _has_had(number: int, key: bytes, rows: Sequence[bytes]) -> bool:
 
 def has_valid_ballot(state: StateStore, election: Election[SealedBox], voter: Voter) -> bool:
     """Return whether a voter has a ballot that is on the board, or will be."""
-    key, held = _casting_key(state, election, voter), election.participation.get(voter.name, b"")
+    key = _casting_key(state, election, voter)
+    held = election.participation.get(voter.name, b"")
     return bool(held and key) and is_signed_by_voter(election.box.e, key, held)
 
 
@@ -212,7 +215,8 @@ def _casting_key(state: StateStore, election: Election[SealedBox], voter: Voter)
     """Return the key of a voter's row on the board: their mark's, or their own at the close."""
     if (mark := election.marks.get(voter.number)) is not None:
         return mark.key
-    head, rows = election.box.roll, state.roll_of(election.electorate_id).log.rows
+    head = election.box.roll
+    rows = state.roll_of(election.electorate_id).log.rows
     return _key_of(voter, rows, len(rows) if head is None else head.count)
 
 
@@ -438,7 +442,8 @@ def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
 
 def _attach_voters(state: StateStore, election: Election[SealedBox], read_token: bytes) -> None:
     """Give a new election its entitled set or its electorate, or freeze the roll for it."""
-    terms, meeting = election.box.terms, state.meetings.of_vote(election.name)
+    terms = election.box.terms
+    meeting = state.meetings.of_vote(election.name)
     meetings.attach(state, election)
     if meeting is not None and terms.codes:
         election.box.meeting_terms = meeting.terms.written
@@ -446,7 +451,8 @@ def _attach_voters(state: StateStore, election: Election[SealedBox], read_token:
         state.freezes.begin(terms.election_id, Freeze(terms.roll))
     elif terms.codes:
         state.electorates.bind(terms.election_id, election.name)
-        election.electorate_id, election.corrections.may_add = terms.election_id, terms.latecomers
+        election.electorate_id = terms.election_id
+        election.corrections.may_add = terms.latecomers
         election.access = Access(read_token if terms.audience else b"")
 
 
@@ -490,7 +496,8 @@ def _check_meeting_vote(state: StateStore, terms: Definition, entitled: Entitled
     can_freeze = terms.codes or not state.freezes.is_full
     if not is_new or not can_freeze or not _has_meetings_charter(state, terms):
         return Outcome.ACT_REFUSED
-    draft, log = VoteDraft.read(vote.draft), state.roll_of(meeting.electorate_id).log
+    draft = VoteDraft.read(vote.draft)
+    log = state.roll_of(meeting.electorate_id).log
     drafted = draft.definition(meeting.terms, 0)
     small = small_in_meeting(drafted, count_every_ballot=draft.count_every_ballot)
     if terms.small != small or not _has_rules_of(terms, drafted, entitled):
@@ -514,7 +521,8 @@ def _has_settings_of(terms: Definition, drafted: PlainDefinition, meeting: Meeti
 
 
 def _has_meetings_charter(state: StateStore, terms: Definition) -> bool:
-    meeting, charter = state.meetings.of_vote(terms.title), Charter.of(terms)
+    meeting = state.meetings.of_vote(terms.title)
+    charter = Charter.of(terms)
     return meeting is not None and charter is not None and charter.written == meeting.terms.charter
 
 
@@ -641,7 +649,8 @@ def stored_ballot(state: StateStore, e: bytes, number: int) -> AcceptedBallot | 
     voter = state.roll_of(election.electorate_id).voters.sealed_voter(number)
     if voter is None or voter.name not in election.participation:
         return None
-    held, mark = election.participation[voter.name], election.marks.get(number)
+    held = election.participation[voter.name]
+    mark = election.marks.get(number)
     key = voter.ballot_key if mark is None else mark.key
     return AcceptedBallot(e, number, key, held[SIGNATURE_BYTES:], held[:SIGNATURE_BYTES])
 

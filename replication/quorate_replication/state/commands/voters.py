@@ -81,7 +81,8 @@ def withdraw(state: StateStore, request_id: bytes, name: str, reason: str) -> Ou
 def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> Outcome:
     """Count a ballot, or reject it."""
     election = state.elections.get(command.election_name)
-    bearer, request_id = command.bearer, command.request_id
+    bearer = command.bearer
+    request_id = command.request_id
     card = command.card if batch.version >= DataFormat.ELECTORATES else 0
     name = card_name(card) if card else bearer.voter_name
     if election is None or election.box.is_sealed or election.is_closed(state.clock.now_us):
@@ -157,7 +158,8 @@ def _check_timing(
     state: StateStore, election: Election, name: str, request_id: bytes, batch: pb.Batch
 ) -> Outcome | None:
     """Return the rejection for a ballot that is late or early, or None."""
-    cluster_us, reading_us = state.clock.now_us, batch.clock_us
+    cluster_us = state.clock.now_us
+    reading_us = batch.clock_us
     late = election.late.get(name, ())  # a request that was once late stays late
     if late and was_late(request_id, late):
         return Outcome.ELECTION_CLOSED
@@ -173,7 +175,8 @@ def _check_timing(
 def create_election(state: StateStore, command: pb.CreateElection, batch: pb.Batch) -> Outcome:
     """Create an election for a voter, or reject it."""
     bounded = batch.version >= DataFormat.QUOTAS
-    groups, choices = tuple(dict.fromkeys(command.groups)), tuple(command.choices)
+    groups = tuple(dict.fromkeys(command.groups))
+    choices = tuple(command.choices)
     paper = pack_ballot_paper(groups, choices)
     answer = _repeated_creation(state, command, paper if bounded else None)
     if answer is not None:

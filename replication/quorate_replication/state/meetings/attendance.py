@@ -146,7 +146,8 @@ class Attendance:
             for proxy in self.proxies.values()
             if proxy.holder in holders and proxy.member not in self.present
         )
-        represented, barred = _weighed(absent, weight_of), _weighed(excluded, weight_of)
+        represented = _weighed(absent, weight_of)
+        barred = _weighed(excluded, weight_of)
         proxies = tuple(self.proxies[member] for member in represented)
         attending = present | represented
         without_ballot = barred.keys() | {each.member for each in proxies if each.holder in barred}

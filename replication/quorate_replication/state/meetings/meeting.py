@@ -219,7 +219,8 @@ class Meetings:
     def delete_attendance(self, meeting: Meeting) -> None:
         """Delete a meeting's attendance and proxies."""
         meeting = self.mutable(meeting)
-        meeting.attendance, meeting.requests = Attendance(), {}
+        meeting.attendance = Attendance()
+        meeting.requests = {}
 
     def freeze(self) -> tuple[Meeting, ...]:
         """Return all meetings by name. They do not change any more."""
@@ -228,9 +229,11 @@ class Meetings:
 
     def load(self, record: pb.MeetingRecord) -> Meeting:
         """Add a meeting from a snapshot. Raises ValueError."""
-        terms, stage = MeetingTerms.read(record.terms), Stage(record.stage)
+        terms = MeetingTerms.read(record.terms)
+        stage = Stage(record.stage)
         meeting = Meeting(record.name, terms, stage, record.began_us, record.ended_us)
-        meeting.access, meeting.shown = Access.load(record.access), record.shown
+        meeting.access = Access.load(record.access)
+        meeting.shown = record.shown
         self.add(meeting)
         return meeting
 

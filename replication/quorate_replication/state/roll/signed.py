@@ -355,7 +355,9 @@ class RollLog:
 
     def begin(self, cluster: bytes, seq: int, before: bytes) -> None:
         """Set the head that the next batch must follow."""
-        self.cluster, self.seq, self.before = cluster, seq, before
+        self.cluster = cluster
+        self.seq = seq
+        self.before = before
 
     def has_batch(self, seq: int, acts: Sequence[bytes]) -> bool:
         """Return whether the batch with this sequence number made exactly these changes."""
@@ -508,7 +510,8 @@ class SignedRoll:
         return self._check_changes(batch, message, rules)
 
     def _check_changes(self, batch: pb.PutRollBatch, message: bytes, rules: ChangeRules) -> Verdict:
-        check, names = BatchValidator(self.voters, rules), iter(batch.names)
+        check = BatchValidator(self.voters, rules)
+        names = iter(batch.names)
         acts = list[Act]()
         for position, written in enumerate(batch.acts, 1):
             try:

@@ -205,7 +205,8 @@ class GroupCounts:
             return
         totals = self._by_name.get(group)
         if totals is None:
-            totals, self._weights[group] = self._by_name.setdefault(group, [0, 0]), {}
+            totals = self._by_name.setdefault(group, [0, 0])
+            self._weights[group] = {}
         totals[0] += count
         totals[1] += weight * count
         held = self._weights[group]
@@ -215,7 +216,8 @@ class GroupCounts:
         """Stop counting a voter who leaves a group."""
         if is_card_group(group):
             return
-        totals, held = self._by_name[group], self._weights[group]
+        totals = self._by_name[group]
+        held = self._weights[group]
         held[weight] -= 1
         if not held[weight]:
             del held[weight]
@@ -474,7 +476,8 @@ class Roll:
                 return Outcome.ROLL_FULL
             voter = Voter(name, group, public_key, self.erased_version, registered=False)
         outcome = Outcome.REPLACED if voter.registered else Outcome.ACCEPTED
-        answers, version = voter.answers, voter.key_version + 1
+        answers = voter.answers
+        version = voter.key_version + 1
         since = version if comes_back else voter.since
         changed = Voter(
             name, group, public_key, version, registered=True, answers=answers, since=since
