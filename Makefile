@@ -1,4 +1,4 @@
-.PHONY: start server bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak venv dev clean help
+.PHONY: start server bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak coverage venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -134,6 +134,15 @@ lifecycle: .venv/ready  ## years in the life of an organisation, judged: SEEDS=2
 soak: .venv/ready  ## the simulator, chaos, the lifecycle and the property tests on fresh seeds: MINUTES=10
 	@.venv/bin/python -m pip install -q --group test --group oracles
 	@PYTHONPATH=tests .venv/bin/python -m soak --minutes $(or $(MINUTES),10)
+
+# Measuring slows the nodes, so a test may fail on a timeout. The report is made all the same.
+coverage: .venv/ready  ## the lines, branches and refusals that the quick tests miss: TESTS=tests/unit/record ONLY=record
+	@.venv/bin/python -m pip install -q --group coverage
+	@.venv/bin/coverage erase
+	@-.venv/bin/coverage run -m pytest -q --numprocesses=3 -m "not long and not compose" $(TESTS)
+	@.venv/bin/coverage combine --quiet
+	@.venv/bin/coverage html
+	@.venv/bin/python scripts/untested_refusals.py $(ONLY)
 
 pictures: .venv/ready  ## every page in every state, as pictures/.../PAGE.png: look at them
 	@.venv/bin/python -m pip install -q --group test
