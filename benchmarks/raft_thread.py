@@ -25,9 +25,9 @@ from typing import Any
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_operations.provision import plan_cluster, provision
 from quorate_proto.internal import command_pb2 as pb
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.engine import Committed, ProposalResult
-from quorate_replication.machine import ElectionMachine
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.thread import RaftEngine
 from quorate_replication.runtime import PeerTls, RaftOptions, freeze_gc
 from quorate_replication.storage.disk import OsDisk

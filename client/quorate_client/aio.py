@@ -9,8 +9,8 @@ from quorate_client.api.erasure import ErasureApi
 from quorate_client.api.meetings import MeetingsApi
 from quorate_client.api.paper import PaperApi
 from quorate_client.api.store import StoreApi
-from quorate_client.sealed.admin import SealedAdminApi
 from quorate_client.sealed.relay import RelayApi
+from quorate_client.sealed.setup import SealedAdminApi
 from quorate_client.sealed.withheld import WithheldApi
 from quorate_client.validation import new_request_id
 

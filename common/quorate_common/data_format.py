@@ -11,30 +11,30 @@ import enum
 
 
 class DataFormat(enum.IntEnum):
-    """The formats, oldest first."""
+    """The formats, oldest first. Code says `V5`; the names beside the numbers were released."""
 
-    INITIAL = 1
-    QUOTAS = 2
+    INITIAL = V1 = 1
+    QUOTAS = V2 = 2
     """Quotas, withdrawals, creator groups, several late requests per voter, and start counts.
 
     Assumed for a peer that announces no format, and for a log without a configuration entry.
     """
-    MEMBERSHIP = 3
+    MEMBERSHIP = V3 = 3
     """Cluster configurations in the log. Their voters determine the cluster clock."""
-    OFFICERS = 4
+    OFFICERS = V4 = 4
     """Officers' signed actions and elections, the audit log, the signed roll, and weights."""
-    ELECTORATES = 5
+    ELECTORATES = V5 = 5
     """Each election's electorate, decision rules, withdrawals of candidates, and casting votes.
 
     Also voters' display names, the lookup keys of their codes, the relay of trustees' files,
     general meetings, erasure, deletion and retention, and officers' names in the audit log.
     """
-    SEALED_V4 = 6
+    SEALED_V4 = V6 = 6
     """Sealed definitions of version 4, and the withheld totals of a deleted election.
 
     Also the officers' replicated store, signed electorates, and elections for members only.
     """
-    HANDS_AGAIN = 7
+    HANDS_AGAIN = V7 = 7
     """An annulled show of hands can be entered again after the end of its meeting.
 
     Also the totals of paper marks that a deletion keeps, and no casting vote beside uncounted ones.
@@ -74,6 +74,6 @@ def upgrade_advice(needed: int) -> str:
     """Return why a cluster that has not enabled this format refuses an action."""
     if needed >= DataFormat.V8:
         return NEEDS_FORMAT_8
-    if needed >= DataFormat.HANDS_AGAIN:
+    if needed >= DataFormat.V7:
         return NEEDS_FORMAT_7
-    return NEEDS_FORMAT_6 if needed >= DataFormat.SEALED_V4 else NEEDS_FORMAT_5
+    return NEEDS_FORMAT_6 if needed >= DataFormat.V6 else NEEDS_FORMAT_5

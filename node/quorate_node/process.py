@@ -18,7 +18,7 @@ from quorate_node.cluster.bootstrap import (
     own_member,
     publish_own_addresses,
 )
-from quorate_node.cluster.clock import NodeClock
+from quorate_node.cluster.node_clock import NodeClock
 from quorate_node.cluster.peer_keys import PeerKeys
 from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.cluster.peers import PeerMonitor, log_format_upgrades
@@ -43,14 +43,14 @@ from quorate_node.sealed.service import SealedServices
 from quorate_node.services.server import Servers, check_bindable
 from quorate_node.timers import announce_members, close_on_time, hand_over_if_stuck, next_tick
 from quorate_replication import Replica
+from quorate_replication.cluster_config import ClusterMember
 from quorate_replication.errors import (
     DiskFailure,
     EngineStartError,
     RemovedError,
     ResourceExhausted,
 )
-from quorate_replication.machine import ElectionMachine
-from quorate_replication.membership import ClusterMember
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.peer_rpc import RpcChannel
 from quorate_replication.raft.thread import RaftEngine
 from quorate_replication.runtime import PeerTls, RaftOptions, freeze_gc, gc_paused

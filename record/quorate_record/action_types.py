@@ -334,7 +334,7 @@ class ActionType(NamedTuple):
     """Reads the fields, if officers can sign it for anything but a sealed election."""
     sealed: bool = False
     """Whether officers can sign it for a sealed election."""
-    since: DataFormat = DataFormat.OFFICERS
+    since: DataFormat = DataFormat.V4
     """The first data format that has it."""
 
 
@@ -482,7 +482,7 @@ def _word_vote(fields: Fields) -> str:
 def _of_meetings(
     wording: str | Callable[[Fields], str], parse: Callable[[FieldReader], UnsealedAction]
 ) -> ActionType:
-    return ActionType(wording, parse, since=DataFormat.ELECTORATES)
+    return ActionType(wording, parse, since=DataFormat.V5)
 
 
 ACTION_TYPES: Mapping[str, ActionType] = {
@@ -516,34 +516,34 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     "erase": ActionType(
         _("erased a person's name"),
         lambda f: Erase(f.data("voter", _HASH_BYTES)),
-        since=DataFormat.ELECTORATES,
+        since=DataFormat.V5,
     ),
     "withdraw-candidate": ActionType(
         _("recorded that %(withdrawn)s withdrew from the question %(question)s in %(name)s"),
         lambda f: WithdrawCandidate(_name(f), *read_withdrawal(f)),
         sealed=True,
-        since=DataFormat.ELECTORATES,
+        since=DataFormat.V5,
     ),
     "casting-vote": ActionType(
         _word_casting_vote,
         lambda f: CastingVote(_name(f), *read_casting_vote(f)),
         sealed=True,
-        since=DataFormat.ELECTORATES,
+        since=DataFormat.V5,
     ),
     "delete": ActionType(
         _("deleted the ballots of %(name)s"),
         lambda f: Delete(_name(f)),
-        since=DataFormat.ELECTORATES,
+        since=DataFormat.V5,
     ),
     "resume": ActionType(
         _("stated that the old servers are gone for good, and resumed %(name)s"),
         lambda f: Resume(_name(f), f.data("record")),
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     "restore-done": ActionType(
         _("stated that the restore is dealt with"),
         lambda f: SettleRestore(f.integer("restored")),
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     "clock-back": ActionType(
         _("set the cluster's clock back to the right time"),
@@ -553,48 +553,48 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     "retention": ActionType(
         _word_retention,
         lambda f: SetRetention(f.integer("seconds", 0, MAX_RETENTION_S)),
-        since=DataFormat.ELECTORATES,
+        since=DataFormat.V5,
     ),
     # Electorates and corrections.
     "notice": ActionType(
         _("posted a notice in %(name)s: %(text)s"),
         lambda f: Notice(_name(f), f.text("text", MAX_NOTICE_BYTES, least=1)),
         sealed=True,
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     "disputed": ActionType(
         _("recorded that voter %(number)s disputes their ballot or paper mark in %(name)s"),
         lambda f: Dispute(_name(f), f.integer("number", 1)),
         sealed=True,
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     "disclose": ActionType(
-        _("made %(name)s public"), lambda f: Disclose(_name(f)), since=DataFormat.SEALED_V4
+        _("made %(name)s public"), lambda f: Disclose(_name(f)), since=DataFormat.V6
     ),
     "drop-electorate": ActionType(
         _("discarded the list of voters of an unannounced election"),
         lambda f: DropElectorate(f.data("id", ID_BYTES)),
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     # Paper ballots.
     "paper": ActionType(
         _("marked voter %(number)s for a paper ballot in %(name)s"),
         lambda f: MarkPaper(_name(f), f.integer("number", 1)),
         sealed=True,
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     "paper-ballots": ActionType(
         _("entered paper ballots in %(name)s"),
         lambda f: CountPapers(
             _name(f), f.integer("before", 0, MAX_MARKS), f.data("stack", _HASH_BYTES)
         ),
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     "paper-done": ActionType(
         _("finished the paper ballots of %(name)s (marks: %(marks)s, papers: %(papers)s)"),
         lambda f: FinishPaper(_name(f), f.integer("marks"), f.integer("papers")),
         sealed=True,
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     # General meetings.
     "meeting": _of_meetings(
@@ -624,23 +624,23 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     "meeting-show": ActionType(
         _word_show,
         lambda f: ShowVote(*_meeting(f), f.text("vote", MAX_NAME_BYTES)),
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     "meeting-code": ActionType(
         _("showed the code of voter %(member)s at the meeting %(name)s"),
         lambda f: ShowCode(*_meeting(f), f.integer("member", 1)),
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     "meeting-hands": ActionType(
         _("entered a show of hands in the vote %(vote)s of the meeting %(name)s"),
         _parse_hands,
-        since=DataFormat.SEALED_V4,
+        since=DataFormat.V6,
     ),
     # Sealed elections only.
     "freeze": ActionType(_("froze the member list for a secret ballot"), sealed=True),
     "thaw": ActionType(_("unfroze the member list"), sealed=True),
     "close-early": ActionType(
-        _("ended the voting in %(name)s early"), sealed=True, since=DataFormat.ELECTORATES
+        _("ended the voting in %(name)s early"), sealed=True, since=DataFormat.V5
     ),
     "page": ActionType(_("approved the voting page of %(name)s"), sealed=True),
     "lost": ActionType(_("declared the key of trustee %(layer)s of %(name)s lost"), sealed=True),

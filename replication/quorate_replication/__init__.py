@@ -1,8 +1,8 @@
 """The election state machine, and the Raft layer that replicates and persists it.
 
 `state` is pure: it turns batches of commands into outcomes. `raft`, `storage` and `transport` make
-every member apply the same batches, and know nothing of elections. `machine` connects the two. A
-node uses `Replica` to propose commands, read the state and report on the cluster.
+every member apply the same batches, and know nothing of elections. `machine_adapter` connects the
+two. A node uses `Replica` to propose commands, read the state and report on the cluster.
 
 This package imports `quorate_record` and the packages below it. Start with `state/machine.py`, then
 `replica.py`.

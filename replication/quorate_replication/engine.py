@@ -2,8 +2,8 @@
 
 The engine owns the log, the state and a thread. Calls return at once; callbacks run in that thread.
 
-Raft treats commands, results and snapshots as opaque. `quorate_replication.machine` implements the
-interface for elections.
+Raft treats commands, results and snapshots as opaque. `machine_adapter` implements the interface
+for elections.
 """
 
 import enum
@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol, TypeVar
 
-from quorate_replication.membership import EMPTY_CONFIG, ClusterConfig
+from quorate_replication.cluster_config import EMPTY_CONFIG, ClusterConfig
 from quorate_replication.runtime import Job, run_job
 
 S_co = TypeVar("S_co", covariant=True)

@@ -7,6 +7,7 @@ from functools import partial
 from typing import TypeVar
 
 from quorate_proto.internal import command_pb2 as pb
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import (
     Committed,
     Engine,
@@ -14,7 +15,6 @@ from quorate_replication.engine import (
     Indeterminate,
 )
 from quorate_replication.errors import FailStop, NotCommitted, OutcomeUnknown
-from quorate_replication.membership import ClusterConfig
 from quorate_replication.proposer import RETRY_S, Proposer, await_result
 from quorate_replication.reads import Reader
 from quorate_replication.runtime import MetricsHooks, fail_stop, post

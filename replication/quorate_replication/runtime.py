@@ -16,8 +16,8 @@ from threading import Lock
 from typing import NoReturn, Protocol, TypeVar, cast
 
 from quorate_common.data_format import LATEST_FORMAT
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.errors import FailStop
-from quorate_replication.membership import ClusterConfig
 
 
 @dataclass(frozen=True, slots=True)

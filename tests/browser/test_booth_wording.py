@@ -10,7 +10,7 @@ import pytest
 from quorate_counting import Question
 from quorate_counting.paper import complete, display_order, offered
 from quorate_counting.publishing.markdown import to_html
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.registry import METHODS
 from quorate_office.i18n import LANGUAGES, translations

@@ -22,7 +22,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.v1.store_pb2 import CommitRecordsRequest
 from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.state.collections import SortedMap
-from quorate_replication.state.commands import voters as ballots
+from quorate_replication.state.commands import voting as ballots
 from quorate_replication.state.office_store import OfficeStore
 from quorate_replication.state.roll import voters
 from quorate_replication.state.roll.voters import Voter

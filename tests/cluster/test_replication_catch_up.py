@@ -15,7 +15,7 @@ import pytest
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.errors import FailStop
-from quorate_replication.machine import ElectionMachine
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft import compaction
 from quorate_replication.raft.thread import RaftEngine
 from quorate_replication.runtime import RaftOptions

@@ -92,7 +92,7 @@ def test_a_cluster_is_updated_node_by_node_under_load_and_loses_no_ballot(
             eventually(lambda: all(each.counts for each in client.list_members()), "all count")
         upgrade.change("n1", back=True)  # the way back is open
         for name in cluster.names:
-            assert upgrade.formats() <= {0, DataFormat.QUOTAS}
+            assert upgrade.formats() <= {0, DataFormat.V2}
             upgrade.change(name)
         assert former.version not in upgrade.versions()
         eventually(lambda: upgrade.formats() == {LATEST_FORMAT}, "the new format is switched on")

@@ -106,13 +106,13 @@ def former(tmp_path_factory: pytest.TempPathFactory) -> FormerProgram:
 
 
 @settings(max_examples=max(1, settings().max_examples // 5))
-@given(log=st.lists(batches_up_to(DataFormat.QUOTAS), min_size=10, max_size=40))
+@given(log=st.lists(batches_up_to(DataFormat.V2), min_size=10, max_size=40))
 def test_an_old_log_makes_the_state_that_it_made_in_the_program_that_wrote_it(
     former: FormerProgram, log: list[pb.Batch]
 ) -> None:
     """Nodes of both versions are members of one cluster while it is updated."""
     first = beginning(members=3)
-    first.version = DataFormat.QUOTAS
+    first.version = DataFormat.V2
     entries, here, last_snapshot = live_here([first, *log])
     there, snapshot = live_elsewhere("", entries, 1, program=former.prefix)
     assert there == here

@@ -22,7 +22,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.membership import ClusterConfig
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.machine import Elections, decode_batch
 from quorate_replication.state.outcome import Outcome

@@ -6,7 +6,7 @@ rng hardly ever arrange. So the breach itself is the violation (Ongaro's dissert
 
 from collections.abc import Iterator
 
-from quorate_replication.membership import ClusterConfig
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.raft.pysyncobj.core import RaftCore
 from simulation.checker import Applied

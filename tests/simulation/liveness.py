@@ -17,8 +17,8 @@ from typing import Any
 
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication import Replica
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.errors import Removed, RemovedError
-from quorate_replication.membership import ClusterConfig
 from simulation import commands
 from simulation.cluster import Cluster
 from simulation.lasting_faults import LastingFaults

@@ -11,8 +11,8 @@ from functools import partial
 
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication import Replica
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.errors import NotCommitted, OutcomeUnknown
-from quorate_replication.membership import ClusterConfig, ClusterMember
 from simulation.injector import Injector
 from simulation.life import Ending
 from simulation.network_faults import NetworkFaults

@@ -4,7 +4,7 @@ from collections.abc import Generator
 from unittest.mock import patch
 
 from quorate_replication.state.audit_log import Withdrawals
-from quorate_replication.state.commands import electorates, paper, voters
+from quorate_replication.state.commands import electorates, paper, voting
 from quorate_replication.state.office_store import OfficeStore
 from quorate_replication.state.outcome import Outcome
 from simulation.mutation import always, mutation
@@ -18,7 +18,7 @@ def withdrawn_comes_back() -> Generator[None]:
 
 @mutation("a meeting's vote takes only the ballots of its entitled set")
 def entitled_set_ignored() -> Generator[None]:
-    with patch.object(voters, "_weight_of", always(1)):
+    with patch.object(voting, "_weight_of", always(1)):
         yield
 
 

@@ -7,7 +7,7 @@ from typing import Any
 from unittest.mock import patch
 
 from quorate_replication.engine import PurgeMark
-from quorate_replication.machine import ElectionMachine
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft import bootstrap
 from quorate_replication.raft.log_replication import SyncGate
 from quorate_replication.raft.node import RaftNode

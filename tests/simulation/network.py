@@ -49,7 +49,7 @@ class SimNetwork:
     ) -> None:
         self.life = life
         self.address = address
-        self.up_to_date = reads > DataFormat.QUOTAS
+        self.up_to_date = reads > DataFormat.V2
         self._wires = wires
         self._wanted: dict[str, tuple[str, ...]] = {}
         self._dialled: set[str] = set()
@@ -181,7 +181,7 @@ def _too_new(message: Message) -> str:
         if entry.command[:1] == CONFIG_ENTRY:
             return "a config"
         batch = decode_batch(entry.command[1:])
-        if entry.command[:1] == b"\0" and batch is not None and batch.version > DataFormat.QUOTAS:
+        if entry.command[:1] == b"\0" and batch is not None and batch.version > DataFormat.V2:
             return f"a batch of version {batch.version}"
     return ""
 

@@ -14,8 +14,8 @@ from typing import NoReturn
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_node.cluster.bootstrap import publish_own_addresses
 from quorate_replication import EngineStatus, Replica
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.errors import EngineStartError
-from quorate_replication.membership import ClusterConfig, ClusterMember
 from simulation.life import Crash, Ending, Life
 from simulation.loop import EPOCH_US, put_away
 from simulation.platter import Platter
@@ -53,7 +53,7 @@ class SimNode:
             if world.format is not None:
                 marker["format"] = world.format
             elif world.old_programs:
-                self.reads = DataFormat.QUOTAS
+                self.reads = DataFormat.V2
             self._mark(marker)
         self.rate = 1.0
         self.skew_us = 0

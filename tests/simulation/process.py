@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import NoReturn, Protocol
 
 from quorate_replication import Replica
-from quorate_replication.machine import ElectionMachine
-from quorate_replication.membership import ClusterConfig
+from quorate_replication.cluster_config import ClusterConfig
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.runtime import PeerTls, RaftOptions
 from quorate_replication.transport.interface import HandshakeHandler
 from simulation.background import SimBackground

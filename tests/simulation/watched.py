@@ -9,8 +9,8 @@ from dataclasses import replace
 from functools import partial
 
 from quorate_replication import EngineStatus
+from quorate_replication.cluster_config import ClusterConfig, decode_config
 from quorate_replication.engine import ProposalResult
-from quorate_replication.membership import ClusterConfig, decode_config
 from quorate_replication.raft.driver import Driver
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.state.machine import Elections

@@ -48,7 +48,7 @@ def vote(cluster: LocalCluster) -> dict[str, dict[str, int]]:
 def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]:
     """Share an office, and hold an election with an electorate and corrections. Needs format 6."""
     office.mkdir()
-    eventually(lambda: cluster.status("n1").format >= DataFormat.SEALED_V4, "it is enabled")
+    eventually(lambda: cluster.status("n1").format >= DataFormat.V6, "it is enabled")
     sharing.share(office, cluster.folder)
     with Client(cluster.folder) as client:
         members = import_members(client, office, ("Ada Adler", "Ben Berg", "Cyn Cole"))
@@ -73,7 +73,7 @@ def keep(commit: str, target: Path) -> None:
                 cluster.start(name, prefix=former.prefix)
             cluster.wait_ready()
             results = vote(cluster)
-            if cluster.status("n1").reads_format >= DataFormat.SEALED_V4:
+            if cluster.status("n1").reads_format >= DataFormat.V6:
                 results |= use_office(cluster, Path(scratch) / "office")
             digest = cluster.same_digest().hex()
             follower = next(name for name in cluster.names if name != cluster.leader())

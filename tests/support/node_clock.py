@@ -1,6 +1,6 @@
 """A node's clock without other members, for tests of the code that reads it."""
 
-from quorate_node.cluster.clock import NodeClock
+from quorate_node.cluster.node_clock import NodeClock
 
 
 class LoneMachine:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from quorate_operations.pki.ca import CertificateAuthority
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.runtime import PeerTls
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.transport.messages import Hello, Rejected, Welcome

@@ -15,7 +15,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import from_base64
 from quorate_record.formats import archive
 from quorate_replication import Elections, Outcome, Replica
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.raft.peer_rpc import Reply
 from support import trust
 from support.peer_stub import AskingLine

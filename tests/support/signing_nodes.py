@@ -13,7 +13,7 @@ from quorate_node.sealed.receipts import EagerSigner, ReceiptCollector, ReceiptS
 from quorate_node.sealed.signed_log import SignedLog
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, EngineStatus, Outcome, Replica
-from quorate_replication.membership import ClusterConfig
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.raft.peer_rpc import OnNotification, Reply
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot, CastBatch
 from support import trust

@@ -15,7 +15,7 @@ from pysyncobj import syncobj
 
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.machine import ElectionMachine
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.node import RaftNode
 from quorate_replication.runtime import Job, PeerTls, RaftOptions
 from quorate_replication.state import snapshot

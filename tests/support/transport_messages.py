@@ -2,7 +2,7 @@
 
 from hypothesis import strategies as st
 
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.transport.messages import (
     MAX_NUMBER,
     MAX_PREVIOUS_RUNS,

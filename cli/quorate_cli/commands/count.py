@@ -29,7 +29,7 @@ from quorate_counting.formats import (
     report_line,
     write_blt,
 )
-from quorate_counting.formats.rules import CountRules
+from quorate_counting.formats.rule_options import CountRules
 from quorate_counting.publishing.sentences import CountWording, tie_subject
 from quorate_counting.publishing.verdict import brief_verdict
 from quorate_counting.questions import MAX_LIST_SEATS

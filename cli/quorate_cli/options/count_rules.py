@@ -10,7 +10,7 @@ import typer
 
 from quorate_cli.options.common import add_options
 from quorate_counting import QuestionError
-from quorate_counting.formats.rules import CountRules
+from quorate_counting.formats.rule_options import CountRules
 
 P = ParamSpec("P")
 _SHARE = re.compile(

@@ -14,7 +14,11 @@ from quorate_client.api.clock import has_ended_early
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, Definition
 from quorate_counting.details import ChoiceDetails
-from quorate_counting.publishing.rules import describe_reading, describe_rules, describe_tie_rule
+from quorate_counting.publishing.rule_wording import (
+    describe_reading,
+    describe_rules,
+    describe_tie_rule,
+)
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
 from quorate_counting.result import QuorumCheck

@@ -6,7 +6,7 @@ from quorate_cli.output.times import format_iso, format_time
 from quorate_client import Meeting, MeetingVote
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, PUBLIC
-from quorate_counting.publishing.rules import describe_quorum
+from quorate_counting.publishing.rule_wording import describe_quorum
 from quorate_counting.rules import Presence
 from quorate_counting.shares import WeightUnit
 from quorate_office.agenda_numbers import vote_numbers

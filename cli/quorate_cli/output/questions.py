@@ -6,7 +6,7 @@ from quorate_client import QuorateError
 from quorate_common.attachments import statement_text
 from quorate_counting.details import ChoiceDetails
 from quorate_counting.publishing.markdown import to_text
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.questions import Question
 
 

@@ -149,7 +149,7 @@ class AdminApi(StatusApi):
             "replaces": to_base64(replaces),
         }
         if definition.has_electorate(sealed=True):  # an older node would call it invalid
-            await self._check_format(DataFormat.SEALED_V4)
+            await self._check_format(DataFormat.V6)
         async with self._needing_format_5(needs=definition.version > 1):
             return await self.submit_action("draft", fields, attachment=encoded, act_id=act_id)
 
@@ -439,7 +439,7 @@ class AdminApi(StatusApi):
             yield
         except InvalidRequest:
             if needs:
-                await self._check_format(DataFormat.ELECTORATES)
+                await self._check_format(DataFormat.V5)
             raise
 
     async def _check_format(self, needed: DataFormat) -> None:

@@ -45,7 +45,7 @@ class DecisionsApi(ElectionQueries, AdminApi):
         election: str,
         fields: Mapping[str, object],
         act_id: bytes | None,
-        needs: DataFormat = DataFormat.ELECTORATES,
+        needs: DataFormat = DataFormat.V5,
     ) -> ActionResult:
         """Submit an action on an election. It names a sealed election by its hash."""
         named = {"name": election}

@@ -57,7 +57,7 @@ class ElectorateApi(RollApi, DecisionsApi):
 
     async def list_electorates(self) -> list[ElectorateSummary]:
         """Return the electorates that can still change, oldest first (any officer)."""
-        if (await self.get_roll_head()).data_format < DataFormat.SEALED_V4:
+        if (await self.get_roll_head()).data_format < DataFormat.V6:
             return []
         answer = await self._query(
             lambda channel: RollServiceStub(channel).ListElectorates,
@@ -75,7 +75,7 @@ class ElectorateApi(RollApi, DecisionsApi):
     ) -> ActionResult:
         """Put a signed notice on the ballot of a running election, for good (registrar)."""
         fields = {"text": validation.text(text, "text")}
-        return await self._act_on("notice", election, fields, act_id, DataFormat.SEALED_V4)
+        return await self._act_on("notice", election, fields, act_id, DataFormat.V6)
 
     async def record_dispute(
         self, election: str, number: int, *, act_id: bytes | None = None
@@ -85,10 +85,10 @@ class ElectorateApi(RollApi, DecisionsApi):
         The ballot still counts. Results state how many are disputed.
         """
         fields = {"number": number}
-        return await self._act_on("disputed", election, fields, act_id, DataFormat.SEALED_V4)
+        return await self._act_on("disputed", election, fields, act_id, DataFormat.V6)
 
     async def disclose(self, name: str, *, act_id: bytes | None = None) -> ActionResult:
         """Make an election, or a meeting with its votes, public for good (registrar)."""
-        await self._check_format(DataFormat.SEALED_V4)
+        await self._check_format(DataFormat.V6)
         fields = {"name": validation.text(name, "name")}
         return await self.submit_action("disclose", fields, act_id=act_id)

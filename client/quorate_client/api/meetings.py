@@ -234,7 +234,7 @@ class MeetingsApi(RollApi, AdminApi):
         If the terms have an electorate, `change_electorate` writes its members.
         """
         if terms.needs_format_6:  # an older node would call them invalid
-            await self._check_format(DataFormat.SEALED_V4)
+            await self._check_format(DataFormat.V6)
         fields = {
             "name": validation.text(name, "name"),
             "replaces": to_base64(replaces),
@@ -280,9 +280,9 @@ class MeetingsApi(RollApi, AdminApi):
         if (found := await self._find_meeting(meeting, act_id)) is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
         if draft.needs_format_6:  # an older node would call the draft invalid
-            await self._check_format(DataFormat.SEALED_V4)
+            await self._check_format(DataFormat.V6)
         if not draft.questions:
-            await self._check_format(DataFormat.HANDS_AGAIN)
+            await self._check_format(DataFormat.V7)
         written = normalize("NFC", draft.written.decode()).encode()  # as a sealed record needs it
         fields = _naming(meeting, found.terms.meeting_id) | {
             "draft": to_base64(digest(written)),
@@ -322,7 +322,7 @@ class MeetingsApi(RollApi, AdminApi):
 
     async def show_vote(self, meeting: str, name: str) -> MeetingResult:
         """Put an unopened vote on the projector and the phones, or none with "" (registrar)."""
-        await self._check_format(DataFormat.SEALED_V4)
+        await self._check_format(DataFormat.V6)
         return await self._act_on_meeting("meeting-show", meeting, None, vote=name)
 
     async def enter_hands(
@@ -332,13 +332,13 @@ class MeetingsApi(RollApi, AdminApi):
 
         With `held_us`, the attendance of that time counts. The rest is as in `open_vote`.
         """
-        await self._check_format(DataFormat.SEALED_V4)
+        await self._check_format(DataFormat.V6)
         fields = partial(_show_of_hands, hands, held_us)
         return await self._fix_entitled("meeting-hands", meeting, name, draft, fields, held_us)
 
     async def record_shown_code(self, meeting: str, member: int) -> MeetingResult:
         """Note in the audit log that the door shows this number's code (registrar)."""
-        await self._check_format(DataFormat.SEALED_V4)
+        await self._check_format(DataFormat.V6)
         return await self._act_on_meeting("meeting-code", meeting, None, member=member)
 
     # ------------------------------------------------------------------ proxies

@@ -50,7 +50,7 @@ class PaperApi(DecisionsApi):
         paper unless the outcome is DONE.
         """
         fields = {"number": number} | ({"key": to_base64(key)} if key else {})
-        return await self._act_on("paper", election, fields, act_id, DataFormat.SEALED_V4)
+        return await self._act_on("paper", election, fields, act_id, DataFormat.V6)
 
     async def count_papers(
         self, election: str, stack: PaperStack, *, before: int, act_id: bytes | None = None
@@ -71,4 +71,4 @@ class PaperApi(DecisionsApi):
     ) -> ActionResult:
         """Let the count begin, if these are the numbers of marks and papers (registrar)."""
         fields = {"marks": marks, "papers": papers}
-        return await self._act_on("paper-done", election, fields, act_id, DataFormat.SEALED_V4)
+        return await self._act_on("paper-done", election, fields, act_id, DataFormat.V6)

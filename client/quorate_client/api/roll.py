@@ -112,7 +112,7 @@ class RollApi(ClientBase):
         done = 0
         batches = _split_into_batches(iter(changes))
         head = await self.get_roll_head(electorate=electorate)
-        if electorate and head.data_format < DataFormat.SEALED_V4:
+        if electorate and head.data_format < DataFormat.V6:
             raise NotDone(NEEDS_FORMAT_6)
         batch = await asyncio.to_thread(next, batches, None)
         while batch is not None:

@@ -5,8 +5,8 @@ from dataclasses import replace
 from quorate_client.api.voting import VotingApi
 from quorate_client.errors import LocalError
 from quorate_client.models import ElectionDetails
+from quorate_client.sealed.ballots import SealedVotingApi
 from quorate_client.sealed.verify_election import SealedElection
-from quorate_client.sealed.voting import SealedVotingApi
 from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.rules import Headcount

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from itertools import accumulate, pairwise
 
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.publishing.rules import of_base
+from quorate_counting.publishing.rule_wording import of_base
 from quorate_counting.publishing.sentences import (
     CountWording,
     capitalized,

@@ -14,7 +14,7 @@ from quorate_counting.publishing.charts import Chart, round_charts, totals_chart
 from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.figures import describe_figures
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import (
     CountWording,
     Translate,

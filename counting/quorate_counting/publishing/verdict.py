@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from quorate_counting.answer_words import misplaced
 from quorate_counting.decision import missed_majorities
 from quorate_counting.publishing.figures import with_measures
-from quorate_counting.publishing.rules import majority_share, share
+from quorate_counting.publishing.rule_wording import majority_share, share
 from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, counts_label
 from quorate_counting.questions import NO, YES, Question
 from quorate_counting.result import Result

@@ -11,14 +11,14 @@ from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import MAX_TITLE_BYTES, MEMBERS, Definition, DefinitionError
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_node.application import secrecy, validation
-from quorate_node.application.clock import ClockChecks
+from quorate_node.application.clock_leaps import ClockChecks
 from quorate_node.application.erasure import erased_among
 from quorate_node.application.queries import ResultQueries, fit_page
 from quorate_node.application.signed_roll import check_officer_name, enter_signer
 from quorate_node.application.validation import ConfusableChecker, NewVoter, find_warnings
 from quorate_node.auth.officers import OfficerKey
 from quorate_node.auth.tokens import Bearer
-from quorate_node.cluster.clock import NodeClock
+from quorate_node.cluster.node_clock import NodeClock
 from quorate_node.errors import invalid, invalid_field
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import action_message, row_signer
@@ -400,7 +400,7 @@ class AdminApplication:
 
     def _supports_actions(self) -> bool:
         """Return whether the cluster's data format has signed actions."""
-        return self._replica.status.configuration.format >= DataFormat.OFFICERS
+        return self._replica.status.configuration.format >= DataFormat.V4
 
     async def _propose_as(
         self, command: pb.Command, signer: OfficerKey | None, officer: str, timeout_s: float

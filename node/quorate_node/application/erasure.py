@@ -66,7 +66,7 @@ async def plan_erasure(
 
     Where officers may not see who has voted, the answer is the same with and without a ballot.
     """
-    if replica.status.configuration.format < DataFormat.ELECTORATES:
+    if replica.status.configuration.format < DataFormat.V5:
         raise NotCommitted(
             "erasing needs data format 5, which the cluster enables once every node runs version "
             "0.3 or newer; finish the upgrade and try again"

@@ -98,7 +98,7 @@ class MeetingApplication:
     async def propose(self, command: commands.CheckIn, timeout_s: float) -> Outcome:
         """Check in or out the member that the command names."""
         self._check_clock()
-        if self._replica.status.configuration.format < DataFormat.ELECTORATES:
+        if self._replica.status.configuration.format < DataFormat.V5:
             raise NotCommitted(NEEDS_FORMAT_5)
         return await self._replica.propose(commands.Command(check_in=command), timeout_s)
 

@@ -88,10 +88,10 @@ class StoreApplication:
         return await self._replica.propose(command, timeout_s)
 
     async def _check_format(self, timeout_s: float) -> None:
-        if self._replica.status.configuration.format >= DataFormat.SEALED_V4:
+        if self._replica.status.configuration.format >= DataFormat.V6:
             return
         await self._replica.barrier(timeout_s)  # this node may only be behind
-        if self._replica.status.configuration.format < DataFormat.SEALED_V4:
+        if self._replica.status.configuration.format < DataFormat.V6:
             raise Refusal(grpc.StatusCode.UNIMPLEMENTED, STORE_NEEDS_FORMAT_6)
 
 

@@ -68,7 +68,7 @@ class RelayApplication:
     async def _propose(self, command: pb.Command, timeout_s: float) -> Outcome:
         if not self._clock_is_sane():  # every proposal carries a clock reading
             raise NotCommitted("this node cannot trust its clock: ask another node")
-        if self._replica.status.configuration.format < DataFormat.ELECTORATES:
+        if self._replica.status.configuration.format < DataFormat.V5:
             raise NotCommitted(
                 "trustees' links need data format 5, which the cluster enables once every node "
                 "runs version 0.3 or newer; nothing was done"

@@ -89,7 +89,7 @@ class SignedRollApplication:
     ) -> BatchResult:
         """Apply a registrar's batch. Raises ClusterError."""
         self._check_writable()
-        if batch.electorate and self.data_format < DataFormat.SEALED_V4:
+        if batch.electorate and self.data_format < DataFormat.V6:
             raise NotCommitted(NEEDS_FORMAT_6)
         check_officer_name(self._replica, officer)
         await enter_signer(self._replica, signer, timeout_s)
@@ -114,7 +114,7 @@ class SignedRollApplication:
     @property
     def takes_details(self) -> bool:
         """Whether every node can store voters' details."""
-        return self.data_format >= DataFormat.ELECTORATES
+        return self.data_format >= DataFormat.V5
 
     async def put_details(self, command: pb.PutVoterDetails, timeout_s: float) -> Outcome:
         """Store display names and the lookup keys of codes. Raises ClusterError."""
@@ -211,7 +211,7 @@ class SignedRollApplication:
 
     def _check_writable(self) -> None:
         self._check_clock()  # every proposal carries a clock reading
-        if self._replica.status.configuration.format < DataFormat.OFFICERS:
+        if self._replica.status.configuration.format < DataFormat.V4:
             raise NotCommitted(
                 "the signed roll is switched on once every node runs this version: see"
                 " `quorate status`; nothing was done"
@@ -230,7 +230,7 @@ def check_officer_name(replica: Replica, officer: str) -> None:
     """Raise Refusal or NotCommitted if the audit log cannot take the name of this officer."""
     if (size := len(officer.encode())) > MAX_OFFICER_BYTES:
         raise invalid_field("officer", f"has {size} bytes, {MAX_OFFICER_BYTES} are allowed")
-    if officer and replica.status.configuration.format < DataFormat.ELECTORATES:
+    if officer and replica.status.configuration.format < DataFormat.V5:
         raise NotCommitted(
             "officers' own names in the audit log need data format 5, which the cluster enables "
             "once every node runs version 0.3 or newer; nothing was done"

@@ -31,7 +31,7 @@ from quorate_node.auth import audience
 from quorate_node.auth.audience import INSIDER, Applicant, Reader
 from quorate_node.auth.login import Authenticator
 from quorate_node.auth.tokens import Bearer, TokenIssuer
-from quorate_node.cluster.clock import NodeClock
+from quorate_node.cluster.node_clock import NodeClock
 from quorate_node.errors import Refusal, invalid_token
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 from quorate_proto.internal import command_pb2 as pb
@@ -44,7 +44,7 @@ from quorate_replication.state.ballot_box.simple import check_ballot_paper
 from quorate_replication.state.collections import Page
 from quorate_replication.state.commands.erasure import has_erased_ballot
 from quorate_replication.state.commands.sealed import precheck_ballot
-from quorate_replication.state.commands.voters import rejection_after_deletion
+from quorate_replication.state.commands.voting import rejection_after_deletion
 from quorate_replication.state.election import Election
 from quorate_replication.state.quotas import Creators
 from quorate_replication.state.roll.voters import Voter

@@ -17,7 +17,7 @@ from quorate_common.data_format import DataFormat
 from quorate_node.config import MemberConfig, NodeConfig
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import ClusterError, Elections, Replica
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 
 REQUEST_ID = b"quorate init"
 TIMEOUT_S = 5.0
@@ -33,9 +33,8 @@ async def init_creators(replica: Replica, *, voters_create: bool) -> None:
     while not await replica.read(_is_set):
         with suppress(ClusterError):
             await replica.barrier(TIMEOUT_S)
-            if (
-                replica.status.configuration.format >= DataFormat.OFFICERS
-                and not await replica.read(_is_set)
+            if replica.status.configuration.format >= DataFormat.V4 and not await replica.read(
+                _is_set
             ):
                 await replica.propose(pb.Command(set_creators=command), TIMEOUT_S)
         await asyncio.sleep(CREATORS_RETRY_S)

@@ -19,7 +19,7 @@ from quorate_node.cluster.status import StatusReporter
 from quorate_proto.v1 import members_pb2 as pb
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_replication import NotCommitted
-from quorate_replication.membership import MAX_MEMBERS, ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import MAX_MEMBERS, ClusterConfig, ClusterMember
 
 
 class ChangeRefused(Exception):  # noqa: N818 - a response, not a failure

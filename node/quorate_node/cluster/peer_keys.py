@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from quorate_common.files.reading import read_bytes
-from quorate_replication.membership import ClusterMember
+from quorate_replication.cluster_config import ClusterMember
 from quorate_replication.storage.disk import OsDisk, replace_file
 
 log = logging.getLogger(__name__)

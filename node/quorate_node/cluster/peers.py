@@ -22,7 +22,7 @@ from quorate_common.system_clock import uptime_us
 from quorate_node.cluster.peer_keys import PeerKeys
 from quorate_proto.v1 import cluster_pb2 as pb
 from quorate_replication import Replica
-from quorate_replication.membership import ClusterMember
+from quorate_replication.cluster_config import ClusterMember
 
 log = logging.getLogger(__name__)
 
@@ -310,4 +310,4 @@ async def log_format_upgrades(
 
 
 def _is_behind(node: pb.NodeStatus) -> bool:
-    return node.reachable and (node.reads_format or DataFormat.QUOTAS) < LATEST_FORMAT
+    return node.reachable and (node.reads_format or DataFormat.V2) < LATEST_FORMAT

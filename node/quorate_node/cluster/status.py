@@ -10,13 +10,13 @@ from google.protobuf.timestamp_pb2 import Timestamp
 
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_node.cluster.bootstrap import own_member
-from quorate_node.cluster.clock import NodeClock
+from quorate_node.cluster.node_clock import NodeClock
 from quorate_node.cluster.state_export import StateCopy, StateDigest, current_state
 from quorate_node.config import NodeConfig
 from quorate_node.version import VERSION
 from quorate_proto.v1 import cluster_pb2 as pb
 from quorate_replication import Replica, Role
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 
 STUCK_S = 1.0  # a lagging node that applies nothing for this long is not ready
 CONNECT_S = 10.0  # a node that has found no leader by then is no longer just starting

@@ -19,9 +19,9 @@ from quorate_node.commands import streams
 from quorate_node.config import lock_data_dir
 from quorate_node.errors import SetupError
 from quorate_proto.internal.command_pb2 import Attest
+from quorate_replication.cluster_config import EMPTY_CONFIG, ClusterMember
 from quorate_replication.errors import EngineStartError
-from quorate_replication.machine import ElectionMachine
-from quorate_replication.membership import EMPTY_CONFIG, ClusterMember
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.bootstrap import salvage_node
 from quorate_replication.state import snapshot
 from quorate_replication.state.ballot_box.sealed import SealedBox

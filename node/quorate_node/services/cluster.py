@@ -36,7 +36,7 @@ from quorate_proto.v1 import (
     members_pb2_grpc,
 )
 from quorate_proto.v1 import members_pb2 as pb
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 
 
 class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):

@@ -49,7 +49,7 @@ class Affected(NamedTuple):
 
 def open_restores(client: Client) -> list[Restore]:
     """Return the restores that no officer has dealt with, oldest first. Older nodes have none."""
-    is_known = client.get_roll_head().data_format >= DataFormat.SEALED_V4
+    is_known = client.get_roll_head().data_format >= DataFormat.V6
     return client.list_restores() if is_known else []
 
 

@@ -158,7 +158,7 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
     if any(each.needs_format_6 for each in changed.values()) and not can_store_rule(client):
         raise NotDone(NEEDS_FORMAT_6)
     has_items = not all(each.questions for each in changed.values())
-    if has_items and client.get_roll_head().data_format < DataFormat.HANDS_AGAIN:
+    if has_items and client.get_roll_head().data_format < DataFormat.V7:
         raise NotDone(NEEDS_FORMAT_7)
 
 

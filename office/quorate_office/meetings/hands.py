@@ -155,7 +155,7 @@ def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) ->
         raise _over(vote)
     if found.state == MeetingState.PLANNED:
         raise MeetingRefused(ActionOutcome.MEETING_NOT_OPEN)
-    if client.get_roll_head().data_format < DataFormat.SEALED_V4:
+    if client.get_roll_head().data_format < DataFormat.V6:
         raise NotDone(NEEDS_FORMAT_6)
     guards.require_no_other_vote(found, vote.name)
     if not votes.is_unopened(vote):
@@ -218,7 +218,7 @@ def _check_room_for_copy(client: Client, meeting: Meeting, vote: MeetingVote) ->
     if meeting.state == MeetingState.ENDED:
         if not vote.hands_us or meeting.is_attendance_deleted:
             raise MeetingRefused(ActionOutcome.MEETING_ENDED)
-        if client.get_roll_head().data_format < DataFormat.HANDS_AGAIN:
+        if client.get_roll_head().data_format < DataFormat.V7:
             because = Message(NEEDS_FORMAT_7, code="hands-needs-upgrade")
             raise MeetingRefused(ActionOutcome.MEETING_ENDED, because)
     if len(meeting.agenda) >= MAX_MEETING_VOTES:

@@ -12,7 +12,7 @@ from quorate_client import MeetingState, VoteState
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.export import page_environment
-from quorate_counting.publishing.rules import describe_quorum
+from quorate_counting.publishing.rule_wording import describe_quorum
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import format_weight
 from quorate_counting.result import Result

@@ -11,7 +11,11 @@ from quorate_client import (
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.rules import describe_reading, describe_rules, describe_tie_rule
+from quorate_counting.publishing.rule_wording import (
+    describe_reading,
+    describe_rules,
+    describe_tie_rule,
+)
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question

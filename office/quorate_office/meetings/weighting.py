@@ -65,7 +65,7 @@ def publishes_weights(meeting: Meeting, draft: VoteDraft) -> bool:
 
 def can_store_rule(client: Client) -> bool:
     """Return whether the cluster has enabled data format 6."""
-    return any(node.format >= DataFormat.SEALED_V4 for node in client.cluster_status().nodes)
+    return any(node.format >= DataFormat.V6 for node in client.cluster_status().nodes)
 
 
 def has_weights(meeting: Meeting, vote: MeetingVote | None = None) -> bool:

@@ -13,7 +13,7 @@ from markupsafe import Markup
 
 from quorate_client.validation import from_microseconds
 from quorate_counting.paper import offered
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import display_names
 from quorate_office.i18n import format_time, translations
 from quorate_office.organisation.settings import Organisation

@@ -39,7 +39,7 @@ def planned_ends(folder: Path, announced: Collection[str]) -> list[datetime]:
 
 def orphaned_freezes(client: Client, folder: Path) -> list[RollFreeze]:
     """Return the freezes of elections that are neither announced nor set up in the folder."""
-    if client.get_roll_head().data_format < DataFormat.SEALED_V4:
+    if client.get_roll_head().data_format < DataFormat.V6:
         return []  # older nodes list none
     setups = [each for each in client.list_freezes() if not each.announced]
     own = {each.election_id for each in _definitions(folder, ())} if setups else ()

@@ -29,7 +29,7 @@ def require_resumed(election: SealedElection) -> None:
 
 def held_elections(client: Client) -> list[str]:
     """Return the names of the elections that are on hold. Older nodes have none."""
-    is_known = client.get_roll_head().data_format >= DataFormat.SEALED_V4
+    is_known = client.get_roll_head().data_format >= DataFormat.V6
     return client.list_held_elections() if is_known else []
 
 

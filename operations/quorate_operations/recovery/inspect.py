@@ -235,7 +235,7 @@ def parse_summary(table: Mapping[str, Any]) -> StateSummary:
         voters=table["voters"],
         names=table["names"],
         rights=table["rights"],
-        takes_restores=table["data_format"] >= DataFormat.SEALED_V4,
+        takes_restores=table["data_format"] >= DataFormat.V6,
         office_revision=table["office"]["revision"],
         recovery_key=bytes.fromhex(table["office"]["recovery_key"]),
         signing_id=bytes.fromhex(table["signing_id"]),

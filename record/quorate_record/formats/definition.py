@@ -102,8 +102,8 @@ class WeightClass:
 
 def data_format_of(version: int) -> DataFormat:
     """Return the data format that a cluster needs for a definition of this version."""
-    newer = {RULES_VERSION: DataFormat.ELECTORATES, WEIGHTS_VERSION: DataFormat.SEALED_V4}
-    return newer.get(version, DataFormat.OFFICERS)
+    newer = {RULES_VERSION: DataFormat.V5, WEIGHTS_VERSION: DataFormat.V6}
+    return newer.get(version, DataFormat.V4)
 
 
 def weight_classes(weights: Iterable[int]) -> tuple[WeightClass, ...]:

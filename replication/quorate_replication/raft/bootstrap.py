@@ -26,6 +26,7 @@ from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any, NamedTuple
 
+from quorate_replication.cluster_config import ClusterConfig, decode_config
 from quorate_replication.engine import StateMachine, load_snapshot
 from quorate_replication.errors import (
     DiskFailure,
@@ -34,7 +35,6 @@ from quorate_replication.errors import (
     Removed,
     RemovedError,
 )
-from quorate_replication.membership import ClusterConfig, decode_config
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.raft.pysyncobj.core import NO_OP, REGULAR
 from quorate_replication.runtime import RaftOptions

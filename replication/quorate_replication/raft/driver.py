@@ -13,12 +13,12 @@ import random
 from collections.abc import Callable
 from typing import Generic, ParamSpec
 
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus, ProposalResult, S, StateMachine
 from quorate_replication.errors import (
     FailStop,
     as_fail_stop,
 )
-from quorate_replication.membership import ClusterConfig
 from quorate_replication.raft.bootstrap import open_storage
 from quorate_replication.raft.node import RaftNode
 from quorate_replication.runtime import JobRunner, RaftOptions

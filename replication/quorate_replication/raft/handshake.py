@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from quorate_common.data_format import DataFormat
-from quorate_replication.membership import ClusterConfig
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.raft.membership import ConfigTracker
 from quorate_replication.raft.pysyncobj.core import RaftCore
 from quorate_replication.storage.identity import NodeIdentity
@@ -82,7 +82,7 @@ class Handshake:
     def hello(self, peer: str, *, up_to_date: bool) -> Hello:
         """Return the `Hello` for a peer that this member dials."""
         hello = self._identity.hello(peer, up_to_date=up_to_date)
-        if not hello.format or self._max_format == DataFormat.QUOTAS:  # an older protocol version
+        if not hello.format or self._max_format == DataFormat.V2:  # an older protocol version
             return replace(hello, format=0)
         return replace(
             hello,

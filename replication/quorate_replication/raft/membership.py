@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from quorate_common.data_format import DataFormat
-from quorate_replication.membership import ClusterConfig, decode_config
+from quorate_replication.cluster_config import ClusterConfig, decode_config
 from quorate_replication.raft.pysyncobj.core import RaftCore
 from quorate_replication.raft.read_index import ReadIndexTracker
 from quorate_replication.storage.identity import NodeIdentity
@@ -116,7 +116,7 @@ class ConfigChanges:
         current = self._configs.current
         if not self._may_change() or not config.can_follow(current):
             return False
-        if current.format == DataFormat.QUOTAS or config.format != current.format:
+        if current.format == DataFormat.V2 or config.format != current.format:
             return False
         if self._raft.name not in config.voters:
             self._transfer_leadership()
@@ -138,7 +138,7 @@ class ConfigChanges:
         newest = self._common_format(current)
         if newest > current.format:
             return current.with_format(newest)
-        if current.format == DataFormat.QUOTAS:
+        if current.format == DataFormat.V2:
             return None
         if not current.number:  # what the cluster began with goes into the log
             return current.with_format(current.format)

@@ -12,9 +12,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus, StateMachine
 from quorate_replication.errors import FailStop
-from quorate_replication.membership import ClusterConfig
 from quorate_replication.raft.compaction import SnapshotSender, Snapshotter
 from quorate_replication.raft.handover import TRANSFER_PAUSE_S, Handover
 from quorate_replication.raft.handshake import AddressBook, Handshake

@@ -12,8 +12,8 @@ import logging
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from quorate_replication.cluster_config import ClusterConfig, decode_config
 from quorate_replication.engine import Committed, Dropped, Indeterminate, ProposalResult
-from quorate_replication.membership import ClusterConfig, decode_config
 from quorate_replication.raft.log_replication import CommitWaiters
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.raft.pysyncobj.core import REGULAR, RaftCore

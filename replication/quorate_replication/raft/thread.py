@@ -21,9 +21,9 @@ from typing import Generic, TypeVar
 
 import uvloop
 
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus, ProposalResult, Role, S, StateMachine
 from quorate_replication.errors import FailStop, as_fail_stop
-from quorate_replication.membership import ClusterConfig
 from quorate_replication.raft.driver import Driver
 from quorate_replication.raft.peer_rpc import RpcChannel
 from quorate_replication.runtime import (

@@ -5,7 +5,7 @@ from google.protobuf.message import DecodeError
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import to_base64
-from quorate_replication.membership import ClusterConfig
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox
@@ -22,7 +22,7 @@ from quorate_replication.state.commands import (
 )
 from quorate_replication.state.commands.officers import apply_action
 from quorate_replication.state.commands.sealed import cast_sealed, close_sealed
-from quorate_replication.state.commands.voters import (
+from quorate_replication.state.commands.voting import (
     cast_ballot,
     create_election,
     extend,
@@ -59,7 +59,7 @@ class Elections(StateStore):
         self._close_due()
         self.forgetting.settle()
         self.office.expire_uploads(self.clock.now_us)
-        may_start = batch.version >= DataFormat.ELECTORATES
+        may_start = batch.version >= DataFormat.V5
         self.eligible.settle(may_start=may_start)
         outcomes = list[Outcome]()
         for command in batch.commands:
@@ -108,7 +108,7 @@ class Elections(StateStore):
         """Apply a command, and log it if it is an officer's unsigned call."""
         kind = command.WhichOneof("kind")
         if (
-            batch.version < DataFormat.OFFICERS
+            batch.version < DataFormat.V4
             or not command.by
             or kind not in audit_rows.UNSIGNED_COMMANDS
         ):
@@ -139,7 +139,7 @@ class Elections(StateStore):
                 return self._set_creators(command.set_creators, batch)
             case "set_members":
                 return self._set_members(command.set_members, batch)
-            case _ if batch.version >= DataFormat.OFFICERS:
+            case _ if batch.version >= DataFormat.V4:
                 return self._dispatch_signed(command, batch)
             case _:
                 return Outcome.MALFORMED  # as an older node would answer
@@ -166,17 +166,17 @@ class Elections(StateStore):
                 return electorates.put_batch(self, command.put_roll_batch, batch)
             case "replace_keys":
                 return self.signed.replace_keys(command.replace_keys)
-            case "put_voter_details" if batch.version >= DataFormat.ELECTORATES:
+            case "put_voter_details" if batch.version >= DataFormat.V5:
                 return put_details(self.signed.voters, command.put_voter_details)
-            case "expire_election" if batch.version >= DataFormat.ELECTORATES:
+            case "expire_election" if batch.version >= DataFormat.V5:
                 return deletion.expire(self, command.expire_election, batch.version)
-            case "put_relay" if batch.version >= DataFormat.ELECTORATES:
+            case "put_relay" if batch.version >= DataFormat.V5:
                 return self.relays.put(command.put_relay)
-            case "put_relay_file" if batch.version >= DataFormat.ELECTORATES:
+            case "put_relay_file" if batch.version >= DataFormat.V5:
                 return self.relays.put_file(command.put_relay_file)
-            case "hold_election" if batch.version >= DataFormat.SEALED_V4:
+            case "hold_election" if batch.version >= DataFormat.V6:
                 return restored.hold(self, command.hold_election)
-            case "note_restore" if batch.version >= DataFormat.SEALED_V4:
+            case "note_restore" if batch.version >= DataFormat.V6:
                 return restores.note(self, command.note_restore)
             case _:
                 return Outcome.MALFORMED
@@ -203,8 +203,8 @@ class Elections(StateStore):
             register.name,
             register.group,
             register.public_key,
-            compared=batch.version >= DataFormat.QUOTAS,
-            track_returns=batch.version >= DataFormat.OFFICERS,
+            compared=batch.version >= DataFormat.V2,
+            track_returns=batch.version >= DataFormat.V4,
         )
 
     def _create_election(self, command: pb.CreateElection, batch: pb.Batch) -> Outcome:
@@ -243,7 +243,7 @@ class Elections(StateStore):
     def _set_creators(self, command: pb.SetCreators, batch: pb.Batch) -> Outcome:
         if not _is_request_id(command.request_id):
             return Outcome.MALFORMED
-        knows = batch.version >= DataFormat.OFFICERS
+        knows = batch.version >= DataFormat.V4
         if knows and command.at_first and self.creators.request_ids:
             return Outcome.ACCEPTED
         groups = tuple(dict.fromkeys(command.groups))
@@ -277,7 +277,7 @@ class Elections(StateStore):
         return cast_ballot(self, command, batch)
 
     def _check_in(self, command: pb.CheckIn, batch: pb.Batch) -> Outcome:
-        if batch.version < DataFormat.ELECTORATES or not _is_request_id(command.request_id):
+        if batch.version < DataFormat.V5 or not _is_request_id(command.request_id):
             return Outcome.MALFORMED
         return meetings.check_in(self, command, batch)
 

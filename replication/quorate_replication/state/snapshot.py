@@ -26,8 +26,8 @@ from quorate_common.data_format import DataFormat
 from quorate_counting.rules import Headcount
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_record.formats.signed_messages import Head
-from quorate_replication import membership
-from quorate_replication.membership import ClusterConfig
+from quorate_replication import cluster_config
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.state import limits
 from quorate_replication.state.access import Access
 from quorate_replication.state.audit_log import Withdrawal
@@ -183,7 +183,7 @@ class SnapshotLoader:
     def _members(self, record: pb.SnapshotRecord) -> None:
         """Load the cluster clock or the cluster configuration."""
         if record.HasField("roster"):
-            self.state.cluster_config = _parsed(membership.decode_config, record.roster)
+            self.state.cluster_config = _parsed(cluster_config.decode_config, record.roster)
             return
         clock = record.clock
         readings = {reading.member: reading.clock_us for reading in clock.readings}
@@ -614,11 +614,11 @@ def _version_for(config: ClusterConfig | None) -> int:
     """Return the snapshot version that every member can read."""
     if config is None:
         return 3
-    if config.format < DataFormat.OFFICERS:
+    if config.format < DataFormat.V4:
         return 4
-    if config.format < DataFormat.ELECTORATES:
+    if config.format < DataFormat.V5:
         return 5
-    if config.format < DataFormat.SEALED_V4:
+    if config.format < DataFormat.V6:
         return 6
     return 7 if config.format < DataFormat.V8 else SNAPSHOT_VERSION
 

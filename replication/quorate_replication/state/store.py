@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from quorate_proto.internal import command_pb2 as pb
 from quorate_record.audit.actions import ActionAuditor
-from quorate_replication.membership import ClusterConfig
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.state.access import PUBLIC, Access
 from quorate_replication.state.audit_log import AuditLog, FrozenAuditLog, Withdrawal, Withdrawals
 from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts

@@ -18,8 +18,8 @@ from google_crc32c import value as crc32c
 
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_common.files.parsing import parse_json
+from quorate_replication.cluster_config import EMPTY_CONFIG, ClusterConfig, ClusterMember
 from quorate_replication.errors import EngineStartError, RemovedError
-from quorate_replication.membership import EMPTY_CONFIG, ClusterConfig, ClusterMember
 from quorate_replication.storage.disk import (
     MEMBER,
     REPLACE_HINT,
@@ -74,7 +74,7 @@ class MemberFile:
     """The other members that it has met."""
     config: ClusterConfig = EMPTY_CONFIG
     """The last committed or the initial configuration; empty if none was recorded."""
-    log_format: int = DataFormat.QUOTAS
+    log_format: int = DataFormat.V2
     """The newest data format that the log may hold, committed or not."""
 
     @property
@@ -129,13 +129,13 @@ def _parse(data: bytes) -> MemberFile | int:
         wal_end=_wal_end(content.get("journal_end")),
         known={peer: _known(value) for peer, value in content["known"].items()},
         config=_parse_config(content["roster"]) if "roster" in content else _legacy_config(content),
-        log_format=max(version, DataFormat.QUOTAS),
+        log_format=max(version, DataFormat.V2),
     )
 
 
 def write(disk: Disk, member: MemberFile) -> None:
     """Replace the file; durable when this returns. Raises OSError."""
-    has_config = member.version > DataFormat.QUOTAS
+    has_config = member.version > DataFormat.V2
     content = {
         "version": member.version,
         "cluster_id": member.cluster_id,
@@ -319,7 +319,7 @@ def create_member(  # noqa: PLR0913 - what `open` was given
     initial_members = marker.get("members", listed.names)
     config = replace(
         _with_addresses(EMPTY_CONFIG, initial_members, listed),
-        format=marker.get("format", DataFormat.QUOTAS),
+        format=marker.get("format", DataFormat.V2),
     )
     standing = Standing.VOTER if marker else Standing.ASKING
     if replacing or "joining" in marker:
@@ -373,7 +373,7 @@ def _read_marker(disk: Disk, cluster_id: str, name: str) -> Mapping[str, Any]:
             f"{path} belongs to another node or cluster: it is of {marker['name']!r} of"
             f" {marker['cluster_id']!r}"
         )
-    if marker.get("format", DataFormat.QUOTAS) > LATEST_FORMAT:
+    if marker.get("format", DataFormat.V2) > LATEST_FORMAT:
         raise EngineStartError(f"{path} is of a newer version of Quorate than this one; update it")
     state = marker.get("begins_with")
     if state is not None and state not in disk.names():
@@ -398,7 +398,7 @@ def _validate_marker(content: object) -> Mapping[str, Any]:
     if ClusterConfig(tuple(map(ClusterMember, sorted(members)))).find_problem() is not None:
         raise ValueError("no list of members")
     if (
-        not isinstance(marker.get("format", DataFormat.QUOTAS), int)
+        not isinstance(marker.get("format", DataFormat.V2), int)
         or marker.get("joining", True) is not True
     ):
         raise TypeError("of another type")

@@ -24,8 +24,8 @@ another disk: this one was declared lost, and stops even without a new handshake
 from dataclasses import replace
 
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.errors import EngineStartError, describe_disk_error, disk_failure
-from quorate_replication.membership import ClusterConfig
 from quorate_replication.storage import data_dir
 from quorate_replication.storage.data_dir import (
     BOOTSTRAP_MARKER,
@@ -52,9 +52,9 @@ from quorate_replication.transport.messages import (
 def build_hello(member: MemberFile, run: bytes, peer: str, version: int) -> Hello:
     """Return the `Hello` of this `run`, for a peer that supports format `version`."""
     hello = Hello(member.cluster_id, member.name, member.incarnation, member.standing)
-    if version >= DataFormat.QUOTAS:
+    if version >= DataFormat.V2:
         hello = replace(hello, starts=member.starts, run=run)
-    if version > DataFormat.QUOTAS:
+    if version > DataFormat.V2:
         hello = replace(hello, format=LATEST_FORMAT, previous_runs=_previous_runs(member, peer))
     return hello
 
@@ -69,7 +69,7 @@ def _previous_runs(member: MemberFile, peer: str) -> tuple[bytes, ...]:
 
 def peer_format(hello: Hello) -> int:
     """Return the newest format that the sender of a `Hello` supports."""
-    return hello.format or (DataFormat.QUOTAS if hello.starts else DataFormat.INITIAL)
+    return hello.format or (DataFormat.V2 if hello.starts else DataFormat.V1)
 
 
 def check_caller(
@@ -80,7 +80,7 @@ def check_caller(
         return RejectReason.WRONG_CLUSTER
     if hello.name == member.name:
         return RejectReason.NOT_A_MEMBER
-    if current.format > max(hello.format, DataFormat.QUOTAS):
+    if current.format > max(hello.format, DataFormat.V2):
         return RejectReason.TOO_OLD if hello.format else RejectReason.NOT_A_MEMBER
     if hello.config_number > current.number:
         return None
@@ -248,7 +248,7 @@ class NodeIdentity:
 
     def supports_rpc(self, peer: str) -> bool:
         """Return whether the peer's version supports peer RPC."""
-        return self._peer_formats.get(peer, LATEST_FORMAT) >= DataFormat.QUOTAS
+        return self._peer_formats.get(peer, LATEST_FORMAT) >= DataFormat.V2
 
     def format_of(self, peer: str) -> int:
         """Return the newest data format that a peer supports, or 0 before its first handshake."""

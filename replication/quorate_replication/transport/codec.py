@@ -13,7 +13,7 @@ import struct
 from collections.abc import Callable
 from typing import Any, NamedTuple, Protocol
 
-from quorate_replication.membership import decode_config
+from quorate_replication.cluster_config import decode_config
 from quorate_replication.transport.messages import (
     INCARNATION_BYTES,
     MAX_ADDRESS_BYTES,

@@ -5,7 +5,7 @@ import pytest
 from quorate_counting import Question, count
 from quorate_counting.answer_words import doubtful, meaning_of_initial, misplaced
 from quorate_counting.naming import find_choice
-from quorate_counting.publishing.rules import describe_reading
+from quorate_counting.publishing.rule_wording import describe_reading
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.verdict import announcement, brief_verdict, caveats, verdict
 

@@ -11,7 +11,7 @@ from quorate_counting.answers import SPOILT_PACKED
 from quorate_counting.decision import needs_electorate, needs_meeting, with_casting_vote
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_counting.disputes import effect_of
-from quorate_counting.formats.rules import CountRules
+from quorate_counting.formats.rule_options import CountRules
 from quorate_counting.questions import QuestionError
 from quorate_counting.rules import Presence
 from quorate_counting.withheld import could_change, with_withheld

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_counting import Question
-from quorate_counting.publishing.rules import describe_rules, share
+from quorate_counting.publishing.rule_wording import describe_rules, share
 from quorate_counting.rules import Headcount, Threshold
 
 

@@ -18,7 +18,7 @@ from quorate_counting import Threshold
 from quorate_counting.publishing.charts import round_charts, totals_chart
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.publishing.rules import describe_withdrawal
+from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.turnout import describe_turnout

@@ -6,7 +6,7 @@ import pytest
 
 from quorate_counting import count
 from quorate_counting.decision import Context
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.verdict import verdict
 from quorate_counting.questions import QuestionError

@@ -11,8 +11,8 @@ from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_counting.answers import pack
 from quorate_proto.internal.command_pb2 import Batch
 from quorate_replication import Elections, Outcome
-from quorate_replication.machine import ElectionMachine
-from quorate_replication.membership import decode_config
+from quorate_replication.cluster_config import decode_config
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.bootstrap import open_storage
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.raft.pysyncobj.core import REGULAR
@@ -61,7 +61,7 @@ def test_what_an_earlier_version_left_is_read_and_makes_the_same_state(
 
     assert results_of(machine.state) == reported["results"]
     assert opened.identity.config.names == ("n1", "n2", "n3")
-    if member["version"] >= DataFormat.QUOTAS:
+    if member["version"] >= DataFormat.V2:
         assert digest(machine.state).hex() == reported["digest"]
     check_that_everybody_can_be_erased(machine.state)
 

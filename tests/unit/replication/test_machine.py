@@ -8,7 +8,7 @@ import pytest
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.errors import DiskFailure, FailStop, RejectedByCluster
-from quorate_replication.machine import ElectionMachine
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.state import snapshot
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome

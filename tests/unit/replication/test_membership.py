@@ -9,8 +9,13 @@ from hypothesis import strategies as st
 
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
-from quorate_replication import membership as rosters
-from quorate_replication.membership import EMPTY_CONFIG, MAX_MEMBERS, ClusterConfig, ClusterMember
+from quorate_replication import cluster_config as rosters
+from quorate_replication.cluster_config import (
+    EMPTY_CONFIG,
+    MAX_MEMBERS,
+    ClusterConfig,
+    ClusterMember,
+)
 from quorate_replication.state import limits
 from support.transport_messages import rosters as any_roster
 

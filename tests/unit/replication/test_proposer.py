@@ -9,6 +9,7 @@ import pytest
 
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import proposer as subject
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import (
     Committed,
     Dropped,
@@ -17,7 +18,6 @@ from quorate_replication.engine import (
     ProposalResult,
 )
 from quorate_replication.errors import ClusterError, NotCommitted, OutcomeUnknown, Overloaded
-from quorate_replication.membership import ClusterConfig
 from quorate_replication.proposer import Proposer
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome

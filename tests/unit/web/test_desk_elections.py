@@ -426,7 +426,7 @@ def test_a_new_draft_starts_with_its_own_codes_and_an_edited_one_keeps_its_setti
     desk, cluster, secrecy
 ):
     enrol(cluster, *["full"] * 240)
-    cluster.data_format = DataFormat.SEALED_V4
+    cluster.data_format = DataFormat.V6
     typed = {name: [value] for name, value in TYPED.items()}
     typed |= {"name": ["x"], "q0.choices": ["Ann\nBen"], "sealed": [secrecy]}
     typed["trustees"] = ["Ada" if secrecy == "yes" else ""]

@@ -46,7 +46,7 @@ from quorate_client import (
 from quorate_client.api.elections import ElectionFeedApi
 from quorate_client.api.voting import Login, LoginApi
 from quorate_client.files.io import read_file, write_file
-from quorate_client.sealed.voting import SealedRelayApi
+from quorate_client.sealed.ballots import SealedRelayApi
 from quorate_client.tokens import Credential, TokenCache
 from quorate_client.transport.call import Call, Method
 from quorate_client.transport.routes import Routes

@@ -26,7 +26,7 @@ from quorate_common.files.cache import load_cached, save_cached
 from quorate_counting.publishing.export import TEMPLATES
 from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.i18n import DESK_LANGUAGES, LANGUAGES, minute_after, translate_markup

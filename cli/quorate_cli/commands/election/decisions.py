@@ -41,7 +41,7 @@ from quorate_cli.output.results import require_available
 from quorate_cli.output.times import format_iso
 from quorate_client import Client, WrittenElection
 from quorate_client.validation import from_microseconds
-from quorate_counting.publishing.rules import describe_withdrawal
+from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_office.capacity import capacity_warnings
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import decisions, drafting

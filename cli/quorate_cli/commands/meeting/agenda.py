@@ -24,7 +24,11 @@ from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, VoteResult
 from quorate_counting import Question, QuestionError
-from quorate_counting.publishing.rules import describe_reading, describe_rules, describe_tie_rule
+from quorate_counting.publishing.rule_wording import (
+    describe_reading,
+    describe_rules,
+    describe_tie_rule,
+)
 from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for

@@ -25,7 +25,7 @@ from quorate_cli.output.meetings import (
 )
 from quorate_cli.output.results import truncate
 from quorate_client import Meeting, MeetingVote
-from quorate_counting.publishing.rules import describe_reading
+from quorate_counting.publishing.rule_wording import describe_reading
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file, save_meeting

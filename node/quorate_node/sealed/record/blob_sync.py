@@ -23,7 +23,7 @@ from quorate_node.cluster.peers import HUNG_S
 from quorate_node.sealed.record.blobs import Blob, BlobStore, BlobWriter, StoreError
 from quorate_proto.signing.encoding import u64
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
-from quorate_replication.membership import ClusterConfig
+from quorate_replication.cluster_config import ClusterConfig
 
 log = logging.getLogger(__name__)
 

@@ -19,7 +19,7 @@ from quorate_node.counting.cache import child_process, try_in_thread
 from quorate_node.counting.work import is_small
 from quorate_node.sealed.record.blob_sync import BlobSync
 from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
-from quorate_node.sealed.record.child import TASKS, board_record
+from quorate_node.sealed.record.worker import TASKS, board_record
 from quorate_proto.signing.encoding import from_base64, to_base64, u64
 from quorate_record.audit.outcome import withheld_ballots
 from quorate_record.audit.reader import Record
@@ -224,10 +224,10 @@ class DocumentBuilder:
         return sum(blob.size for blob in blobs if blob) <= MAX_BYTES_IN_THREAD
 
     async def run(self, task: str, *, in_thread: bool, **arguments: object) -> Mapping[str, Any]:
-        """Run a task of `child` in a thread or in the child process, and return its result."""
+        """Run a task of `worker` in a thread or in the child process, and return its result."""
         if in_thread and (done := await try_in_thread(lambda: TASKS[task](arguments, self._store))):
             return done
-        async with child_process("quorate_node.sealed.record.child", CHILD_TIMEOUT_S) as child:
+        async with child_process("quorate_node.sealed.record.worker", CHILD_TIMEOUT_S) as child:
             request = json.dumps(arguments | {"task": task, "folder": self._store.folder})
             answer, _ = await child.communicate(request.encode())
             if child.returncode == 0:

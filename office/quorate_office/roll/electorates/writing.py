@@ -191,7 +191,7 @@ def is_written(client: Client, electorate_id: bytes) -> bool:
 
 
 def _has_electorates(client: Client) -> bool:
-    return client.get_roll_head().data_format >= DataFormat.SEALED_V4
+    return client.get_roll_head().data_format >= DataFormat.V6
 
 
 def refusal(result: RollChanged) -> LocalError:

@@ -16,8 +16,8 @@ from pysyncobj import syncobj as stock
 from pysyncobj.node import Node
 from pysyncobj.version import VERSION
 
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.errors import EngineStartError
-from quorate_replication.membership import ClusterConfig
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.transport.messages import (
     AppendEntries,

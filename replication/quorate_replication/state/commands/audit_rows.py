@@ -72,7 +72,7 @@ def _earliest_row_us(state: StateStore, act: pb.Act) -> int:
 def can_name_officer(officer: str, data_format: int) -> bool:
     """Return whether a row can have this name of an officer. Every row can have none."""
     fits = len(officer.encode()) <= MAX_OFFICER_BYTES
-    return not officer or (fits and data_format >= DataFormat.ELECTORATES)
+    return not officer or (fits and data_format >= DataFormat.V5)
 
 
 def row_id(command: pb.Command) -> bytes:

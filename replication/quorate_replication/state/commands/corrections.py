@@ -18,7 +18,7 @@ from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.audit_rows import action_row
 from quorate_replication.state.commands.paper import ballot_weight
 from quorate_replication.state.commands.sealed import has_valid_ballot, history_of, log_if_allowed
-from quorate_replication.state.commands.voters import is_in_time
+from quorate_replication.state.commands.voting import is_in_time
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.store import StateStore

@@ -28,7 +28,7 @@ from quorate_record.formats.audit_log import Action
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.sealed import history_of, log_if_allowed
-from quorate_replication.state.commands.voters import is_in_time
+from quorate_replication.state.commands.voting import is_in_time
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.store import StateStore
@@ -90,7 +90,7 @@ def give_casting_vote(
 
 def may_break_ties(election: Election, version: int) -> bool:
     """Return whether rule 4 allows casting votes in an unsealed election. It came with format 7."""
-    return version < DataFormat.HANDS_AGAIN or not election.has_uncounted_paper
+    return version < DataFormat.V7 or not election.has_uncounted_paper
 
 
 def has_open_tie(state: StateStore, election: Election[ContestBox]) -> bool:

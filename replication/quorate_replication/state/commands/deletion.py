@@ -103,13 +103,13 @@ def _delete(
     if (outcome := check_deletion(state, election, version)) is not Outcome.ACCEPTED:
         return outcome
     deletion = Deletion(now_us, election.voted.voters)
-    if version >= DataFormat.HANDS_AGAIN and election.marks:
+    if version >= DataFormat.V7 and election.marks:
         deletion = deletion._replace(
             missing_weight=election.missing_weight, disputed_marks=election.disputed_marks
         )
     if holds(election, SealedBox):  # its outcome is a file, which the nodes keep
         deletion = deletion._replace(unopened=kept.unopened, copies=kept.copies)
-        if version >= DataFormat.SEALED_V4:
+        if version >= DataFormat.V6:
             deletion = deletion._replace(
                 withheld_ballots=kept.withheld_ballots, withheld_weight=kept.withheld_weight
             )

@@ -165,7 +165,7 @@ def _why_full(state: StateStore, batch: pb.PutRollBatch) -> str:
 
 def put_batch(state: StateStore, command: pb.PutRollBatch, batch: pb.Batch) -> Outcome:
     """Validate and apply a batch of the roll or of an electorate."""
-    if command.electorate and batch.version < DataFormat.SEALED_V4:
+    if command.electorate and batch.version < DataFormat.V6:
         return Outcome.MALFORMED
     verdict = check_batch(state, command, batch.clock_us)
     if not verdict.acts:

@@ -74,7 +74,7 @@ def on_meeting(
             return Outcome.MEETING_ENDED
         if (
             isinstance(action, OpenVote)
-            and batch.version >= DataFormat.SEALED_V4
+            and batch.version >= DataFormat.V6
             and meeting.attendance.has_revocation_since(action.revision)
         ):
             return Outcome.ATTENDANCE_DIFFERS  # rule 3
@@ -85,7 +85,7 @@ def on_meeting(
 
 def _is_for_hands(state: StateStore, meeting: Meeting, action: object, batch: pb.Batch) -> bool:
     """Return whether an action enters a show of hands, or adds the one copy of an annulled one."""
-    if not isinstance(action, PutVote) or batch.version < DataFormat.HANDS_AGAIN:
+    if not isinstance(action, PutVote) or batch.version < DataFormat.V7:
         return isinstance(action, ShowOfHands)
     for vote in meeting.votes:
         if vote.hands_us and action.vote == f"{vote.name}-hands":

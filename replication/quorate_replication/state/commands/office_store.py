@@ -14,7 +14,7 @@ COMMANDS = frozenset(("commit_records", "put_commit_part", "put_lease"))
 
 def apply(state: StateStore, command: pb.Command, batch: pb.Batch) -> Outcome:
     """Apply one of `COMMANDS`."""
-    if batch.version < DataFormat.SEALED_V4:
+    if batch.version < DataFormat.V6:
         return Outcome.MALFORMED
     now_us = state.clock.now_us
     start_us = max(now_us, batch.clock_us) if limits.is_time(batch.clock_us) else now_us

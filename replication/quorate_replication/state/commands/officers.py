@@ -42,7 +42,7 @@ from quorate_replication.state.access import Access
 from quorate_replication.state.audit_log import SHARED, UNPUBLISHED
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
 from quorate_replication.state.commands import (
-    clock,
+    clock_back,
     corrections,
     decisions,
     deletion,
@@ -56,7 +56,7 @@ from quorate_replication.state.commands import (
     sealed,
 )
 from quorate_replication.state.commands.audit_rows import action_row, can_name_officer, chain_of
-from quorate_replication.state.commands.voters import extend, withdraw
+from quorate_replication.state.commands.voting import extend, withdraw
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.electorates import Electorate
 from quorate_replication.state.outcome import Outcome
@@ -112,7 +112,7 @@ _OF_A_MEETINGS_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "m
 
 def _chain_for(state: StateStore, what: str, action: object, batch: pb.Batch) -> bytes:
     """Return the chain of the audit log for an action that names no election by its hash."""
-    if what in _NEVER_SHARED and batch.version >= DataFormat.SEALED_V4:
+    if what in _NEVER_SHARED and batch.version >= DataFormat.V6:
         return UNPUBLISHED
     name: str = getattr(action, "name", "")
     if what in _OF_A_MEETINGS_CHAIN:
@@ -140,26 +140,26 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
         case Announce(name=name) if name in state.drafts:
             return _format_of_definition(state.drafts[name])
         case AnnounceTo():
-            return DataFormat.SEALED_V4
+            return DataFormat.V6
         case PutMeeting(terms=digest) if digest:
             is_new = MeetingTerms.read(act.attachment).needs_format_6
-            return DataFormat.SEALED_V4 if is_new else DataFormat.OFFICERS
+            return DataFormat.V6 if is_new else DataFormat.V4
         case PutVote(draft=digest) if digest:
             draft = VoteDraft.read(act.attachment)
-            of_vote = DataFormat.SEALED_V4 if draft.needs_format_6 else DataFormat.OFFICERS
-            return of_vote if draft.questions else DataFormat.HANDS_AGAIN
+            of_vote = DataFormat.V6 if draft.needs_format_6 else DataFormat.V4
+            return of_vote if draft.questions else DataFormat.V7
         case SealedAction() if act.what == "announce":
             definition = FieldReader(from_json(act.attachment)).mapping("definition")
             return data_format_of(FieldReader(definition).integer("version"))
         case _:
-            return DataFormat.OFFICERS
+            return DataFormat.V4
 
 
 def _format_of_definition(definition: bytes) -> DataFormat:
     version = parse_definition(definition).version
     if version > RULES_VERSION:
-        return DataFormat.SEALED_V4
-    return DataFormat.ELECTORATES if version == RULES_VERSION else DataFormat.OFFICERS
+        return DataFormat.V6
+    return DataFormat.V5 if version == RULES_VERSION else DataFormat.V4
 
 
 def _is_well_formed(act: pb.Act, max_attachment_bytes: int) -> bool:
@@ -332,7 +332,7 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "erase": erasure.erase,
     "resume": restored.resume,
     "restore-done": restores.settle,
-    "clock-back": clock.set_back,
+    "clock-back": clock_back.set_back,
     "withdraw-candidate": _on_election(decisions.withdraw_candidate),
     "casting-vote": _on_election(decisions.give_casting_vote),
     "notice": _on_election(corrections.post_notice),

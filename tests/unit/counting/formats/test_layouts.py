@@ -6,7 +6,7 @@ import pytest
 
 from quorate_counting import unpack
 from quorate_counting.formats import BallotFileError, BallotSet, CountOptions, ReadOptions, read
-from quorate_counting.formats.rules import CountRules
+from quorate_counting.formats.rule_options import CountRules
 from support.workbooks import ERROR, ods, xls, xlsx
 
 CLEAN = "Alder,Birch,Cedar\n1,2,3\n2,1,3\n3,1,2\n"

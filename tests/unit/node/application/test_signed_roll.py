@@ -18,8 +18,8 @@ from quorate_node.auth.tokens import TokenIssuer
 from quorate_node.errors import Refusal
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus
-from quorate_replication.membership import ClusterConfig
 from support.registrar import Registrar, add, certificate, replace_keys
 
 T = TypeVar("T")

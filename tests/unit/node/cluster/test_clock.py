@@ -4,9 +4,9 @@ import asyncio
 
 import pytest
 
-from quorate_node.application.clock import ClockChecks
-from quorate_node.cluster import clock as clock_module
-from quorate_node.cluster.clock import NodeClock
+from quorate_node.application.clock_leaps import ClockChecks
+from quorate_node.cluster import node_clock as clock_module
+from quorate_node.cluster.node_clock import NodeClock
 from quorate_replication import NotCommitted
 from support.actions import CHAIR, announce, define, draft
 from support.node_clock import LoneMachine

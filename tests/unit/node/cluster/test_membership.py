@@ -6,7 +6,7 @@ import pytest
 
 from quorate_node.cluster.membership import ChangeRefused, check_majority, put, remove
 from quorate_proto.v1 import members_pb2 as pb
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 
 ADD, MOVE, REPLACE = (
     pb.PUT_MEMBER_PURPOSE_ADD,

@@ -19,7 +19,7 @@ from quorate_node.cluster.peers import PeerMonitor, own_offset_us
 from quorate_proto.v1 import cluster_pb2 as pb
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_replication import EngineStatus, Replica
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 
 SPREAD_US = 500_000  # how far good clocks are from the true time
 SKEWED = st.integers(-(10**15), 10**15)
@@ -204,9 +204,7 @@ class Switching:
         if self._looks > 9:
             self.seen_enough.set()
         return EngineStatus(
-            configuration=ClusterConfig(
-                format=DataFormat.QUOTAS if self._looks < 5 else LATEST_FORMAT
-            )
+            configuration=ClusterConfig(format=DataFormat.V2 if self._looks < 5 else LATEST_FORMAT)
         )
 
 

@@ -9,7 +9,7 @@ from quorate_node.cluster import peers as peers_module
 from quorate_node.cluster.peer_keys import NAME, PeerKeys
 from quorate_node.cluster.peers import PeerMonitor
 from quorate_proto.v1.cluster_pb2 import NodeStatus
-from quorate_replication.membership import ClusterMember
+from quorate_replication.cluster_config import ClusterMember
 from quorate_replication.raft.peer_rpc import MAX_CONCURRENT_REQUESTS, RpcChannel
 from quorate_replication.transport.messages import RpcRequest, RpcResponse
 

@@ -23,8 +23,8 @@ def test_the_audit_refuses_a_card_that_was_revoked_before_the_opening(how, is_va
 @pytest.mark.parametrize(
     ("version", "outcome"),
     [
-        (DataFormat.ELECTORATES, Outcome.ACCEPTED),
-        (DataFormat.SEALED_V4, Outcome.ATTENDANCE_DIFFERS),
+        (DataFormat.V5, Outcome.ACCEPTED),
+        (DataFormat.V6, Outcome.ATTENDANCE_DIFFERS),
     ],
 )
 def test_from_format_6_an_opening_that_a_revocation_overtakes_is_refused(version, outcome):

@@ -81,8 +81,8 @@ def test_format_5_takes_neither_such_a_draft_nor_such_a_definition():
         vote.act("announce", vote.announcement(), election=to_base64(vote.definition.e)),
     ]
     for version, outcome in (
-        (DataFormat.ELECTORATES, Outcome.MALFORMED),
-        (DataFormat.SEALED_V4, Outcome.ACCEPTED),
+        (DataFormat.V5, Outcome.MALFORMED),
+        (DataFormat.V6, Outcome.ACCEPTED),
     ):
         batch = pb.Batch(version=version, clock_us=vote.now_us, commands=commands)
         assert list(vote.state.apply(batch)) == [outcome] * 2

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from quorate_replication.errors import RemovedError
-from quorate_replication.machine import ElectionMachine
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.bootstrap import OpenedStorage, open_storage
 from quorate_replication.runtime import PeerTls, RaftOptions
 from quorate_replication.storage.disk import OsDisk

@@ -11,7 +11,7 @@ from unittest.mock import patch
 import pytest
 
 from quorate_replication.errors import EngineStartError
-from quorate_replication.machine import ElectionMachine
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.state.snapshot import digest, load
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.snapshots import SnapshotDamaged, SnapshotStore

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from quorate_common.data_format import LATEST_FORMAT
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember, decode_config
 from quorate_replication.engine import Committed, Dropped, ProposalResult
 from quorate_replication.errors import Removed, RemovedError
-from quorate_replication.membership import ClusterConfig, ClusterMember, decode_config
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.transport.messages import (
     AppendEntries,

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_replication.errors import EngineStartError
-from quorate_replication.machine import ElectionMachine
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.bootstrap import salvage_node
 from quorate_replication.state.snapshot import digest
 from quorate_replication.storage.disk import OsDisk

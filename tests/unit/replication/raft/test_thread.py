@@ -14,7 +14,7 @@ import pytest
 
 from quorate_replication.engine import Committed, ProposalResult
 from quorate_replication.errors import DiskFailure, EngineStartError, FailStop
-from quorate_replication.machine import ElectionMachine
+from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.driver import Driver
 from quorate_replication.raft.thread import RaftEngine
 from quorate_replication.replica import Replica

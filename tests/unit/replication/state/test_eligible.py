@@ -5,7 +5,7 @@ import pytest
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.roll import Remove
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.state.snapshot import digest
 from support.sealed import SealedElection
 from support.state_commands import END, MEMBERS, Machine, cast, create, register, unregister
@@ -18,9 +18,9 @@ def size(machine, name="budget"):
 def in_format_4(*commands):
     machine = Machine()
     machine.state.set_cluster_config(
-        ClusterConfig(tuple(map(ClusterMember, MEMBERS)), 1, DataFormat.ELECTORATES - 1)
+        ClusterConfig(tuple(map(ClusterMember, MEMBERS)), 1, DataFormat.V5 - 1)
     )
-    outcomes = machine.batch(*commands, version=DataFormat.ELECTORATES - 1)
+    outcomes = machine.batch(*commands, version=DataFormat.V5 - 1)
     assert all(outcome.is_acceptance for outcome in outcomes)
     return machine
 
@@ -51,7 +51,7 @@ def test_an_election_that_ended_before_the_upgrade_stops_following_the_roll():
     voters = map(register, ("ann", "bob"))
     machine = in_format_4(*voters, create("ann"), cast("ann"), cast("bob"), unregister("bob"))
     for member in MEMBERS:
-        machine.batch(at_us=END, by=member, version=DataFormat.ELECTORATES - 1)
+        machine.batch(at_us=END, by=member, version=DataFormat.V5 - 1)
     machine.restart()
     machine.given(register("cyn"), register("dee"))
     assert size(machine) == 2, "never fewer than have voted"

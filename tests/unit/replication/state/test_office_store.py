@@ -37,7 +37,7 @@ class Cluster:
     def store(self):
         return self.state.office
 
-    def apply(self, version=DataFormat.SEALED_V4, **request):
+    def apply(self, version=DataFormat.V6, **request):
         command = commands.Command(**{kind: of.SerializeToString() for kind, of in request.items()})
         batch = commands.Batch(
             version=version, proposer="n1", clock_us=self.now_us, commands=[command]
@@ -231,7 +231,7 @@ def test_a_malformed_commit_changes_nothing(cluster, fields):
 
 def test_the_store_needs_format_6(cluster):
     request = pb.PutLeaseRequest(lease=pb.StoreLease(name="jobs", holder=ADA), duration_ms=1)
-    assert cluster.apply(DataFormat.ELECTORATES, put_lease=request) is Outcome.MALFORMED
+    assert cluster.apply(DataFormat.V5, put_lease=request) is Outcome.MALFORMED
     assert cluster.apply(put_lease=request) is DONE
 
 

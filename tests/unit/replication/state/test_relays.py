@@ -13,7 +13,7 @@ from quorate_replication.state.relays import MAX_RELAYS, Relays
 ID, ADA, BEA, NEW = bytes(16), b"a" * 32, b"b" * 32, b"n" * 32
 
 
-def apply(state, version=DataFormat.ELECTORATES, **command):
+def apply(state, version=DataFormat.V5, **command):
     return state.apply(pb.Batch(version=version, commands=[pb.Command(**command)]))[0]
 
 
@@ -66,7 +66,7 @@ def test_a_snapshot_has_the_relay_as_it_was_when_frozen(state):
 
 def test_an_older_format_has_no_relays():
     command = pb.PutRelay(election_id=ID, links=[ADA])
-    assert apply(Elections(), DataFormat.OFFICERS, put_relay=command) is Outcome.MALFORMED
+    assert apply(Elections(), DataFormat.V4, put_relay=command) is Outcome.MALFORMED
 
 
 def test_at_the_limit_only_a_finished_election_gives_way():

@@ -7,7 +7,7 @@ from itertools import permutations
 import pytest
 
 from quorate_proto.internal import snapshot_pb2 as pb
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.state import limits
 from quorate_replication.state.collections import SortedMap
 from quorate_replication.state.limits import (

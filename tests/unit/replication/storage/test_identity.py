@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from quorate_common.data_format import LATEST_FORMAT
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.errors import EngineStartError, RemovedError
-from quorate_replication.membership import ClusterConfig, ClusterMember
 from quorate_replication.storage import data_dir
 from quorate_replication.storage.check import inspect_folder
 from quorate_replication.storage.data_dir import MemberFileError

@@ -99,7 +99,7 @@ async def new(ctx: DeskContext) -> Response:
         filled = {**copied, "name": [""], "opens": [""], "ends": filled["ends"], "small": [""]}
     else:
         filled = {**filled, "groups": list(sizes)}
-    takes_settings = (await ctx.client.get_roll_head()).data_format >= DataFormat.SEALED_V4
+    takes_settings = (await ctx.client.get_roll_head()).data_format >= DataFormat.V6
     if takes_settings and not repeats:
         filled = with_usual_access(filled, sum(sizes.get(it, 0) for it in groups_in(filled)))
     return await _form(ctx, filled)

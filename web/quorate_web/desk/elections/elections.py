@@ -23,7 +23,7 @@ from quorate_common.sample_members import is_practice
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.rules import describe_withdrawal
+from quorate_counting.publishing.rule_wording import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
-from quorate_counting.publishing.rules import (
+from quorate_counting.publishing.rule_wording import (
     describe_quorum,
     describe_reading,
     describe_rules,

@@ -10,7 +10,7 @@ import pytest
 from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.sealed.record.blob_sync import CHUNK_BYTES, BlobSync
 from quorate_node.sealed.record.blobs import BlobStore
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.storage.disk import OsDisk
 from support.peer_stub import AskingLine
 

@@ -8,7 +8,7 @@ import pytest
 from quorate_counting.definition import MAX_QUESTIONS
 from quorate_counting.questions import Question
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.outcome import Outcome

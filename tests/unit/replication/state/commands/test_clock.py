@@ -133,7 +133,7 @@ def test_it_is_refused_unless_the_clock_is_ahead_and_a_repeat_changes_nothing():
 def test_a_batch_of_format_7_does_not_know_the_action():
     machine = Machine()
     machine.read(WRONG)
-    outcomes = machine.batch(act("clock-back"), at_us=NOW, version=DataFormat.HANDS_AGAIN)
+    outcomes = machine.batch(act("clock-back"), at_us=NOW, version=DataFormat.V7)
     assert outcomes == [Outcome.MALFORMED]
     assert machine.state.clock.now_us == WRONG
 

@@ -239,6 +239,6 @@ def test_an_older_batch_rejects_everything_new_and_changes_nothing() -> None:
         town.about("withdraw-candidate", question="chair", withdrawn="Ann"),
     )
     before = digest(town.state)
-    older = town.batch(*commands, casting(), version=DataFormat.OFFICERS)
+    older = town.batch(*commands, casting(), version=DataFormat.V4)
     assert (set(older), digest(town.state)) == ({Outcome.MALFORMED}, before)
     assert set(town.batch(*commands)) == {Outcome.ACCEPTED}

@@ -8,7 +8,7 @@ import pytest
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.commands.deletion import expire_us
-from quorate_replication.state.commands.voters import rejection_after_deletion
+from quorate_replication.state.commands.voting import rejection_after_deletion
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import dump
 from support import meeting_state
@@ -129,7 +129,7 @@ def test_only_the_committed_result_is_kept(spoil):
 def test_an_older_format_deletes_nothing():
     machine = counted()
     commands = delete(machine.state), act("retention", seconds=1), expire(machine.state)
-    assert set(machine.batch(*commands, version=DataFormat.OFFICERS)) == {Outcome.MALFORMED}
+    assert set(machine.batch(*commands, version=DataFormat.V4)) == {Outcome.MALFORMED}
 
 
 def test_a_deleted_election_can_be_published_and_cannot_be_withdrawn():

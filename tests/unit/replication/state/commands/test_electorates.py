@@ -211,7 +211,7 @@ def test_a_batch_is_signed_for_one_electorate_and_cluster(club):
 
 def test_older_batches_keep_their_rules():
     club, terms = Club(), define(CHAIR, codes="election")
-    plain, old = define(CHAIR), DataFormat.ELECTORATES
+    plain, old = define(CHAIR), DataFormat.V5
     assert club.batch(draft(plain, "old"), announce(plain, "old"), version=old) == [1, 1]
     club.given(draft(terms), draft(plain, "new"))
     new = (

@@ -131,7 +131,7 @@ def test_a_member_is_removed_by_a_signed_batch_first_and_not_during_a_meeting():
 
 
 def test_an_older_format_and_a_malformed_action_erase_nobody(machine):
-    assert machine.batch(erase(NAME), version=DataFormat.OFFICERS) == [Outcome.MALFORMED]
+    assert machine.batch(erase(NAME), version=DataFormat.V4) == [Outcome.MALFORMED]
     assert machine.do(erase(NAME, b"")) is Outcome.MALFORMED
     assert machine.do(act("erase", voter=NAME)) is Outcome.MALFORMED
     assert has_name(machine)

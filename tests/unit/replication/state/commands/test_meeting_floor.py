@@ -194,7 +194,7 @@ def test_the_new_rows_need_format_6_and_enter_no_record():
         put_meeting(replace(TERMS, weight_unit="0.01"), TERMS),
         actions.draft(actions.define(weight_unit="0.01")),
     )
-    old = hall.batch(*commands, *documents, version=DataFormat.ELECTORATES)
+    old = hall.batch(*commands, *documents, version=DataFormat.V5)
     assert set(old) == {Outcome.MALFORMED}
     hall.given(*commands)
     assert list(hall.state.audit_log.freeze().chain(SHARED).rows()) == rows
@@ -308,7 +308,7 @@ def test_from_format_7_an_annulled_show_of_hands_gets_one_copy_after_the_end():
 
     assert copy() is Outcome.MEETING_ENDED, "it is not annulled"
     assert hall.do(act("annul", name="fee", reason="Mistyped")) is Outcome.ANNULLED
-    assert copy(version=DataFormat.SEALED_V4) is Outcome.MEETING_ENDED
+    assert copy(version=DataFormat.V6) is Outcome.MEETING_ENDED
     assert copy("another") is copy(draft=replace(motion(), title="Other")) is Outcome.MEETING_ENDED
     assert (copy(), copy()) == (Outcome.ACCEPTED, Outcome.NAME_TAKEN)
     hall.restart()
@@ -325,4 +325,4 @@ def test_an_item_without_a_vote_never_opens():
     hall.restart()
     assert (hall.meeting.item("fee").draft, hall.meeting.shown) == (report.written, "")
     assert {hall.do(each) for each in attempts} == {Outcome.DRAFT_NOT_FOUND}
-    assert needs_newer_format(hall.state, put.act, DataFormat.SEALED_V4)
+    assert needs_newer_format(hall.state, put.act, DataFormat.V6)

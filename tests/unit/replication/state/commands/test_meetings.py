@@ -399,14 +399,14 @@ def test_the_agenda_has_limits(limit, monkeypatch):
 def test_an_older_format_has_no_meetings():
     hall = Hall()
     commands = check_in(1), hall.act("meeting-end"), hall.put_vote("fee", motion())
-    assert hall.batch(*commands, version=DataFormat.OFFICERS) == [Outcome.MALFORMED] * 3
+    assert hall.batch(*commands, version=DataFormat.V4) == [Outcome.MALFORMED] * 3
 
 
 @pytest.mark.parametrize("weighted", [True, False])
 def test_a_rule_of_weighting_needs_format_6(weighted):
     hall = Hall()
     change = put_meeting(replace(hall.terms, weighted=weighted), hall.terms)
-    assert hall.batch(change, version=DataFormat.ELECTORATES) == [Outcome.MALFORMED]
+    assert hall.batch(change, version=DataFormat.V5) == [Outcome.MALFORMED]
     hall.given(change)
     assert hall.meeting.terms.weighted is weighted
 

@@ -75,7 +75,7 @@ def test_a_mark_needs_an_open_election_with_paper_and_an_entry_whose_keys_office
     assert club.refuses(mark(4)) is Outcome.HAS_OWN_KEYS
     assert club.refuses(mark(5)) is Outcome.NOT_ENTITLED
     assert club.refuses(mark(1, "other")) is Outcome.ELECTION_NOT_FOUND
-    assert club.batch(mark(1), version=DataFormat.ELECTORATES) == [Outcome.MALFORMED]
+    assert club.batch(mark(1), version=DataFormat.V5) == [Outcome.MALFORMED]
     monkeypatch.setattr(paper, "MAX_MARKS", 1)
     assert (club.do(mark(1)), club.refuses(mark(2))) == (Outcome.ACCEPTED, Outcome.TOO_MANY_MARKS)
 

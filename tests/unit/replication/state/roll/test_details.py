@@ -61,5 +61,5 @@ def test_one_malformed_entry_refuses_all(machine, wrong) -> None:
 
 
 def test_a_batch_of_an_older_format_refuses_details(machine) -> None:
-    batch = pb.Batch(version=DataFormat.OFFICERS, commands=[details(of(1))])
+    batch = pb.Batch(version=DataFormat.V4, commands=[details(of(1))])
     assert machine.state.apply(batch) == [Outcome.MALFORMED]

@@ -27,7 +27,7 @@ def extend(
     if not is_in_time(state, election, request_id, batch):
         return Outcome.ELECTION_CLOSED
     election = state.mutable(election)
-    outcome = election.extend(request_id, end_us, bounded=batch.version >= DataFormat.QUOTAS)
+    outcome = election.extend(request_id, end_us, bounded=batch.version >= DataFormat.V2)
     if outcome is Outcome.ACCEPTED:
         state.end_moved(election)
     return outcome
@@ -46,7 +46,7 @@ def is_in_time(state: StateStore, election: Election, request_id: bytes, batch: 
 
 def with_late(late: tuple[bytes, ...], request_id: bytes, batch: pb.Batch) -> tuple[bytes, ...]:
     """Return the late requests to remember. Batch version 1 kept only the last one."""
-    return (*late, request_id) if batch.version >= DataFormat.QUOTAS else (request_id,)
+    return (*late, request_id) if batch.version >= DataFormat.V2 else (request_id,)
 
 
 def withdraw(state: StateStore, request_id: bytes, name: str, reason: str) -> Outcome:
@@ -83,7 +83,7 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
     election = state.elections.get(command.election_name)
     bearer = command.bearer
     request_id = command.request_id
-    card = command.card if batch.version >= DataFormat.ELECTORATES else 0
+    card = command.card if batch.version >= DataFormat.V5 else 0
     name = card_name(card) if card else bearer.voter_name
     if election is None or election.box.is_sealed or election.is_closed(state.clock.now_us):
         state.forgetting.residue += 1  # no close is to come that would purge this entry
@@ -107,7 +107,7 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
     rejection = Outcome.ON_PAPER if number in election.marks else None
     if rejection := rejection or _check_timing(state, election, name, request_id, batch):
         return rejection
-    vote = command.vote if batch.version >= DataFormat.OFFICERS else b""
+    vote = command.vote if batch.version >= DataFormat.V4 else b""
     return state.mutable(election).count(name, command.choice, request_id, vote, weight, number)
 
 
@@ -174,7 +174,7 @@ def _check_timing(
 
 def create_election(state: StateStore, command: pb.CreateElection, batch: pb.Batch) -> Outcome:
     """Create an election for a voter, or reject it."""
-    bounded = batch.version >= DataFormat.QUOTAS
+    bounded = batch.version >= DataFormat.V2
     groups = tuple(dict.fromkeys(command.groups))
     choices = tuple(command.choices)
     paper = pack_ballot_paper(groups, choices)

@@ -55,7 +55,7 @@ class ClusterConfig:
     members: tuple[ClusterMember, ...] = ()
     number: int = 0
     """0 for the initial configuration, which comes from the settings."""
-    format: int = DataFormat.QUOTAS
+    format: int = DataFormat.V2
     """The newest data format that may be written."""
 
     @property
@@ -144,6 +144,6 @@ def decode_config(data: bytes) -> ClusterConfig:
     )
     config = ClusterConfig(tuple(members), message.number, message.format)
     error = config.find_problem()
-    if error is not None or not config.number or config.format < DataFormat.QUOTAS:
+    if error is not None or not config.number or config.format < DataFormat.V2:
         raise ValueError(f"no cluster configuration: {error or 'it has no number or format'}")
     return config

@@ -111,7 +111,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         facts = ClusterFacts(cluster, ca, nodes, rows, now_us, others, summary, read_token)
         definition = build_definition(written, election_id, trustees, facts)
         if definition.by_heads or has_electorate:  # refused before trustees sign
-            await self._check_format(DataFormat.SEALED_V4)
+            await self._check_format(DataFormat.V6)
         return definition
 
     async def make_charter(

@@ -3,9 +3,9 @@
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from quorate_common.data_format import LATEST_FORMAT
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import PurgeMark
 from quorate_replication.errors import FailStop
-from quorate_replication.membership import ClusterConfig
 from quorate_replication.runtime import Job
 from quorate_replication.state import snapshot
 from quorate_replication.state.ballot_box.sealed import CastBatch

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Callable, Iterable
 
-from quorate_node.cluster.clock import SECOND_US, NodeClock
+from quorate_node.cluster.node_clock import SECOND_US, NodeClock
 from quorate_replication import Elections, NotCommitted, Replica
 from quorate_replication.state.election import Election
 
