@@ -72,7 +72,10 @@ class _CallContext:
     async def abort(
         self, code: grpc.StatusCode, details: str, trailing_metadata: Trailers
     ) -> NoReturn:
-        metadata = {k: v if isinstance(v, bytes) else v.encode() for k, v in trailing_metadata}
+        metadata = {
+            key: value if isinstance(value, bytes) else value.encode()
+            for key, value in trailing_metadata
+        }
         self.error = pb.BatchedError(code=code.value[0], message=details, metadata=metadata)
         raise grpc.aio.AbortError
 
@@ -95,48 +98,57 @@ class _Stream:
         self._calls: set[asyncio.Task[None]] = set()
         self._unanswered = 0
         self._answers: deque[tuple[pb.BatchedAnswer, asyncio.Future[None]]] = deque()
+        """The answers to write, each with the future that its call waits for (rule 3)."""
         self._wake = asyncio.Event()
+        """Set when an answer is ready, and when reading has ended."""
 
-    async def serve(self, first: pb.BatchResponse) -> None:
+    async def serve(self, first_response: pb.BatchResponse) -> None:
         """Serve until the client has sent its last call and has every answer. Raises Refusal."""
-        await self._write(first)
-        reading = asyncio.create_task(self._read())
+        await self._write(first_response)
+        reading = asyncio.create_task(self._read_calls())
         reading.add_done_callback(lambda _: self._wake.set())
         try:
             while True:
                 self._wake.clear()
                 if reading.done():
-                    reading.result()
+                    reading.result()  # raises the read error, if there was one
                     if not self._unanswered:
                         return
-                await (self._write_answers() if self._answers else self._wake.wait())
+                if self._answers:
+                    await self._write_answers()
+                else:
+                    await self._wake.wait()
         finally:
-            self._count(-self._unanswered)
+            self._add_unanswered(-self._unanswered)
             for task in (reading, *self._calls):
                 task.cancel()
             await asyncio.gather(reading, *self._calls, return_exceptions=True)
 
-    async def _read(self) -> None:
+    async def _read_calls(self) -> None:
+        """Start a task for each call that arrives, until the client ends the stream."""
         while True:
             message = await self._admission.read_message(
                 self._context, self._peer, lambda: self._unanswered > 0
             )
             if message is None:
                 return
-            calls = _parse(message).calls
-            if not 0 < len(calls) <= MAX_UNANSWERED_CALLS - self._peer.batched_calls:
+            calls = _parse_batch(message).calls
+            free_calls = MAX_UNANSWERED_CALLS - self._peer.batched_calls
+            if not 0 < len(calls) <= free_calls:
                 raise invalid(
                     "a message needs a call, and a connection may have"
                     f" {MAX_UNANSWERED_CALLS} unanswered ones"
                 )
-            self._count(len(calls))
+            self._add_unanswered(len(calls))
             for call in calls:
-                task = self._loop.create_task(self._run(call))
+                task = self._loop.create_task(self._run_call(call))
                 self._calls.add(task)
                 task.add_done_callback(self._calls.discard)
 
-    async def _run(self, call: pb.BatchedCall) -> None:
-        timeout_s = min(call.timeout_ms or MAX_TIMEOUT_MS, MAX_TIMEOUT_MS) / 1000
+    async def _run_call(self, call: pb.BatchedCall) -> None:
+        """Run one call, and wait until its answer is written."""
+        timeout_ms = call.timeout_ms or MAX_TIMEOUT_MS
+        timeout_s = min(timeout_ms, MAX_TIMEOUT_MS) / 1000
         context = _CallContext(self._context, self._peer.name, call.request, timeout_s)
         try:
             async with asyncio.timeout(timeout_s):
@@ -150,12 +162,14 @@ class _Stream:
         except Exception:
             log.exception("a call failed inside this node")
             answer = pb.BatchedAnswer(id=call.id, error=_FAILED)
+
         written: asyncio.Future[None] = self._loop.create_future()
         self._answers.append((answer, written))
         self._wake.set()
         await written
 
     async def _write_answers(self) -> None:
+        """Write one message with the answers that are ready."""
         answers = list[pb.BatchedAnswer]()
         waiting = list[asyncio.Future[None]]()
         size = 0
@@ -164,7 +178,8 @@ class _Stream:
             answers.append(answer)
             waiting.append(written)
             size += answer.ByteSize()
-        self._count(-len(answers))  # first: the client may send more before the write returns
+        # Count them off before the write: the client may send more calls before it returns.
+        self._add_unanswered(-len(answers))
         await self._write(pb.BatchResponse(answers=answers))
         for written in waiting:
             written.set_result(None)
@@ -173,12 +188,12 @@ class _Stream:
         async with self._admission.sending(self._peer):
             await self._context.write(message)
 
-    def _count(self, calls: int) -> None:
+    def _add_unanswered(self, calls: int) -> None:
         self._unanswered += calls
         self._peer.batched_calls += calls
 
 
-def _parse(message: bytes) -> pb.BatchRequest:
+def _parse_batch(message: bytes) -> pb.BatchRequest:
     if len(message) > MAX_BATCH_BYTES:
         raise invalid(
             f"a message to this method has at most {MAX_BATCH_BYTES} bytes, not {len(message)}"
@@ -210,7 +225,7 @@ class BatchService:
         self._handlers = handlers
         self._no_such_method = no_such_method
         self._routing = routing
-        self._streams = Counter[str]()  # by address
+        self._streams_by_address = Counter[str]()
 
     async def serve(self, _: object, context: Context) -> None:
         """Serve one stream."""
@@ -218,8 +233,11 @@ class BatchService:
         try:
             with self._admit(peer.address):
                 members, leader = self._routing()
-                first = pb.BatchResponse(methods=self._handlers, members=members, leader=leader)
-                await _Stream(context, peer, self._admission, self._handler_for).serve(first)
+                first_response = pb.BatchResponse(
+                    methods=self._handlers, members=members, leader=leader
+                )
+                stream = _Stream(context, peer, self._admission, self._handler_for)
+                await stream.serve(first_response)
         except Refusal as refusal:
             await refuse(context, refusal, ())
 
@@ -228,11 +246,15 @@ class BatchService:
 
     @contextmanager
     def _admit(self, address: str) -> Generator[None]:
-        streams = self._streams
-        is_full = streams.total() >= limits.MAX_BATCH_STREAMS
-        if is_full or streams[address] >= limits.MAX_BATCH_STREAMS_PER_ADDRESS:
-            why = "this node has too many batch streams: make unary calls"
-            raise Refusal(grpc.StatusCode.RESOURCE_EXHAUSTED, why)
+        """Count a stream for the duration of a block. Raises Refusal at a limit (rule 4)."""
+        streams = self._streams_by_address
+        node_is_full = streams.total() >= limits.MAX_BATCH_STREAMS
+        address_is_full = streams[address] >= limits.MAX_BATCH_STREAMS_PER_ADDRESS
+        if node_is_full or address_is_full:
+            raise Refusal(
+                grpc.StatusCode.RESOURCE_EXHAUSTED,
+                "this node has too many batch streams: make unary calls",
+            )
         streams[address] += 1
         try:
             yield

@@ -4,8 +4,8 @@ Metrics get only the method, the outcome and the duration, never the caller or t
 
 Rule 1. A log line has the officer, the method, the outcome and the request id. It never names a
         voter, an election or a group.
-Rule 2. A change is a request with an id, or a request about the roll or the members, which needs
-        none. A request with a token always counts as a voter's.
+Rule 2. A request counts as a change if it has an id. A few changes of the roll or of the cluster's
+        members have none, and are listed by name. A request with a token is always a voter's.
 Rule 3. A voter's call is logged only if the cluster failed it, at debug level and without a name.
 Rule 4. A desk may commit to its store hundreds of times a second. That is logged at debug level,
         unless it asks for a purge.
@@ -60,39 +60,42 @@ _OUTCOMES = {
 
 def call_outcome(error: grpc.aio.AbortError) -> CallOutcome:
     """Return the outcome of an aborted call."""
-    code, outcome = abort_status(error)
-    result = _OUTCOMES.get(code, CallOutcome.REFUSED)
-    return CallOutcome.UNKNOWN if result is CallOutcome.NOT_DONE and outcome != DEFINITE else result
+    code, certainty = abort_status(error)
+    outcome = _OUTCOMES.get(code, CallOutcome.REFUSED)
+    if outcome is CallOutcome.NOT_DONE and certainty != DEFINITE:
+        return CallOutcome.UNKNOWN
+    return outcome
 
 
 def with_metrics(method: str, serve: Method, observer: CallObserver) -> Method:
     """Wrap a handler so that `observer` receives each finished call."""
 
-    async def count(request: object, context: Context) -> object:
+    async def serve_and_measure(request: object, context: Context) -> object:
         started = perf_counter()
-        result = CallOutcome.GONE
+        outcome = CallOutcome.GONE  # stays if the task is cancelled
         try:
-            answer = await serve(request, context)
-            result = CallOutcome.ANSWERED
-            return answer  # noqa: TRY300 - the outcome is set just above
+            response = await serve(request, context)
         except grpc.aio.AbortError as error:
-            result = call_outcome(error)
+            outcome = call_outcome(error)
             raise
         except Exception:
-            result = CallOutcome.FAILED
+            outcome = CallOutcome.FAILED
             raise
+        else:
+            outcome = CallOutcome.ANSWERED
+            return response
         finally:
-            observer(method, result, perf_counter() - started)
+            observer(method, outcome, perf_counter() - started)
 
-    return count
+    return serve_and_measure
 
 
 # Operators filter by this name. It is outside `admission`, whose lines are rate limited.
 log = logging.getLogger("quorate_node.deeds")
 
 _FAILURES = (CallOutcome.NOT_DONE, CallOutcome.UNKNOWN, CallOutcome.FAILED)
-_STORE = "quorate.v1.StoreService/"
-_WITHOUT_ID = (
+_STORE_SERVICE = "quorate.v1.StoreService/"
+_CHANGES_WITHOUT_ID = (
     "voting.eVoting/RegisterVoter",
     "voting.eVoting/UnregisterVoter",
     "quorate.v1.MemberService/PutMember",
@@ -103,47 +106,58 @@ _WITHOUT_ID = (
 def with_change_log(method: str, serve: Method) -> Method:
     """Wrap a service method so that officers' changes are logged."""
 
-    async def logged(request: object, context: Context) -> object:
+    async def serve_and_log(request: object, context: Context) -> object:
         try:
-            answer = await serve(request, context)
+            response = await serve(request, context)
         except grpc.aio.AbortError as error:
             _log_change(method, request, context, call_outcome(error))
             raise
-        _log_change(method, request, context, answer)
-        return answer
+        _log_change(method, request, context, response)
+        return response
 
-    return logged
+    return serve_and_log
 
 
-def _log_change(method: str, request: object, context: Context, end: object) -> None:
+def _log_change(method: str, request: object, context: Context, result: object) -> None:
+    """Log a call if it is a change. `result` is its response, or its CallOutcome if it failed."""
     request_id: bytes = getattr(request, "request_id", b"") or getattr(request, "id", b"")
-    if not request_id and method not in _WITHOUT_ID:
+    if not request_id and method not in _CHANGES_WITHOUT_ID:
         return
-    if hasattr(request, "token"):
-        if end in _FAILURES:
-            _write(logging.DEBUG, "a voter", method, str(end), request_id)
-    elif (who := calling_officer(context)).roles:
-        is_routine = method.startswith(_STORE) and not getattr(request, "purge", False)
-        level = logging.DEBUG if is_routine else logging.INFO
-        _write(level, f"officer {who.name}", method, _outcome(end), request_id)
+
+    if hasattr(request, "token"):  # rule 3
+        if result in _FAILURES:
+            _write_line(logging.DEBUG, "a voter", method, str(result), request_id)
+        return
+
+    officer = calling_officer(context)
+    if not officer.roles:
+        return
+    is_routine = method.startswith(_STORE_SERVICE) and not getattr(request, "purge", False)
+    level = logging.DEBUG if is_routine else logging.INFO  # rule 4
+    _write_line(level, f"officer {officer.name}", method, _describe_result(result), request_id)
 
 
-def _write(level: int, who: str, method: str, outcome: str, request_id: bytes) -> None:
-    fields = {"who": who, "method": method, "outcome": outcome, "request_id": request_id.hex()}
-    shown = request_id.hex() or "without an id"
-    log.log(level, "%s: %s: %s (request %s)", who, method, outcome, shown, extra={"fields": fields})
+def _write_line(level: int, caller: str, method: str, outcome: str, request_id: bytes) -> None:
+    fields = {"who": caller, "method": method, "outcome": outcome, "request_id": request_id.hex()}
+    id_text = request_id.hex() or "without an id"
+    log.log(
+        level, "%s: %s: %s (request %s)", caller, method, outcome, id_text, extra={"fields": fields}
+    )
 
 
-def _outcome(end: object) -> str:
+def _describe_result(result: object) -> str:
     """Return a response's outcome by name, or its code in the course API."""
-    if not isinstance(end, Message):
-        return str(end)
-    fields = end.DESCRIPTOR.fields_by_name
+    if not isinstance(result, Message):
+        return str(result)
+    fields = result.DESCRIPTOR.fields_by_name
     if "code" in fields:
-        return f"code {getattr(end, 'code')}"  # noqa: B009 - no type has it
-    kind = fields["outcome"].enum_type if "outcome" in fields else None
-    if kind is None:
+        code: int = getattr(result, "code")  # noqa: B009 - `Message` does not declare it
+        return f"code {code}"
+
+    outcome_enum = fields["outcome"].enum_type if "outcome" in fields else None
+    if outcome_enum is None:
         return CallOutcome.ANSWERED
-    number: int = getattr(end, "outcome")  # noqa: B009 - no type has it
-    prefix = kind.values_by_number[0].name.removesuffix("UNSPECIFIED")
-    return kind.values_by_number[number].name.removeprefix(prefix).lower()
+    number: int = getattr(result, "outcome")  # noqa: B009 - `Message` does not declare it
+    # All values share a prefix, as in ACT_OUTCOME_UNSPECIFIED (always 0) and ACT_OUTCOME_DONE.
+    prefix = outcome_enum.values_by_number[0].name.removesuffix("UNSPECIFIED")
+    return outcome_enum.values_by_number[number].name.removeprefix(prefix).lower()

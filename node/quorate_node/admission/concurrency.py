@@ -38,11 +38,11 @@ class Peer:
         self.name = name
         self.address = address_key(name)
         self.active_calls = 0
-        """Calls that have a request but no response yet."""
+        """The number of calls that have a request but no response yet."""
         self.batched_calls = 0
-        """Calls on batch streams that have no answer yet."""
+        """The number of calls on batch streams that have no answer yet."""
         self.pending_reads = 0
-        """Calls that wait for a message."""
+        """The number of calls that wait for a message from the client."""
         self.last_served_s = monotonic()
         """When its last call finished, by the monotonic clock."""
 
@@ -53,26 +53,27 @@ class PeerTable:
     def __init__(self) -> None:
         self._peers: dict[str, Peer] = {}
 
-    def get_or_add(self, peer: str) -> Peer:
+    def get_or_add(self, name: str) -> Peer:
         """Return a peer, adding it if it is new."""
-        found = self._peers.get(peer)
-        if found is None:
-            found = self._peers[peer] = Peer(peer)
-        return found
+        peer = self._peers.get(name)
+        if peer is None:
+            peer = Peer(name)
+            self._peers[name] = peer
+        return peer
 
-    def get(self, peer: str) -> Peer | None:
+    def get(self, name: str) -> Peer | None:
         """Return a peer, or None if it has made no call."""
-        return self._peers.get(peer)
+        return self._peers.get(name)
 
-    def retain(self, peers: set[str]) -> None:
-        """Forget the peers that are not among `peers` and have no call in progress."""
-        gone = [
-            peer
-            for peer, found in self._peers.items()
-            if peer not in peers and not found.active_calls and not found.pending_reads
+    def retain(self, connected: set[str]) -> None:
+        """Forget the peers that are no longer connected and have no call in progress."""
+        departed = [
+            name
+            for name, peer in self._peers.items()
+            if name not in connected and not peer.active_calls and not peer.pending_reads
         ]
-        for peer in gone:
-            del self._peers[peer]
+        for name in departed:
+            del self._peers[name]
 
 
 def address_key(peer: str) -> str:
@@ -80,20 +81,25 @@ def address_key(peer: str) -> str:
     family, _, host = strip_port(peer).partition(":")
     if family != "ipv6":
         return f"{family}:{host}"
-    return "ipv6:" + client_network(host.removeprefix("%5B").partition("%")[0])
+    # gRPC percent-encodes the brackets and the zone: `%5Bfe80::1%25eth0%5D`.
+    bare_address, _, _ = host.removeprefix("%5B").partition("%")
+    return "ipv6:" + client_network(bare_address)
 
 
 def grpc_peer_name(host: str, port: int) -> str:
     """Return gRPC's name for the remote end of a socket."""
-    address = ipaddress.ip_address(host.partition("%")[0])
+    host_without_zone, _, _ = host.partition("%")
+    address = ipaddress.ip_address(host_without_zone)
     if isinstance(address, ipaddress.IPv6Address):
         if address.ipv4_mapped is None:
-            return f"ipv6:%5B{host.replace('%', '%25')}%5D:{port}"
+            encoded_host = host.replace("%", "%25")
+            return f"ipv6:%5B{encoded_host}%5D:{port}"
         address = address.ipv4_mapped
     return f"ipv4:{address}:{port}"
 
 
 _Queue = deque["asyncio.Future[None]"]
+"""The waiting calls of one connection, oldest first. Setting a future's result grants it a slot."""
 
 
 class FairQueue:
@@ -107,21 +113,24 @@ class FairQueue:
     """
 
     def __init__(self, slots: int, waiting: int, timeout_s: float) -> None:
-        self._free = slots
+        self._free_slots = slots
         self._capacity = waiting
         self._timeout_s = timeout_s
         self._waiting = 0
         self._queues: dict[str, dict[Peer, _Queue]] = {}
+        """By address and connection. The order of each dict is the order of service."""
 
     async def acquire(self, peer: Peer) -> None:
         """Wait for a slot. Raises Refusal."""
-        if self._free:
-            self._free -= 1
+        if self._free_slots:
+            self._free_slots -= 1
             return
         if self._waiting >= self._capacity:
-            self._evict(peer)
+            self._make_room(peer)
+
         slot: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._queues.setdefault(peer.address, {}).setdefault(peer, deque()).append(slot)
+        connections = self._queues.setdefault(peer.address, {})
+        connections.setdefault(peer, deque()).append(slot)
         self._waiting += 1
         try:
             async with asyncio.timeout(self._timeout_s):
@@ -136,11 +145,11 @@ class FairQueue:
     def release(self) -> None:
         """Hand a slot to the next waiting call, or free it."""
         while self._queues:
-            slot = self._next()
+            slot = self._pop_next()
             if not slot.done():  # skip a call that has just been cancelled
                 slot.set_result(None)
                 return
-        self._free += 1
+        self._free_slots += 1
 
     @asynccontextmanager
     async def slot(self, peer: Peer) -> AsyncGenerator[None]:
@@ -151,7 +160,8 @@ class FairQueue:
         finally:
             self.release()
 
-    def _next(self) -> "asyncio.Future[None]":
+    def _pop_next(self) -> "asyncio.Future[None]":
+        """Remove and return the call whose turn it is."""
         address = next(iter(self._queues))
         connections = self._queues.pop(address)
         peer = next(iter(connections))
@@ -164,27 +174,40 @@ class FairQueue:
         self._waiting -= 1
         return slot
 
-    def _evict(self, arriving: Peer) -> None:
-        """Refuse a queued call, or else the arriving one."""
-        address = max(self._queues, key=lambda each: (self._length(each), each == arriving.address))
-        peer, queue = max(self._queues[address].items(), key=lambda each: len(each[1]))
-        if len(queue) == 1 and self._length(address) <= self._length(arriving.address) + 1:
+    def _make_room(self, arriving: Peer) -> None:
+        """Refuse a queued call of the busiest client. Raises Refusal to refuse the arriving one."""
+
+        def load(address: str) -> tuple[int, bool]:
+            # Among equally busy addresses, the arriving call's own address loses.
+            return self._queued_from(address), address == arriving.address
+
+        busiest_address = max(self._queues, key=load)
+        connections = self._queues[busiest_address]
+        peer = max(connections, key=lambda connection: len(connections[connection]))
+        queue = connections[peer]
+
+        queued_with_arrival = self._queued_from(arriving.address) + 1
+        if len(queue) == 1 and self._queued_from(busiest_address) <= queued_with_arrival:
             raise _busy()  # no client has more than its fair share
         slot = queue[-1]
         self._drop(peer, slot)
         if not slot.done():
             slot.set_exception(_busy())
 
-    def _length(self, address: str) -> int:
-        return sum(map(len, self._queues.get(address, {}).values()))
+    def _queued_from(self, address: str) -> int:
+        """Return the number of queued calls from an address."""
+        connections = self._queues.get(address, {})
+        return sum(len(queue) for queue in connections.values())
 
     def _abandon(self, peer: Peer, slot: "asyncio.Future[None]") -> None:
+        """Clean up after a call that has stopped waiting."""
         if slot.cancelled():
             self._drop(peer, slot)
         elif slot.exception() is None:
             self.release()  # the slot was granted just as the call gave up
 
     def _drop(self, peer: Peer, slot: "asyncio.Future[None]") -> None:
+        """Remove a call from the queue, if it is still there."""
         connections = self._queues.get(peer.address, {})
         queue = connections.get(peer, deque())
         if slot not in queue:
@@ -234,36 +257,36 @@ class WaitList(Generic[Key]):
         self._timeout_s = timeout_s
         self._grace_s = grace_s
         self._now = now
-        self._evict_waiter = evict
-        self._since: dict[Key, float] = {}
+        self._evict = evict
+        self._entered_at_s: dict[Key, float] = {}
 
     def __len__(self) -> int:
-        return len(self._since)
+        return len(self._entered_at_s)
 
     def enter(self, key: Key) -> None:
         """Add a waiting call."""
-        self._since[key] = self._now()
-        if len(self._since) > self._capacity:
+        self._entered_at_s[key] = self._now()
+        if len(self._entered_at_s) > self._capacity:
             self.expire()
 
     def leave(self, key: Key) -> None:
         """Remove a call. Does nothing if it is not in the list."""
-        self._since.pop(key, None)
+        self._entered_at_s.pop(key, None)
 
     def __iter__(self) -> Iterator[Key]:
-        return iter(self._since)
+        return iter(self._entered_at_s)
 
     def expire(self) -> None:
         """Evict calls that have timed out, and the oldest ones beyond the capacity."""
         now = self._now()
-        while self._since:
-            key, since = next(iter(self._since.items()))
-            waited_s = now - since
-            is_full = len(self._since) > self._capacity and waited_s > self._grace_s
+        while self._entered_at_s:
+            key, entered_at_s = next(iter(self._entered_at_s.items()))
+            waited_s = now - entered_at_s
+            is_full = len(self._entered_at_s) > self._capacity and waited_s > self._grace_s
             if not is_full and waited_s <= self._timeout_s:
                 return
-            del self._since[key]
-            self._evict_waiter(key)
+            del self._entered_at_s[key]
+            self._evict(key)
 
 
 Task = asyncio.Task[object]
@@ -302,9 +325,9 @@ class CallSlot:
 
     def transfer(self) -> "CallSlot":
         """Move the slot to a new holder, which keeps it until `release`."""
-        kept = CallSlot(self.peer, self._queue)
+        new_holder = CallSlot(self.peer, self._queue)
         self._queue = None
-        return kept
+        return new_holder
 
 
 class _PendingRead:
@@ -317,6 +340,7 @@ class _PendingRead:
         self.task = cast(Task, asyncio.current_task())
         self.peer = peer
         self.is_late = False
+        """Whether the node has cancelled the task because the message did not arrive."""
 
 
 class AdmissionControl:
@@ -324,17 +348,19 @@ class AdmissionControl:
 
     def __init__(self, disconnect: Callable[[str], None]) -> None:
         self.peers = PeerTable()
-        self._queue = {
+        self._queues = {
             kind: FairQueue(slots, limits.MAX_QUEUED, limits.QUEUE_TIMEOUT_S)
             for kind, slots in limits.CONCURRENCY_LIMITS.items()
         }
         self._disconnect = disconnect
         self._polls = 0
+
         wait_list = partial(WaitList, grace_s=limits.EVICTION_GRACE_S, now=self._time_s)
-        reads = partial(wait_list, timeout_s=limits.MESSAGE_TIMEOUT_S, evict=self._evict_waiter)
-        self._pending_reads: WaitList[_PendingRead] = reads(capacity=limits.MAX_PENDING_READS)
-        # These wait for our response, so they must not evict pending reads.
-        self._busy: WaitList[_PendingRead] = reads(capacity=limits.MAX_CALLS)
+        read_list = partial(wait_list, timeout_s=limits.MESSAGE_TIMEOUT_S, evict=self._on_late_read)
+        self._pending_reads: WaitList[_PendingRead] = read_list(capacity=limits.MAX_PENDING_READS)
+        # Reads whose client is silent because it waits for our response. They have a list of their
+        # own, so that they do not evict pending reads.
+        self._excused_reads: WaitList[_PendingRead] = read_list(capacity=limits.MAX_CALLS)
         self._pending_responses: WaitList[CallSlot] = wait_list(
             capacity=limits.MAX_PENDING_RESPONSES,
             timeout_s=limits.RESPONSE_TIMEOUT_S,
@@ -354,6 +380,7 @@ class AdmissionControl:
         try:
             message = await context.read()
         except asyncio.CancelledError:
+            # `uncancel` takes back our own cancellation, and returns how many others remain.
             if not pending.is_late or pending.task.uncancel():
                 raise  # the client cancelled
             raise Refusal(
@@ -363,22 +390,23 @@ class AdmissionControl:
         finally:
             peer.pending_reads -= 1
             self._pending_reads.leave(pending)
-            self._busy.leave(pending)
-        return message if isinstance(message, bytes) else None  # gRPC ends it with a sentinel
+            self._excused_reads.leave(pending)
+        # At the end of the stream gRPC returns a sentinel object.
+        return message if isinstance(message, bytes) else None
 
     def slot(self, kind: CostClass, peer: Peer) -> CallSlot:
         """Return a context manager that holds a slot for a call."""
-        return CallSlot(peer, self._queue.get(kind))
+        return CallSlot(peer, self._queues.get(kind))
 
     def track_response(self, slot: CallSlot, *, is_long: bool) -> None:
         """Time the delivery of the current task's response.
 
         A large response keeps its slot until it is delivered, so that few are in memory at once.
         """
-        waiting = slot.transfer() if is_long else slot
-        self._pending_responses.enter(waiting)
+        holder = slot.transfer() if is_long else slot
+        self._pending_responses.enter(holder)
         task = cast(Task, asyncio.current_task())
-        task.add_done_callback(partial(self._on_delivered, waiting))
+        task.add_done_callback(partial(self._on_delivered, holder))
 
     @asynccontextmanager
     async def sending(self, peer: Peer) -> AsyncGenerator[None]:
@@ -393,13 +421,13 @@ class AdmissionControl:
     @property
     def is_waiting(self) -> bool:
         """Whether a call is waiting for its client, which may have to be disconnected."""
-        return bool(self._pending_reads or self._busy or self._pending_responses)
+        return bool(self._pending_reads or self._excused_reads or self._pending_responses)
 
     def expire(self) -> None:
         """Evict calls that have waited too long. Call this every `POLL_S`."""
         self._polls += 1
         self._pending_reads.expire()
-        self._busy.expire()
+        self._excused_reads.expire()
         self._pending_responses.expire()
 
     def _time_s(self) -> float:
@@ -414,10 +442,10 @@ class AdmissionControl:
         self._pending_responses.leave(slot)
         slot.release()
 
-    def _evict_waiter(self, pending: _PendingRead) -> None:
+    def _on_late_read(self, pending: _PendingRead) -> None:
         """End a call whose message is late. Disconnect a client that has many such calls."""
         if pending.awaits_response():
-            self._busy.enter(pending)
+            self._excused_reads.enter(pending)
         elif pending.peer.pending_reads > limits.MAX_PENDING_READS_PER_CONNECTION:
             self._disconnect(pending.peer.name)
         else:
@@ -442,6 +470,7 @@ class StreamLimiter:
             evict=self._cancel,
         )
         self._cancelled: set[Task] = set()
+        """The streams that this limiter has ended, as opposed to their clients."""
 
     @asynccontextmanager
     async def slot(self, context: Context) -> AsyncGenerator[None]:
@@ -458,10 +487,13 @@ class StreamLimiter:
         try:
             yield
         except asyncio.CancelledError:
+            # `uncancel` takes back our own cancellation, and returns how many others remain.
             if task not in self._cancelled or task.uncancel():
-                raise
-            why = "this node is stopping, or has too many streams: reconnect, or use another node"
-            raise Refusal(grpc.StatusCode.UNAVAILABLE, why) from None
+                raise  # the client cancelled
+            raise Refusal(
+                grpc.StatusCode.UNAVAILABLE,
+                "this node is stopping, or has too many streams: reconnect, or use another node",
+            ) from None
         finally:
             self._streams.leave(task)
             self._cancelled.discard(task)

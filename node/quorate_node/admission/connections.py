@@ -23,6 +23,7 @@ from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import count
+from typing import NamedTuple
 
 from quorate_common.connection_limiter import ConnectionLimiter, ConnectionLimits
 from quorate_node.admission import limits
@@ -54,8 +55,8 @@ def _open_descriptors() -> Iterable[int]:
     try:
         return [int(name) for name in os.listdir(_DESCRIPTORS)]  # noqa: PTH208 - faster than pathlib
     except OSError:  # listing needs a descriptor, and none is left
-        soft, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
-        return range(min(soft, MAX_DESCRIPTORS))
+        soft_limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+        return range(min(soft_limit, MAX_DESCRIPTORS))
 
 
 class SocketScanner:
@@ -64,24 +65,31 @@ class SocketScanner:
     def __init__(self) -> None:
         self._null = os.open(os.devnull, os.O_RDONLY | os.O_CLOEXEC)
         self._scratch = os.dup(self._null)
-        self._seen: dict[int, Connection | None] = {}
+        """The descriptor that `_borrow` uses. In between it points to the null device."""
+        self._sockets: dict[int, Connection | None] = {}
+        """By inode, in the order of discovery. None is a socket that is no TCP connection."""
         self._descriptors: dict[int, int] = {}
+        """The descriptor of each socket at the last scan, by inode."""
 
     def scan(self) -> list[Connection]:
         """Return the open connections, oldest first."""
-        open_now: dict[int, int] = {}
+        descriptors: dict[int, int] = {}
         for descriptor in _open_descriptors():
             with suppress(OSError):  # closed in the meantime
                 status = os.fstat(descriptor)
                 if stat.S_ISSOCK(status.st_mode):
-                    open_now[status.st_ino] = descriptor
-        seen = {inode: found for inode, found in self._seen.items() if inode in open_now}
-        for inode, descriptor in open_now.items():
-            if inode not in seen:
-                seen[inode] = self._identify(inode, descriptor)
-        self._seen = seen
-        self._descriptors = open_now
-        return [connection for connection in seen.values() if connection is not None]
+                    descriptors[status.st_ino] = descriptor
+
+        sockets = {
+            inode: connection for inode, connection in self._sockets.items() if inode in descriptors
+        }
+        for inode, descriptor in descriptors.items():
+            if inode not in sockets:
+                sockets[inode] = self._identify(inode, descriptor)
+
+        self._sockets = sockets
+        self._descriptors = descriptors
+        return [connection for connection in sockets.values() if connection is not None]
 
     def disconnect(self, connection: Connection) -> None:
         """Shut down a connection. To gRPC it looks as if the client had closed it."""
@@ -95,10 +103,7 @@ class SocketScanner:
         self.scan()
         for inode, descriptor in self._descriptors.items():
             with suppress(OSError), self._borrow(inode, descriptor) as sock:
-                if sock.family in (socket.AF_INET, socket.AF_INET6) and (
-                    sock.getsockname()[1] == port
-                    and sock.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN)
-                ):
+                if _listens_at(sock, port):
                     sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
 
     def close(self) -> None:
@@ -110,8 +115,9 @@ class SocketScanner:
         """Describe a socket, or return None if it is not an open TCP connection."""
         with suppress(OSError), self._borrow(inode, descriptor) as sock:
             if sock.family in (socket.AF_INET, socket.AF_INET6):
-                host, port, *_ = sock.getpeername()
-                return Connection(inode, sock.getsockname()[1], grpc_peer_name(host, port))
+                remote_host, remote_port, *_ = sock.getpeername()
+                local_port = sock.getsockname()[1]
+                return Connection(inode, local_port, grpc_peer_name(remote_host, remote_port))
         return None
 
     @contextmanager
@@ -128,12 +134,21 @@ class SocketScanner:
             try:
                 yield sock
             finally:
-                sock.detach()
+                sock.detach()  # or the socket object would close the scratch descriptor
         finally:
             os.dup2(self._null, self._scratch, inheritable=False)
 
 
-NEW_CONNECTION_DIVISOR = 4  # rule 1
+def _listens_at(sock: socket.socket, port: int) -> bool:
+    """Return whether a socket accepts TCP connections at a port."""
+    if sock.family not in (socket.AF_INET, socket.AF_INET6):
+        return False
+    if sock.getsockname()[1] != port:
+        return False
+    return bool(sock.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN))
+
+
+NEW_CONNECTION_DIVISOR = 4  # a quarter of the limit is reserved for new connections (rule 1)
 
 
 def select_evictions(
@@ -151,9 +166,18 @@ def select_evictions(
     limiter.sync({connection.inode: connection.address for connection in connections})
     if not limiter.is_over_limit:
         return []
-    order = _eviction_order(connections, find_peer, limiter.limits.total // NEW_CONNECTION_DIVISOR)
+    reserved = limiter.limits.total // NEW_CONNECTION_DIVISOR
+    order = _eviction_order(connections, find_peer, reserved)
     by_inode = {connection.inode: connection for connection in order}
     return [by_inode[inode] for inode in limiter.trim(by_inode)]
+
+
+class _UsedConnection(NamedTuple):
+    """A connection that has made a call."""
+
+    connection: Connection
+    is_active: bool
+    last_served_s: float
 
 
 def _eviction_order(
@@ -162,17 +186,22 @@ def _eviction_order(
     reserved: int,
 ) -> list[Connection]:
     """Return the connections in the order of eviction."""
-    new: list[Connection] = []
-    known: list[tuple[bool, float, Connection]] = []
+    unused: list[Connection] = []
+    used: list[_UsedConnection] = []
     for connection in connections:
         peer = find_peer(connection.peer)
         if peer is None:
-            new.append(connection)
+            unused.append(connection)
         else:
-            known.append((peer.active_calls > 0, peer.last_served_s, connection))
-    known.sort(key=lambda each: each[:2])  # stable: among equals, oldest first
-    idle = max(len(new) - reserved, 0)
-    return [*new[:idle], *(connection for _, _, connection in known), *new[idle:]]
+            used.append(_UsedConnection(connection, peer.active_calls > 0, peer.last_served_s))
+    # The sort is stable, so among equals the oldest comes first.
+    used.sort(key=lambda entry: (entry.is_active, entry.last_served_s))
+
+    first_reserved = max(len(unused) - reserved, 0)
+    order = unused[:first_reserved]  # rule 2
+    order += [entry.connection for entry in used]  # rule 3
+    order += unused[first_reserved:]  # rule 1
+    return order
 
 
 FEW_CONNECTIONS = 50
@@ -189,9 +218,11 @@ def hard_limit(connection_limits: ConnectionLimits) -> int:
 
 def fit_limits(connections: int, per_address: int) -> ConnectionLimits:
     """Return these limits, lowered to a quarter of the process's file descriptors."""
-    wanted = ConnectionLimits(connections, per_address)
+    configured = ConnectionLimits(connections, per_address)
     descriptors, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
-    return wanted if descriptors == resource.RLIM_INFINITY else wanted.capped(descriptors // 4)
+    if descriptors == resource.RLIM_INFINITY:
+        return configured
+    return configured.capped(descriptors // 4)
 
 
 class ConnectionMonitor:
@@ -200,8 +231,11 @@ class ConnectionMonitor:
     def __init__(self) -> None:
         self._sockets = SocketScanner()
         self._listeners: dict[int, tuple[AdmissionControl, ConnectionLimiter[int]]] = {}
+        """The admission control and the connection limiter of each listener, by port."""
         self._connections: dict[str, Connection] = {}
+        """The connections of all listeners at the last scan, by peer name."""
         self._names: dict[int, str] = {}
+        """The listeners' names in metrics, by port."""
         self._counts: dict[str, tuple[int, int]] = {}
 
     @property
@@ -213,7 +247,8 @@ class ConnectionMonitor:
         self, port: int, connection_limits: ConnectionLimits, name: str = ""
     ) -> AdmissionControl:
         """Register the listener at a port, and return its admission control."""
-        self._names[port], self._counts[name] = name, (0, 0)
+        self._names[port] = name
+        self._counts[name] = (0, 0)
         admission = AdmissionControl(self._disconnect)
         self._listeners[port] = (admission, ConnectionLimiter(connection_limits))
         return admission
@@ -224,9 +259,9 @@ class ConnectionMonitor:
 
     async def run(self) -> None:
         """Poll until cancelled."""
-        for number in count():
+        for poll_number in count():
             try:
-                if self._is_busy or number % IDLE_POLL_RATIO == 0:
+                if self._is_busy or poll_number % IDLE_POLL_RATIO == 0:
                     self.poll()
                 else:
                     self._expire()
@@ -242,26 +277,28 @@ class ConnectionMonitor:
         self._connections = {
             connection.peer: connection for port in self._listeners for connection in by_port[port]
         }
+
         for port, (admission, limiter) in self._listeners.items():
-            known = admission.peers
-            evicted = select_evictions(limiter, by_port[port], known.get)
+            connections = by_port[port]
+            evicted = select_evictions(limiter, connections, admission.peers.get)
             for connection in evicted:
                 self._sockets.disconnect(connection)
             if evicted:
                 log.warning(
                     "port %d: connection limit reached, closed %d connections", port, len(evicted)
                 )
+
             name = self._names[port]
-            ended = self._counts[name][1] + len(evicted)
-            self._counts[name] = (len(by_port[port]) - len(evicted), ended)
-            known.retain({connection.peer for connection in by_port[port]})
+            _, evicted_before = self._counts[name]
+            self._counts[name] = (len(connections) - len(evicted), evicted_before + len(evicted))
+            admission.peers.retain({connection.peer for connection in connections})
         self._expire()
 
     @property
     def _is_busy(self) -> bool:
         """Whether a connection may soon be closed, which requires a recent scan."""
-        waits = any(admission.is_waiting for admission, _ in self._listeners.values())
-        return waits or len(self._connections) > FEW_CONNECTIONS
+        has_waiting_calls = any(admission.is_waiting for admission, _ in self._listeners.values())
+        return has_waiting_calls or len(self._connections) > FEW_CONNECTIONS
 
     def _expire(self) -> None:
         for admission, _ in self._listeners.values():

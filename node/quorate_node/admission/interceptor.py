@@ -12,7 +12,6 @@ membership changes.
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import aclosing
-from operator import itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, cast
 
 import grpc
@@ -48,7 +47,7 @@ from quorate_proto import voting_pb2 as course
 from quorate_proto.v1 import auth_pb2
 from quorate_proto.v1.batch_pb2 import BatchResponse
 
-MIN_MESSAGE_BYTES = 128  # the least that a message counts for: about one ballot
+MIN_MESSAGE_BYTES = 128  # a shorter message counts as this much of a batch: about one ballot
 
 
 class MessageBatcher:
@@ -72,13 +71,13 @@ class MessageBatcher:
         self._size = 0
         self._arrived = asyncio.Event()
         self._taken = asyncio.Event()
-        self._reading = asyncio.create_task(self._run())
+        self._reading = asyncio.create_task(self._read_all())
 
     async def take(self) -> bytes | None:
         """Return the next batch, or None after the last. Raises Refusal."""
         while not self._waiting:
             if self._reading.done():
-                self._reading.result()
+                self._reading.result()  # raises the read error, if there was one (rule 2)
                 return None
             self._arrived.clear()
             await self._arrived.wait()
@@ -93,7 +92,7 @@ class MessageBatcher:
         self._reading.cancel()
         await asyncio.gather(self._reading, return_exceptions=True)
 
-    async def _run(self) -> None:
+    async def _read_all(self) -> None:
         try:
             while (message := await self._read()) is not None:
                 size = max(len(message), MIN_MESSAGE_BYTES)
@@ -104,7 +103,8 @@ class MessageBatcher:
                 self._size += size
                 self._arrived.set()
         finally:
-            asyncio.get_running_loop().call_soon(self._arrived.set)  # once this task is done
+            # `take` must find this task done when it wakes, so it is woken a moment later.
+            asyncio.get_running_loop().call_soon(self._arrived.set)
 
 
 Request = TypeVar("Request", bound=Message)
@@ -122,27 +122,29 @@ def truncate_fields(request: Request) -> Request:
     Raises:
         Refusal: INVALID_ARGUMENT, a string is not UTF-8.
     """
-    short = type(request)()
+    truncated = type(request)()
     for field, value in request.ListFields():
         if isinstance(value, Message):
-            getattr(short, field.name).CopyFrom(truncate_fields(value))
+            getattr(truncated, field.name).CopyFrom(truncate_fields(value))
         elif isinstance(value, int):
-            setattr(short, field.name, value)
-        elif isinstance(value, str | bytes):
-            is_text = field.type == field.TYPE_STRING
-            setattr(
-                short, field.name, _truncate_text(value) if is_text else value[:_MAX_FIELD_BYTES]
-            )
+            setattr(truncated, field.name, value)
+        elif not isinstance(value, str | bytes):  # a repeated field
+            getattr(truncated, field.name).extend(_truncate_list(value))
+        elif field.type == field.TYPE_STRING:
+            setattr(truncated, field.name, _truncate_text(value))
         else:
-            getattr(short, field.name).extend(_truncate_list(value))
-    return short
+            setattr(truncated, field.name, value[:_MAX_FIELD_BYTES])
+    return truncated
 
 
 def _truncate_list(texts: Iterable[str | bytes]) -> list[str]:
-    """Return at most one distinct string too many, plus one duplicate if there is any."""
-    cut = [_truncate_text(text) for text in texts]
-    different = list(dict.fromkeys(cut))
-    return different[: MAX_LIST_ITEMS + 1] + different[: len(cut) > len(different)]
+    """Shorten a list. One that was too long stays too long, and one with duplicates keeps one."""
+    short_texts = [_truncate_text(text) for text in texts]
+    distinct_texts = list(dict.fromkeys(short_texts))
+    truncated = distinct_texts[: MAX_LIST_ITEMS + 1]
+    if len(short_texts) > len(distinct_texts):
+        truncated.append(distinct_texts[0])
+    return truncated
 
 
 def _truncate_text(text: str | bytes) -> str:
@@ -165,8 +167,8 @@ def check_login_lengths(request: object) -> None:
         signature = request.response.value
     else:
         return
-    long_name = len(name if isinstance(name, bytes) else name.encode()) > MAX_NAME_BYTES
-    if long_name or len(signature) not in SIGNATURE_BYTES:
+    name_bytes = name if isinstance(name, bytes) else name.encode()  # see `_truncate_text`
+    if len(name_bytes) > MAX_NAME_BYTES or len(signature) not in SIGNATURE_BYTES:
         raise login_failed()
 
 
@@ -174,6 +176,7 @@ StreamStream = Callable[[AsyncIterator[object], Context], AsyncGenerator[object]
 StreamUnary = Callable[[AsyncIterator[object], Context], Awaitable[object]]
 
 _MAY_BE_LONG = {CostClass.READING, CostClass.LISTING, CostClass.BATCH}
+"""The methods whose responses can be large. Measuring the others' would be wasted work."""
 
 
 class NodeView(Protocol):
@@ -204,8 +207,8 @@ class MethodWrapper:
         self._node = node
         self._admission = admission
         self._decode = cast(Callable[[bytes], object], decode)
-        self._rule = limits_for(path)
-        self.batches = self._rule.kind is CostClass.BATCH
+        self._limits = limits_for(path)
+        self.batches = self._limits.kind is CostClass.BATCH
         """Whether streamed requests are merged into batches."""
         self._serves_during_shutdown = path.startswith("/grpc.")  # health checks and reflection
 
@@ -216,12 +219,12 @@ class MethodWrapper:
             trailers = self._routing_trailers()
             peer = self._admission.peers.get_or_add(context.peer())
             try:
-                request = await self._request(context, peer)
-                async with self._admission.slot(self._rule.kind, peer) as slot:
+                request = await self._read_request(context, peer)
+                async with self._admission.slot(self._limits.kind, peer) as slot:
                     context.set_trailing_metadata(trailers)
-                    answer = await method(request, context)
-                    self._admission.track_response(slot, is_long=self._is_long(answer))
-                    return answer
+                    response = await method(request, context)
+                    self._admission.track_response(slot, is_long=self._is_long(response))
+                    return response
             except Refusal as refusal:
                 await refuse(context, refusal, trailers)
 
@@ -233,7 +236,7 @@ class MethodWrapper:
         async def serve(_: object, context: Context) -> None:
             peer = self._admission.peers.get_or_add(context.peer())
             try:
-                await method(await self._request(context, peer), context)
+                await method(await self._read_request(context, peer), context)
             except Refusal as refusal:
                 await refuse(context, refusal, self._routing_trailers())
 
@@ -245,7 +248,7 @@ class MethodWrapper:
         async def serve(_: object, context: Context) -> object:
             peer = self._admission.peers.get_or_add(context.peer())
             try:
-                return await method(self._requests(context, peer), context)
+                return await method(self._read_requests(context, peer), context)
             except Refusal as refusal:
                 return await refuse(context, refusal, self._routing_trailers())
 
@@ -257,9 +260,9 @@ class MethodWrapper:
         async def serve(_: object, context: Context) -> None:
             peer = self._admission.peers.get_or_add(context.peer())
             try:
-                async for answer in method(self._requests(context, peer), context):
+                async for response in method(self._read_requests(context, peer), context):
                     async with self._admission.sending(peer):
-                        await context.write(answer)
+                        await context.write(response)
             except Refusal as refusal:
                 await refuse(context, refusal, self._routing_trailers())
 
@@ -279,7 +282,7 @@ class MethodWrapper:
             awaits_response = False
             batcher = MessageBatcher(
                 lambda: self._admission.read_message(context, peer, lambda: awaits_response),
-                self._rule.message_bytes,
+                self._limits.message_bytes,
             )
 
             async def requests() -> AsyncGenerator[object]:
@@ -288,18 +291,18 @@ class MethodWrapper:
                     request = self._parse(message)
                     self._check_not_stopping()
                     awaits_response = True
-                    async with self._admission.slot(self._rule.kind, peer):
+                    async with self._admission.slot(self._limits.kind, peer):
                         yield request
                     awaits_response = False
 
             try:
                 async with (
-                    aclosing(requests()) as some,
-                    aclosing(method(some, context)) as responses,
+                    aclosing(requests()) as request_stream,
+                    aclosing(method(request_stream, context)) as responses,
                 ):
-                    async for answer in responses:
+                    async for response in responses:
                         async with self._admission.sending(peer):
-                            await context.write(answer)
+                            await context.write(response)
             except Refusal as refusal:
                 await refuse(context, refusal, trailers)
             finally:
@@ -307,12 +310,12 @@ class MethodWrapper:
 
         return serve
 
-    async def _requests(self, context: Context, peer: Peer) -> AsyncGenerator[object]:
+    async def _read_requests(self, context: Context, peer: Peer) -> AsyncGenerator[object]:
         """Yield a call's messages. Raises Refusal."""
         while (message := await self._admission.read_message(context, peer)) is not None:
             yield self._parse(message)
 
-    async def _request(self, context: Context, peer: Peer) -> object:
+    async def _read_request(self, context: Context, peer: Peer) -> object:
         """Return a call's only message. Raises Refusal."""
         message = await self._admission.read_message(context, peer)
         if message is None:
@@ -332,33 +335,38 @@ class MethodWrapper:
             raise Refusal(grpc.StatusCode.UNAVAILABLE, "this node is stopping: ask another node")
 
     def _parse(self, message: bytes) -> object:
-        if len(message) > self._rule.message_bytes:
+        """Check a message's size, and return it as a request. Raises Refusal."""
+        limit = self._limits.message_bytes
+        if len(message) > limit:
             # Not RESOURCE_EXHAUSTED, which clients retry.
-            limit = self._rule.message_bytes
             raise invalid(f"a message to this method has at most {limit} bytes, not {len(message)}")
         try:
             request = self._decode(message)
         except DecodeError:  # gRPC would answer INTERNAL and log a traceback
             raise invalid("the request message cannot be parsed") from None
-        if self._rule.truncates and len(message) > MAX_MESSAGE_BYTES:
+        if self._limits.truncates and len(message) > MAX_MESSAGE_BYTES:
             return truncate_fields(cast(Message, request))
         return request
 
-    def _is_long(self, answer: object) -> bool:
+    def _is_long(self, response: object) -> bool:
         return (
-            self._rule.kind in _MAY_BE_LONG
-            and cast(Message, answer).ByteSize() > LARGE_RESPONSE_BYTES
+            self._limits.kind in _MAY_BE_LONG
+            and cast(Message, response).ByteSize() > LARGE_RESPONSE_BYTES
         )
 
     def _routing_trailers(self) -> Trailers:
-        responses = (
-            (LEADER_KEY, self._node.leader_name),
-            (MEMBERS_KEY, self._node.members),
-        )
-        return tuple(filter(itemgetter(1), responses))
+        """Return the trailing metadata that names the leader and the members, as far as known."""
+        leader_name = self._node.leader_name
+        members = self._node.members
+        trailers: Trailers = ()
+        if leader_name:
+            trailers += ((LEADER_KEY, leader_name),)
+        if members:
+            trailers += ((MEMBERS_KEY, members),)
+        return trailers
 
 
-OTHER = "other"  # the metrics label for unknown methods
+UNKNOWN_METHOD_LABEL = "other"  # in metrics
 
 if TYPE_CHECKING:  # generic in its stubs only
     Handler = grpc.RpcMethodHandler[Any, Any]
@@ -374,8 +382,9 @@ class UnaryMethod(NamedTuple):
     @classmethod
     def of(cls, service: ServiceDescriptor, servicer: object, name: str) -> "UnaryMethod":
         """Return a servicer's method by name."""
-        request = GetMessageClass(service.methods_by_name[name].input_type)
-        return cls(f"/{service.full_name}/{name}", request.FromString, getattr(servicer, name))
+        request_class = GetMessageClass(service.methods_by_name[name].input_type)
+        path = f"/{service.full_name}/{name}"
+        return cls(path, request_class.FromString, getattr(servicer, name))
 
 
 class AdmissionInterceptor(grpc.aio.ServerInterceptor):
@@ -394,15 +403,16 @@ class AdmissionInterceptor(grpc.aio.ServerInterceptor):
         self._node = node
         self._admission = admission
         self._observer = observer
-        no_such_method = with_metrics(OTHER, _no_such_method, observer)
-        self._no_such_method = _unary(no_such_method, None)
+        no_such_method = with_metrics(UNKNOWN_METHOD_LABEL, _no_such_method, observer)
+        self._no_such_method = _unary_handler(no_such_method, None)
+
         handlers = {method.path: self._wrap_unary(method) for method in batched}
-        batches = batching.BatchService(
+        batch_service = batching.BatchService(
             admission, handlers, no_such_method, lambda: (node.members, node.leader_name)
         )
-        serve = with_metrics(batching.PATH.removeprefix("/"), batches.serve, observer)
+        serve = with_metrics(batching.PATH.removeprefix("/"), batch_service.serve, observer)
         self._handlers: dict[str, Handler] = {
-            batching.PATH: _stream(serve, BatchResponse.SerializeToString)
+            batching.PATH: _stream_handler(serve, BatchResponse.SerializeToString)
         }
 
     async def intercept_service(
@@ -417,7 +427,8 @@ class AdmissionInterceptor(grpc.aio.ServerInterceptor):
             method = await continuation(handler_call_details)
             if method is None:  # not cached: clients can invent any number of names
                 return self._no_such_method
-            handler = self._handlers[path] = self._wrap(path, method)
+            handler = self._wrap(path, method)
+            self._handlers[path] = handler
         return handler
 
     def _wrap_unary(self, method: UnaryMethod) -> Method:
@@ -427,33 +438,37 @@ class AdmissionInterceptor(grpc.aio.ServerInterceptor):
         return with_metrics(name, serve, self._observer)
 
     def _wrap(self, path: str, method: "Handler") -> "Handler":
+        """Return a handler that serves a method of any shape under admission control."""
         decode = method.request_deserializer
         encode = method.response_serializer
         if method.unary_unary is not None:
             unary = UnaryMethod(path, decode, cast(Any, method.unary_unary))
-            return _unary(self._wrap_unary(unary), encode)
+            return _unary_handler(self._wrap_unary(unary), encode)
+
         wrapper = MethodWrapper(self._node, self._admission, path, decode)
         name = path.removeprefix("/")
         if method.stream_unary is not None:
             serve = wrapper.stream_unary(cast(Any, method.stream_unary))
-            return _unary(with_metrics(name, serve, self._observer), encode)
+            return _unary_handler(with_metrics(name, serve, self._observer), encode)
         if method.unary_stream is not None:
             serve = wrapper.unary_stream(cast(Any, method.unary_stream))
         elif wrapper.batches:
             serve = wrapper.batched_stream(cast(Any, method.stream_stream))
         else:
             serve = wrapper.stream_stream(cast(Any, method.stream_stream))
-        return _stream(with_metrics(name, serve, self._observer), encode)
+        return _stream_handler(with_metrics(name, serve, self._observer), encode)
 
 
 async def _no_such_method(_: object, context: Context) -> object:
-    why = Refusal(grpc.StatusCode.UNIMPLEMENTED, "this node has no such method")
-    return await refuse(context, why, ())
+    refusal = Refusal(grpc.StatusCode.UNIMPLEMENTED, "this node has no such method")
+    return await refuse(context, refusal, ())
 
 
-def _unary(serve: Method, encode: object) -> "Handler":
+def _unary_handler(serve: Method, encode: object) -> "Handler":
+    """Return a handler with one response. It has no parser: `MethodWrapper` reads raw messages."""
     return grpc.stream_unary_rpc_method_handler(cast(Any, serve), None, cast(Any, encode))
 
 
-def _stream(serve: Method, encode: object) -> "Handler":
+def _stream_handler(serve: Method, encode: object) -> "Handler":
+    """Return a handler with a stream of responses. It has no parser either."""
     return grpc.stream_stream_rpc_method_handler(cast(Any, serve), None, cast(Any, encode))

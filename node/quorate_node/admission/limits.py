@@ -20,33 +20,35 @@ HANDSHAKE_TIMEOUT_S = 5.0  # TLS and the first HTTP/2 frames
 IDLE_TIMEOUT_S = 120.0  # clients reconnect by themselves
 MAX_OFFICER_CONNECTIONS = 200  # only certificate holders get past the handshake
 MAX_STREAMS = 100  # per connection; the client's gRPC queues further calls
-# Each may hold 200 answers that its client does not read. A client has one or two.
+# Each batch stream may hold 200 answers that its client does not read. A client has one or two.
 MAX_BATCH_STREAMS = 100
 MAX_BATCH_STREAMS_PER_ADDRESS = 50
 
 MESSAGE_TIMEOUT_S = 5.0  # from a call's headers to its message
 MAX_PENDING_READS = 250  # beyond it the oldest is evicted; each may hold a partial message
-# A client with more is disconnected when one times out.
+# If a read times out on a connection with more pending reads than this, the connection is closed.
 MAX_PENDING_READS_PER_CONNECTION = 10
 RESPONSE_TIMEOUT_S = 10.0  # to read a response; then the connection is closed
 MAX_PENDING_RESPONSES = 1000
 EVICTION_GRACE_S = 0.3  # protects a burst of ordinary calls from eviction
-MAX_CALLS = 4000  # in any state; the last resort
+MAX_CALLS = 4000  # in any state; gRPC enforces it in case the other limits are not enough
 MIN_DEADLINE_S = 0.001  # a call with less time left cannot finish in time
 POLL_S = 0.1  # between two polls of the connections
 
 MAX_MESSAGE_BYTES = 2048  # eight names of maximum length
-MAX_LARGE_MESSAGE_BYTES = 256 * 1024  # an election's groups and choices, even too many
+# Holds an election's groups and choices, even if there are more of them than are allowed.
+MAX_LARGE_MESSAGE_BYTES = 256 * 1024
 # A valid vote is never longer than its election's definition.
 MAX_VOTE_BYTES = MAX_DEFINITION_BYTES + MAX_MESSAGE_BYTES
-# A ballot, a key, a signature and the election hash.
+# A sealed ballot with a layer of encryption for each trustee, a key, a signature and the election
+# hash.
 MAX_SEALED_BYTES = MAX_PADDED + 48 * MAX_TRUSTEES + 256
 MAX_UPLOAD_BYTES = 64 * 1024 + MAX_MESSAGE_BYTES  # one chunk of a trustee's upload
 MAX_BATCH_BYTES = 64 * 1024  # up to 850 ballots; 400 delay other calls by about 10 ms
 MAX_BATCH_BALLOTS = 1000  # more fit into a message only if they are incomplete
 MAX_LIST_ITEMS = max(MAX_GROUPS, MAX_CHOICES)
 MAX_NAME_BYTES = 256
-SIGNATURE_BYTES = range(64, 1025)  # detached, or followed by the signed bytes
+SIGNATURE_BYTES = range(64, 1025)  # a login's signature: alone, or followed by the signed bytes
 LARGE_RESPONSE_BYTES = 4096  # a larger response keeps its slot until it is delivered
 
 
@@ -91,7 +93,8 @@ class MethodLimits:
     """Whether oversized fields are truncated rather than refused; see `truncate_fields`."""
 
 
-_KINDS = {
+# The methods below are named without their service. These have the default size limit.
+_METHODS_BY_COST = {
     CostClass.LOGIN: ("Authenticate", "Auth", "ReplaceMyKeys", "GetReadToken"),
     CostClass.READING: (
         "CheckBallot",
@@ -144,39 +147,56 @@ _KINDS = {
         "ServerReflectionInfo",
     ),
 }
-_RULES = {name: MethodLimits(kind) for kind, names in _KINDS.items() for name in names}
-for _name in ("CreateElection", "FindSlips", "SetCreators"):
-    _RULES[_name] = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES, truncates=True)
-_RULES["CastBallot"] = MethodLimits(CostClass.WRITING, MAX_VOTE_BYTES)
-_RULES["CastSealedBallot"] = MethodLimits(CostClass.WRITING, MAX_SEALED_BYTES)
-for _name in ("Ballots", "SealedBallots"):
-    _RULES[f"Cast{_name}"] = _RULES[f"BatchCast{_name}"] = MethodLimits(
-        CostClass.BATCH, MAX_BATCH_BYTES
-    )
-_RULES["Act"] = MethodLimits(
-    CostClass.LARGE_WRITE, MAX_DEFINITION_BYTES + MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES
-)
-for _name in ("PutRollBatch", "PutVoterDetails", "CommitRecords", "PutCommitPart"):
-    _RULES[_name] = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES)
-_RULES["ListVoters"] = MethodLimits(CostClass.LISTING, MAX_LARGE_MESSAGE_BYTES)  # 1,000 names
-_RULES["PlanErasure"] = MethodLimits(CostClass.LISTING, 4 * MAX_MESSAGE_BYTES)
-_RULES["PutAttachment"] = MethodLimits(
-    CostClass.LARGE_WRITE, MAX_ATTACHMENT_BYTES + MAX_MESSAGE_BYTES
-)
-_RULES["PutRelay"] = MethodLimits(CostClass.LARGE_WRITE, MAX_OFFICER_BYTES + MAX_MESSAGE_BYTES)
-_RULES["PutRelayFile"] = MethodLimits(CostClass.LARGE_WRITE, MAX_FILE_BYTES + MAX_MESSAGE_BYTES)
-_RULES["PutOpening"] = _RULES["PutRecord"] = MethodLimits(CostClass.LIGHT, MAX_UPLOAD_BYTES)
-_RULES["PutNote"] = MethodLimits(CostClass.WRITING, MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES)
-_DEFAULT = MethodLimits(CostClass.WRITING)
+
+_BALLOT_BATCH = MethodLimits(CostClass.BATCH, MAX_BATCH_BYTES)
+_LARGE_WRITE = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES)
+_TRUNCATED_WRITE = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES, truncates=True)
+_UPLOAD = MethodLimits(CostClass.LIGHT, MAX_UPLOAD_BYTES)
+
+# These methods have a size limit of their own. Where a request carries a file or a document,
+# MAX_MESSAGE_BYTES is added for its other fields.
+_LARGER_METHODS = {
+    "CastBallot": MethodLimits(CostClass.WRITING, MAX_VOTE_BYTES),
+    "CastSealedBallot": MethodLimits(CostClass.WRITING, MAX_SEALED_BYTES),
+    "CastBallots": _BALLOT_BATCH,
+    "BatchCastBallots": _BALLOT_BATCH,
+    "CastSealedBallots": _BALLOT_BATCH,
+    "BatchCastSealedBallots": _BALLOT_BATCH,
+    "CreateElection": _TRUNCATED_WRITE,
+    "FindSlips": _TRUNCATED_WRITE,
+    "SetCreators": _TRUNCATED_WRITE,
+    "PutRollBatch": _LARGE_WRITE,
+    "PutVoterDetails": _LARGE_WRITE,
+    "CommitRecords": _LARGE_WRITE,
+    "PutCommitPart": _LARGE_WRITE,
+    "Act": MethodLimits(
+        CostClass.LARGE_WRITE, MAX_DEFINITION_BYTES + MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES
+    ),
+    "PutAttachment": MethodLimits(CostClass.LARGE_WRITE, MAX_ATTACHMENT_BYTES + MAX_MESSAGE_BYTES),
+    "PutRelay": MethodLimits(CostClass.LARGE_WRITE, MAX_OFFICER_BYTES + MAX_MESSAGE_BYTES),
+    "PutRelayFile": MethodLimits(CostClass.LARGE_WRITE, MAX_FILE_BYTES + MAX_MESSAGE_BYTES),
+    "PutNote": MethodLimits(CostClass.WRITING, MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES),
+    "PutOpening": _UPLOAD,
+    "PutRecord": _UPLOAD,
+    "ListVoters": MethodLimits(CostClass.LISTING, MAX_LARGE_MESSAGE_BYTES),  # 1,000 names
+    "PlanErasure": MethodLimits(CostClass.LISTING, 4 * MAX_MESSAGE_BYTES),
+}
+
+_LIMITS_BY_METHOD = {
+    name: MethodLimits(kind) for kind, names in _METHODS_BY_COST.items() for name in names
+}
+_LIMITS_BY_METHOD.update(_LARGER_METHODS)
+_DEFAULT_LIMITS = MethodLimits(CostClass.WRITING)
 
 
 def limits_for(path: str) -> MethodLimits:
     """Return the limits of a method, given its full name."""
     service, _, name = path.rpartition("/")
-    rule = _RULES.get(name, _DEFAULT)
+    method_limits = _LIMITS_BY_METHOD.get(name, _DEFAULT_LIMITS)
     if service == "/voting.eVoting":
-        return MethodLimits(rule.kind, MAX_LARGE_MESSAGE_BYTES, truncates=True)
-    return rule
+        # The course API answers an oversized field with a result code, not with a gRPC error.
+        return MethodLimits(method_limits.kind, MAX_LARGE_MESSAGE_BYTES, truncates=True)
+    return method_limits
 
 
 GRPC_OPTIONS = (

@@ -43,6 +43,7 @@ class SharedBarrier:
     def __init__(self, barrier: Callable[[float], Awaitable[None]]) -> None:
         self._barrier = barrier
         self._next: asyncio.Task[None] | None = None
+        """The barrier that new arrivals join. It has not begun yet."""
 
     async def wait(self, timeout_s: float) -> None:
         """Return after a barrier that began after this call. Raises NotCommitted."""
@@ -67,22 +68,32 @@ def _discard_exception(task: asyncio.Task[None]) -> None:
         task.exception()
 
 
-def _answers_to(voter: Voter, typed: str) -> bool:
+def _matches_name(voter: Voter, typed_name: str) -> bool:
     """Return whether a typed name is empty, or resembles the login id or the display name."""
-    if typed in ("", voter.name):
+    if typed_name in ("", voter.name):
         return True
-    return name_key(typed) in {name_key(voter.name), name_key(voter.display_name or voter.name)}
+    own_names = {name_key(voter.name), name_key(voter.display_name or voter.name)}
+    return name_key(typed_name) in own_names
+
+
+def _is_announced(state: Elections, electorate_id: bytes) -> bool:
+    """Return whether an electorate belongs to an election or a meeting, whose name it then has."""
+    electorate = state.electorates.get(electorate_id)
+    return electorate is not None and bool(electorate.name)
 
 
 class CodeOwner(NamedTuple):
-    """The voter who has a code, and the id of the electorate that has it, unless the roll does."""
+    """The voter whom a code belongs to."""
 
     voter: Voter
     electorate: bytes = b""
+    """The id of the electorate that has the code; empty if the roll has it."""
 
 
+# The signature alone, or followed by the challenge.
 COURSE_RESPONSE_BYTES = (SIGNATURE_BYTES, SIGNATURE_BYTES + CHALLENGE_BYTES)
-# Stands in for the key of an unknown name. Its private half is discarded.
+# Stands in for the key and the key version of an unknown name, so that its login takes the same
+# steps as any other (rule 1). The private key is discarded.
 DUMMY_KEY = (Ed25519PrivateKey.generate().public_key().public_bytes_raw(), 0)
 
 
@@ -114,26 +125,37 @@ class Authenticator:
         self._check_clock()
         return self._tokens.challenge(name, self._clock_us())
 
-    async def find_by_code(self, lookup: bytes, typed: str, timeout_s: float) -> CodeOwner | None:
+    async def find_by_code(
+        self, lookup: bytes, typed_name: str, timeout_s: float
+    ) -> CodeOwner | None:
         """Return the voter whose code has this lookup key. Raises NotCommitted.
 
-        A name that was `typed` with it must resemble theirs, so that nobody votes with another
+        If the voter typed a name too, it must resemble the owner's. So nobody votes with another
         voter's letter by mistake.
         """
 
         def query(state: Elections) -> CodeOwner | None:
-            if (voter := state.roll.get(state.roll.name_by_code(lookup))) is not None:
+            voter = state.roll.get(state.roll.name_by_code(lookup))
+            if voter is not None:
                 return CodeOwner(voter)
-            found = find_code(state, lookup)
-            return None if found is None else CodeOwner(found[1], found[0].id)
+            electorate_and_entry = find_code(state, lookup)
+            if electorate_and_entry is None:
+                return None
+            electorate, entry = electorate_and_entry
+            return CodeOwner(entry, electorate.id)
 
         if len(lookup) != LOOKUP_BYTES:
             return None
         owner = await self._replica.read(query)
-        if owner is None or not _answers_to(owner.voter, typed):
-            await self._shared_barrier.wait(timeout_s)
-            owner = await self._replica.read(query)
-        return owner if owner is not None and _answers_to(owner.voter, typed) else None
+        if owner is not None and _matches_name(owner.voter, typed_name):
+            return owner
+
+        # This node may lag behind the roll, so look again after a barrier.
+        await self._shared_barrier.wait(timeout_s)
+        owner = await self._replica.read(query)
+        if owner is not None and _matches_name(owner.voter, typed_name):
+            return owner
+        return None
 
     async def log_in(
         self,
@@ -143,10 +165,10 @@ class Authenticator:
         timeout_s: float,
         electorate: bytes = b"",
     ) -> tuple[bytes, int]:
-        """Return a token and its expiry (microseconds) for the right signature.
+        """Return a token and its expiry (microseconds), if the signature is the voter's.
 
-        The earliest clients send no `challenge`, and sign it bare, as the course's do. With an
-        `electorate`, the key is that of the voter's entry in it.
+        The earliest clients do not send the `challenge` back, and sign it bare, as the course's do.
+        With an `electorate`, the signature must verify with the key of the voter's entry there.
 
         Raises:
             Refusal: UNAUTHENTICATED.
@@ -179,6 +201,7 @@ class Authenticator:
         return await self._admit_bare(self._tokens.verify_course_login, name, response, timeout_s)
 
     async def _bare_log_in(self, name: str, response: bytes, timeout_s: float) -> tuple[bytes, int]:
+        """Log in one of the earliest native clients."""
         if not self._course_login:
             # Those clients print the text of UNAUTHENTICATED at once; other codes they retry.
             raise Refusal(
@@ -190,7 +213,7 @@ class Authenticator:
 
     async def _admit_bare(
         self,
-        signed: Callable[[str, bytes, bytes, int], bool],
+        verify: Callable[[str, bytes, bytes, int], bool],
         name: str,
         response: bytes,
         timeout_s: float,
@@ -200,28 +223,35 @@ class Authenticator:
         if len(response) not in COURSE_RESPONSE_BYTES:
             raise login_failed()
         now_us = self._clock_us()
-        return await self._admit(name, lambda key: signed(name, key, response, now_us), timeout_s)
+        return await self._admit(name, lambda key: verify(name, key, response, now_us), timeout_s)
 
     async def _admit(
-        self, name: str, signed: Callable[[bytes], bool], timeout_s: float, electorate: bytes = b""
+        self,
+        name: str,
+        is_signed_by: Callable[[bytes], bool],
+        timeout_s: float,
+        electorate: bytes = b"",
     ) -> tuple[bytes, int]:
         """Return a token if the signature verifies with the key on the roll or an electorate."""
 
-        def query(state: Elections) -> tuple[bytes, int]:
-            key = state.roll_of(electorate).roll.key(name)
-            known = state.electorates.get(electorate)
-            is_announced = not electorate or (known is not None and bool(known.name))
-            return key if key is not None and is_announced else DUMMY_KEY
+        def find_key(state: Elections) -> tuple[bytes, int]:
+            key_and_version = state.roll_of(electorate).roll.key(name)
+            if electorate and not _is_announced(state, electorate):
+                return DUMMY_KEY
+            return DUMMY_KEY if key_and_version is None else key_and_version
 
-        first, _ = await self._replica.read(query)
-        is_valid = signed(first)
+        # The local key only decides which barrier to wait for. A wrong signature gets the shared
+        # one, which costs the cluster less (rule 2). The key after the barrier decides the login.
+        local_key, _ = await self._replica.read(find_key)
+        is_valid = is_signed_by(local_key)
         if is_valid:
-            key, version = await self._replica.read_latest(query, timeout_s)
+            key, version = await self._replica.read_latest(find_key, timeout_s)
         else:
             await self._shared_barrier.wait(timeout_s)
-            key, version = await self._replica.read(query)
-        if key != first:
-            is_valid = signed(key)
+            key, version = await self._replica.read(find_key)
+
+        if key != local_key:
+            is_valid = is_signed_by(key)
         if not is_valid or (key, version) == DUMMY_KEY:
             raise login_failed()
         return self._tokens.token(name, version, self._clock_us(), electorate)

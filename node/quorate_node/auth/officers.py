@@ -1,10 +1,12 @@
 """Officer authentication by client certificate, and verification of signed actions.
 
-Roles and names come only from URI names. So a CA that signs any host name or e-mail address cannot
-create officers. In lab mode there is no client certificate and anyone is an officer: the
-certificate then comes with the request and only has to be well-formed.
+Roles and names come only from the URIs among a certificate's alternative names. So a CA that signs
+any host name or e-mail address cannot create officers. In lab mode there is no client certificate
+and anyone is an officer: the certificate then comes with the request and only has to be
+well-formed.
 """
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from ssl import PEM_cert_to_DER_cert
 from typing import NamedTuple
@@ -43,10 +45,16 @@ class Officer:
 def calling_officer(context: grpc.aio.ServicerContext[object, object]) -> Officer:
     """Return the officer who makes a call."""
     uris = [uri.decode(errors="replace") for uri in context.auth_context().get("peer_uri", [])]
-    roles = frozenset(uri.removeprefix(OFFICER_URI) for uri in uris if uri.startswith(OFFICER_URI))
+    roles = _find_roles(uris)
     names = [unquote(uri.removeprefix(NAME_URI)) for uri in uris if uri.startswith(NAME_URI)]
     name = names[0] if names else ", ".join(sorted(roles))
-    return Officer(visible(name, replacement="?"), roles)  # the name is logged
+    # The name is logged, so it must not contain control characters.
+    return Officer(visible(name, replacement="?"), roles)
+
+
+def _find_roles(uris: Iterable[str]) -> frozenset[str]:
+    """Return the roles that a certificate's URIs grant."""
+    return frozenset(uri.removeprefix(OFFICER_URI) for uri in uris if uri.startswith(OFFICER_URI))
 
 
 def certificate_of(context: grpc.aio.ServicerContext[object, object]) -> bytes | None:
@@ -64,32 +72,33 @@ class OfficerKey(NamedTuple):
 
     @property
     def by(self) -> bytes:
-        """The certificate's id in signed rows."""
+        """The certificate's id, which signed commands and rows carry in their field `by`."""
         return signer_of(self.certificate)
 
 
 def officer_key(
-    context: grpc.aio.ServicerContext[object, object], given: bytes, *, lab: bool
+    context: grpc.aio.ServicerContext[object, object], der: bytes, *, lab: bool
 ) -> OfficerKey:
     """Parse the certificate (DER) that a request was signed with. Raises Refusal.
 
     Outside lab mode it must be the connection's client certificate.
     """
     try:
-        certificate = x509.load_der_x509_certificate(given)
+        certificate = x509.load_der_x509_certificate(der)
         key = certificate.public_key()
         names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     except (ValueError, UnsupportedAlgorithm, x509.ExtensionNotFound):
         raise invalid("certificate: not an officer's certificate in DER") from None
+
     presented = certificate_of(context)
     if not lab and (presented is None or x509.load_pem_x509_certificate(presented) != certificate):
         raise invalid("certificate: not this connection's client certificate")
     if not isinstance(key, EllipticCurvePublicKey) or not isinstance(key.curve, SECP256R1):
         raise invalid("certificate: its key is not a P-256 key")
-    uris = names.get_values_for_type(x509.UniformResourceIdentifier)
-    roles = sorted({u.removeprefix(OFFICER_URI) for u in uris if u.startswith(OFFICER_URI)})
+
+    roles = _find_roles(names.get_values_for_type(x509.UniformResourceIdentifier))
     point = key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
-    return OfficerKey(given, point, tuple(roles))
+    return OfficerKey(der, point, tuple(sorted(roles)))
 
 
 def presented_key(

@@ -27,6 +27,7 @@ from quorate_proto.v1.cluster_pb2 import NodeStatus
 SECRET_BYTES = 32
 MAX_FILE_BYTES = 4096
 FOREVER_US = 2**63  # later than any clock
+_GROUP_AND_OTHERS = 0o077  # their permission bits in a file's mode
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +56,7 @@ def read_secrets(path: Path) -> tuple[ClusterSecret, ...]:
             f"the cluster secret {path} must be 64 hexadecimal digits, or lines of them as "
             "`quorate secret rotate` writes: copy it from another node"
         )
-    if mode & 0o077:
+    if mode & _GROUP_AND_OTHERS:
         raise SetupError(f"others can read the cluster secret: run chmod 600 {path}")
     return secrets
 
@@ -69,14 +70,19 @@ def _parse_lines(lines: list[str]) -> tuple[ClusterSecret, ...]:
         value = bytes.fromhex(digits)
         if len(value) != SECRET_BYTES or len(times) not in (0, 2):
             raise ValueError
-        from_us, others_until_us = map(_microseconds, times) if times else (0, FOREVER_US)
+        from_us = 0
+        earlier_until_us = FOREVER_US
+        if times:
+            from_us = _parse_time_us(times[0])
+            earlier_until_us = _parse_time_us(times[1])
         secrets.append(ClusterSecret(value, from_us, until_us))
-        until_us = min(until_us, others_until_us)
+        until_us = min(until_us, earlier_until_us)
     return tuple(reversed(secrets))
 
 
-def _microseconds(time: str) -> int:
-    parsed = datetime.fromisoformat(time)
+def _parse_time_us(text: str) -> int:
+    """Return an ISO 8601 time in microseconds since 1970. Raises ValueError if it has no zone."""
+    parsed = datetime.fromisoformat(text)
     if parsed.tzinfo is None:
         raise ValueError
     return int(parsed.timestamp()) * 1_000_000
@@ -90,46 +96,49 @@ COMPARE_S = 5.0
 
 async def reload_secrets(
     path: Path,
-    known: tuple[ClusterSecret, ...],
+    current: tuple[ClusterSecret, ...],
     apply: Callable[[tuple[ClusterSecret, ...]], None],
 ) -> None:
     """Poll the file every second and apply changes, until cancelled.
 
     An invalid file is logged once, and the current secrets stay in use.
     """
-    logged = ""
+    logged_error = ""
     while True:
         await next_tick(POLL_S)
         try:
             secrets = await asyncio.to_thread(read_secrets, path)
         except SetupError as error:
-            if str(error) != logged:
+            if str(error) != logged_error:
                 log.error("%s; the current secrets stay in use", error)  # noqa: TRY400
-            logged = str(error)
+            logged_error = str(error)
             continue
-        logged = ""
-        if secrets != known:
-            known = secrets
+        logged_error = ""
+        if secrets != current:
+            current = secrets
             apply(secrets)
             log.info("the cluster secret has changed: %d in the file", len(secrets))
 
 
 async def compare_secrets(
-    ask: Callable[[], Awaitable[Iterable[NodeStatus]]], accepts: Callable[[bytes], bool]
+    get_statuses: Callable[[], Awaitable[Iterable[NodeStatus]]], accepts: Callable[[bytes], bool]
 ) -> None:
-    """Compare secret fingerprints with the other members, and log each mismatch once."""
-    logged: set[str] = set()
+    """Compare secret fingerprints with the other members, and log each mismatch once.
+
+    `accepts` returns whether this node accepts tokens of the secret with a fingerprint.
+    """
+    logged_names: set[str] = set()
     while True:
         differing = {
             node.name
-            for node in await ask()
+            for node in await get_statuses()
             if node.secret_fingerprint and not accepts(node.secret_fingerprint)
         }
-        for name in sorted(differing - logged):
+        for name in sorted(differing - logged_names):
             log.error(
                 "%s issues tokens with a cluster secret that this node rejects: give both the "
                 "same cluster.secret, the one with the newest line",
                 name,
             )
-        logged = differing
+        logged_names = differing
         await asyncio.sleep(COMPARE_S)

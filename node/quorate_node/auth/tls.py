@@ -23,7 +23,7 @@ import asyncio
 import logging
 import re
 import time
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from functools import cached_property, lru_cache
@@ -47,16 +47,18 @@ from quorate_proto.signing import x509 as signing_x509
 from quorate_proto.signing.x509 import has_issued
 from quorate_proto.v1.cluster_pb2 import NodeCertificates
 
-_CRL = re.compile(rb"-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----")
+_CRL_PATTERN = re.compile(rb"-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----")
+_CRL_HINT = "copy the file of another node, or make it again by `quorate certificate revoke`"
 
 
 @dataclass(frozen=True)
 class RevocationSet:
-    """The revoked serial numbers, each with the CAs that revoked it."""
+    """The certificates that are revoked. Use `in` to check one."""
 
     by: Mapping[int, frozenset[x509.Certificate]] = field(
         default_factory=dict[int, frozenset[x509.Certificate]]
     )
+    """For each revoked serial number, the CAs that revoked it."""
     authorities: tuple[x509.Certificate, ...] = ()
     """All trusted CAs."""
 
@@ -74,8 +76,18 @@ class RevocationSet:
             return False
         # Two CAs may have issued the same serial number. A certificate of no trusted CA comes from
         # a retired one, over a connection that is still open.
-        issuer = next((each for each in self.authorities if has_issued(each, certificate)), None)
+        issuer = _find_issuer(certificate, self.authorities)
         return issuer is None or issuer in revoked_by
+
+
+def _find_issuer(
+    certificate: x509.Certificate, authorities: Iterable[x509.Certificate]
+) -> x509.Certificate | None:
+    """Return the first of these CAs that has issued a certificate, or None."""
+    for authority in authorities:
+        if has_issued(authority, certificate):
+            return authority
+    return None
 
 
 def read_revoked(path: Path, authorities: Sequence[x509.Certificate]) -> RevocationSet:
@@ -86,32 +98,33 @@ def read_revoked(path: Path, authorities: Sequence[x509.Certificate]) -> Revocat
         return RevocationSet()
     except OSError as error:
         raise setup_error(f"cannot read {path}: {error.strerror}", error) from None
+
     try:
-        lists = [x509.load_pem_x509_crl(pem) for pem in _CRL.findall(content)]
+        crls = [x509.load_pem_x509_crl(pem) for pem in _CRL_PATTERN.findall(content)]
     except ValueError:
-        lists = []
-    if not lists:
-        raise SetupError(f"{path} is not a list of revoked certificates in PEM; {_HINT}")
-    pairs = [(authority, each) for each in lists for authority in authorities]
-    valid = [pair for pair in pairs if _is_signed_by(*pair)]
-    if not valid:
-        raise SetupError(f"{path} was not signed by this cluster's CA; {_HINT}")
-    by: dict[int, frozenset[x509.Certificate]] = {}
-    for authority, each in valid:
-        for entry in each:
-            number = entry.serial_number
-            by[number] = by.get(number, frozenset()) | {authority}
-    return RevocationSet(by, tuple(authorities))
+        crls = []
+    if not crls:
+        raise SetupError(f"{path} is not a list of revoked certificates in PEM; {_CRL_HINT}")
+
+    signed_crls: list[tuple[x509.Certificate, x509.CertificateRevocationList]] = []
+    for crl in crls:
+        signed_crls += [(signer, crl) for signer in authorities if _has_signed(signer, crl)]
+    if not signed_crls:  # rule 1
+        raise SetupError(f"{path} was not signed by this cluster's CA; {_CRL_HINT}")
+
+    revoked_by: dict[int, frozenset[x509.Certificate]] = {}
+    for authority, crl in signed_crls:
+        for entry in crl:
+            serial_number = entry.serial_number
+            revoked_by[serial_number] = revoked_by.get(serial_number, frozenset()) | {authority}
+    return RevocationSet(revoked_by, tuple(authorities))
 
 
-_HINT = "copy the file of another node, or make it again by `quorate certificate revoke`"
-
-
-def _is_signed_by(authority: x509.Certificate, revoked: x509.CertificateRevocationList) -> bool:
+def _has_signed(authority: x509.Certificate, crl: x509.CertificateRevocationList) -> bool:
     key = authority.public_key()
     try:
-        return revoked.is_signature_valid(key)  # type: ignore[arg-type] # else TypeError
-    except TypeError:
+        return crl.is_signature_valid(key)  # type: ignore[arg-type]
+    except TypeError:  # a kind of key that cannot sign
         return False
 
 
@@ -137,8 +150,9 @@ class Credentials:
 
     def has_same_tls_files(self, other: "Credentials") -> bool:
         """Return whether the CAs, the certificate and the key are unchanged."""
-        mine, theirs = ((c.ca, c.certificate, c.key) for c in (self, other))
-        return mine == theirs
+        return (
+            self.ca == other.ca and self.certificate == other.certificate and self.key == other.key
+        )
 
     def __repr__(self) -> str:
         return f"Credentials(until {self.expires_at:%Y-%m-%d})"
@@ -153,21 +167,23 @@ def load_credentials(tls: TlsConfig, node: str) -> Credentials:
     ca = _read(tls.ca)
     certificate = _read(tls.certificate)
     key = _read(tls.key)
-    trusted = _certificates(tls.ca, ca)
-    own = _certificates(tls.certificate, certificate)[0]
+    trusted = _parse_certificates(tls.ca, ca)
+    node_certificate = _parse_certificates(tls.certificate, certificate)[0]
+
     try:
-        private = load_pem_private_key(key, password=None)
+        private_key = load_pem_private_key(key, password=None)
     except (ValueError, TypeError):
         raise SetupError(f"{tls.key} is not a private key in PEM without a password") from None
-    if private.public_key() != own.public_key():
+    if private_key.public_key() != node_certificate.public_key():
         raise SetupError(f"{tls.key} is not the key of {tls.certificate}")
-    issuer = next((each for each in trusted if has_issued(each, own)), None)
+    issuer = _find_issuer(node_certificate, trusted)
     if issuer is None:
         raise SetupError(f"{tls.certificate} was not issued by {tls.ca}")
-    _check_validity(tls.certificate, own)
+    _check_validity(tls.certificate, node_certificate)
     _check_validity(tls.ca, issuer)
-    if f"{NODE_URI}{node}" not in _uris(own):
+    if f"{NODE_URI}{node}" not in _uris(node_certificate):
         raise SetupError(f"{tls.certificate} is not the certificate of node {node}")
+
     revoked = read_revoked(tls.revoked, trusted)
     return Credentials(
         ca=ca,
@@ -175,10 +191,10 @@ def load_credentials(tls: TlsConfig, node: str) -> Credentials:
         key=key,
         authorities=tuple(dict.fromkeys(map(_key_hash, trusted))),
         issuer=_key_hash(issuer),
-        expires_at=own.not_valid_after_utc,
+        expires_at=node_certificate.not_valid_after_utc,
         ca_expires_at=issuer.not_valid_after_utc,
         revoked=revoked,
-        is_revoked=own in revoked,
+        is_revoked=node_certificate in revoked,
     )
 
 
@@ -188,6 +204,7 @@ def _key_hash(authority: x509.Certificate) -> bytes:
 
 
 def _check_validity(path: Path, certificate: x509.Certificate) -> None:
+    """Raise SetupError unless a certificate is valid now."""
     now = datetime.now(UTC)
     clock = "and this machine's clock says"
     begin = certificate.not_valid_before_utc
@@ -209,7 +226,8 @@ def _read(path: Path) -> bytes:
         return read_bytes(path)
 
 
-def _certificates(path: Path, pem: bytes) -> list[x509.Certificate]:
+def _parse_certificates(path: Path, pem: bytes) -> list[x509.Certificate]:
+    """Return the certificates in a file's content. Raises SetupError."""
     try:
         certificates = x509.load_pem_x509_certificates(pem)
         for certificate in certificates:
@@ -232,8 +250,9 @@ log = logging.getLogger(__name__)
 POLL_S = 1.0
 EXPIRY_WARNING = timedelta(days=42)
 REPEAT_WARNING_S = 86_400.0
-Contents = tuple[bytes | None, ...]
-_RENEW = "quorate certificate renew DIR"
+FileContents = tuple[bytes | None, ...]
+"""The content of each TLS file, or None for one that cannot be read."""
+_RENEW_COMMAND = "quorate certificate renew DIR"
 
 
 class CertificateReloader:
@@ -243,8 +262,8 @@ class CertificateReloader:
         self._tls = tls
         self._node = node
         self.current = credentials
-        self._warned = ""
-        self._warned_at = 0.0
+        self._last_warning = ""
+        self._last_warning_s = 0.0
         self.renewals = 0
         """The number of reloads since startup."""
 
@@ -257,7 +276,9 @@ class CertificateReloader:
         """Return why clients cannot connect with this certificate, or ""."""
         if self.current.is_revoked:
             return "its certificate was revoked"
-        return "its certificate has expired" if self.expires_at <= datetime.now(UTC) else ""
+        if self.expires_at <= datetime.now(UTC):
+            return "its certificate has expired"
+        return ""
 
     def warning(self) -> str:
         """Return a warning about revocation or expiry with a hint, or ""."""
@@ -265,17 +286,23 @@ class CertificateReloader:
         current = self.current
         if current.is_revoked:
             # A revoked node is renewed only if it is named.
-            hint = f"renew it: {_RENEW} {self._node}"
+            hint = f"renew it: {_RENEW_COMMAND} {self._node}"
             return f"this node's certificate was revoked: no member talks to it; {hint}"
         if self.expires_at - now > EXPIRY_WARNING:
             return ""
-        of_ca = current.ca_expires_at <= current.expires_at
-        what = "the CA's certificate" if of_ca else "this node's certificate"
-        left = (self.expires_at - now).days
-        when = f"ends on {self.expires_at:%Y-%m-%d}, in {left} days"
-        if left < 0:
-            when = f"has expired, on {self.expires_at:%Y-%m-%d}: nobody can connect any more"
-        return f"{what} {when}; renew it: {_RENEW}{' --ca' if of_ca else ''}"
+
+        if current.ca_expires_at <= current.expires_at:
+            subject = "the CA's certificate"
+            command = f"{_RENEW_COMMAND} --ca"
+        else:
+            subject = "this node's certificate"
+            command = _RENEW_COMMAND
+        days_left = (self.expires_at - now).days
+        if days_left < 0:
+            expiry = f"has expired, on {self.expires_at:%Y-%m-%d}: nobody can connect any more"
+        else:
+            expiry = f"ends on {self.expires_at:%Y-%m-%d}, in {days_left} days"
+        return f"{subject} {expiry}; renew it: {command}"
 
     def report(self) -> NodeCertificates:
         """Return the certificate status for officers."""
@@ -292,18 +319,18 @@ class CertificateReloader:
     def is_revoked(self, certificate: bytes) -> bool:
         """Return whether a certificate (DER or PEM) is revoked."""
         revoked = self.current.revoked
-        return len(revoked) > 0 and _parsed(certificate) in revoked
+        return len(revoked) > 0 and _parse_certificate(certificate) in revoked
 
     def for_voters(self) -> grpc.ServerCredentials:
         """Return TLS credentials that ask for no client certificate."""
-        now = self.current
-        return grpc.ssl_server_credentials([(now.key, now.certificate)])
+        current = self.current
+        return grpc.ssl_server_credentials([(current.key, current.certificate)])
 
     def for_officers(self) -> grpc.ServerCredentials:
         """Return TLS credentials that require a client certificate from the cluster's CA."""
-        now = self.current
+        current = self.current
         return grpc.ssl_server_credentials(
-            [(now.key, now.certificate)], now.ca, require_client_auth=True
+            [(current.key, current.certificate)], current.ca, require_client_auth=True
         )
 
     # ------------------------------------------------------------------ reloading
@@ -313,61 +340,68 @@ class CertificateReloader:
 
         `on_reload` receives the previous credentials.
         """
-        seen: Contents | None = None  # the files may have changed since startup
-        problem = logged = ""
+        # None, because the files may have changed since startup.
+        loaded_contents: FileContents | None = None
+        problem = ""
+        logged_problem = ""
         while True:
             self._warn()
             await next_tick(POLL_S)
-            contents = await asyncio.to_thread(self._contents)
-            if contents == seen:
+            contents = await asyncio.to_thread(self._read_files)
+            if contents == loaded_contents:
                 continue
-            known = self.current
-            previous = problem
+
+            previous_credentials = self.current
+            previous_problem = problem
             problem = await asyncio.to_thread(self._reload)
             if not problem:
-                seen = contents
-                logged = ""
-            if self.current is not known:
-                self._warned = ""
-                await on_reload(known)
+                loaded_contents = contents
+                logged_problem = ""
+
+            if self.current is not previous_credentials:
+                self._last_warning = ""
+                await on_reload(previous_credentials)
                 log.info(
                     "new certificates: this node's is valid until %s, %d are revoked",
                     f"{self.current.expires_at:%Y-%m-%d}",
                     len(self.current.revoked),
                 )
-            # Log only on the second poll: the files may be in the middle of being replaced.
-            elif problem == previous != logged:
+            elif problem == previous_problem and problem != logged_problem:
+                # Only the second poll logs it: the first may catch the files half replaced.
                 log.error("%s; the current certificates stay in use", problem)
-                logged = problem
+                logged_problem = problem
 
     def _warn(self) -> None:
         """Log the warning when it changes, and once a day (rule 7)."""
         warning = self.warning()
         now = time.monotonic()
-        if warning and (warning != self._warned or now - self._warned_at >= REPEAT_WARNING_S):
+        is_new = warning != self._last_warning
+        is_due_again = now - self._last_warning_s >= REPEAT_WARNING_S
+        if warning and (is_new or is_due_again):
             log.warning("%s", warning)
-            self._warned = warning
-            self._warned_at = now
+            self._last_warning = warning
+            self._last_warning_s = now
 
     def _reload(self) -> str:
         """Load the files. Return what is wrong with them, or ""."""
         try:
-            new = load_credentials(self._tls, self._node)
+            credentials = load_credentials(self._tls, self._node)
         except SetupError as error:
             return str(error)
-        if len(self.current.revoked) and not self._tls.revoked.exists():
+        # Losing the file must not make revoked certificates valid again.
+        if len(self.current.revoked) > 0 and not self._tls.revoked.exists():
             return f"{self._tls.revoked} is gone"
-        if new != self.current:
-            self.current = new
+        if credentials != self.current:
+            self.current = credentials
             self.renewals += 1
         return ""
 
-    def _contents(self) -> Contents:
+    def _read_files(self) -> FileContents:
         tls = self._tls
-        return tuple(map(_content, (tls.ca, tls.certificate, tls.key, tls.revoked)))
+        return tuple(map(_read_if_present, (tls.ca, tls.certificate, tls.key, tls.revoked)))
 
 
-def _content(path: Path) -> bytes | None:
+def _read_if_present(path: Path) -> bytes | None:
     try:
         return read_bytes(path, REVOCATION_LIST_LIMIT)
     except OSError:
@@ -375,7 +409,8 @@ def _content(path: Path) -> bytes | None:
 
 
 @lru_cache(maxsize=64)
-def _parsed(certificate: bytes) -> x509.Certificate:
+def _parse_certificate(certificate: bytes) -> x509.Certificate:
+    """Parse a certificate in PEM or DER. Officers present the same few on every call."""
     if certificate.startswith(b"-----"):
         return x509.load_pem_x509_certificate(certificate)
     return x509.load_der_x509_certificate(certificate)

@@ -3,9 +3,9 @@
 Rule 1: a challenge is the MAC of a name and a time window. Nothing is stored, and it does not
 depend on the roll, so a lagging node issues the same one.
 Rule 2: a native client signs the challenge together with its purpose, the cluster and the voter's
-name. A course client signs its challenge bare. Each kind has its own keys, so a signature for one
-is useless for the other. The earliest native clients sign the native challenge bare, and are
-likewise admitted only with `course_login`.
+name. A course client signs the challenge alone ("bare"). Each kind of challenge has its own keys,
+so a signature for one is useless for the other. The earliest native clients sign the native
+challenge bare. Like course clients, they are admitted only with `course_login`.
 Rule 3: a token is a name, a key version and an expiry with their MAC. The key version is checked
 against the roll when a command is applied. A token for one election or meeting also has the id of
 its electorate, and is checked against that.
@@ -38,7 +38,7 @@ SKEW_US = 5_000_000  # another node may switch to a new secret this much earlier
 
 @dataclass(frozen=True, slots=True, repr=False)
 class MacKeys:
-    """The keys of one secret. It issues from `from_us` to `retired_us`, and expires `until_us`."""
+    """The keys that are derived from one secret, and the secret's period of use."""
 
     login: HMAC
     course: HMAC
@@ -46,36 +46,42 @@ class MacKeys:
     fingerprint: bytes
     """Identifies the secret without revealing it."""
     from_us: int
+    """When the secret starts to issue challenges and tokens."""
     retired_us: int
+    """When a newer secret takes over."""
     until_us: int
+    """When its tokens are no longer accepted."""
 
 
 class KeyRing:
     """The keys of all known secrets. Iteration starts with the newest."""
 
     def __init__(self, secrets: Sequence[ClusterSecret], cluster_id: str) -> None:
-        later = [secret.from_us for secret in secrets[1:]]
-        retired = [min(later[number:], default=FOREVER_US) for number in range(len(secrets))]
-        self._newest_first = [
-            MacKeys(
-                login=_keyed(secret.value, cluster_id, b"quorate login challenge v1"),
-                course=_keyed(secret.value, cluster_id, b"quorate challenge v1"),
-                token=_keyed(secret.value, cluster_id, b"quorate token v1"),
+        self._newest_first: list[MacKeys] = []
+        retired_us = FOREVER_US
+        for secret in reversed(secrets):
+            keys = MacKeys(
+                login=_derive_key(secret.value, cluster_id, b"quorate login challenge v1"),
+                course=_derive_key(secret.value, cluster_id, b"quorate challenge v1"),
+                token=_derive_key(secret.value, cluster_id, b"quorate token v1"),
                 fingerprint=x509.secret_fingerprint(secret.value, cluster_id),
                 from_us=secret.from_us,
                 retired_us=retired_us,
                 until_us=secret.until_us,
             )
-            for secret, retired_us in zip(secrets, retired, strict=True)
-        ][::-1]
+            self._newest_first.append(keys)
+            # A secret retires as soon as any later one starts.
+            retired_us = min(retired_us, secret.from_us)
 
     def __iter__(self) -> Iterator[MacKeys]:
         return iter(self._newest_first)
 
     def current(self, now_us: int) -> MacKeys:
-        """Return the keys for new challenges and tokens."""
-        begun = (keys for keys in self if keys.from_us <= now_us)
-        return next(begun, self._newest_first[-1])
+        """Return the keys for new challenges and tokens: the newest whose time has come."""
+        for keys in self._newest_first:
+            if keys.from_us <= now_us:
+                return keys
+        return self._newest_first[-1]  # no secret has started yet, so use the oldest
 
     def in_use_between(self, begin_us: int, end_us: int) -> Iterator[MacKeys]:
         """Yield the keys that any node may have used between two times."""
@@ -86,12 +92,13 @@ class KeyRing:
 
 def mac(key: HMAC, message: bytes) -> bytes:
     """Return the HMAC-SHA-256 of a message."""
-    made = key.copy()  # half the cost of a new HMAC
-    made.update(message)
-    return made.finalize()
+    hmac = key.copy()  # half the cost of a new HMAC
+    hmac.update(message)
+    return hmac.finalize()
 
 
-def _keyed(secret: bytes, cluster_id: str, purpose: bytes) -> HMAC:
+def _derive_key(secret: bytes, cluster_id: str, purpose: bytes) -> HMAC:
+    """Return an HMAC with the secret's key for one cluster and one purpose."""
     key = HKDF(SHA256(), KEY_BYTES, salt=cluster_id.encode(), info=purpose).derive(secret)
     return HMAC(key, SHA256())
 
@@ -102,12 +109,29 @@ CHALLENGE_WINDOW_US = 60_000_000  # the current and the previous window are acce
 SIGNATURE_BYTES = 64
 MAX_TOKEN_BYTES = 1024
 
-_TOKEN = Struct(">BQQ")  # version, expiry (microseconds since 1970), key version
-_TOKEN_VERSION, _ENTRY_TOKEN_VERSION = 1, 3  # the latter has an electorate's id before the name
-_MEETING_VERSIONS = {_TOKEN_VERSION: 2, _ENTRY_TOKEN_VERSION: 4}  # their forms that last longer
-_ID_BYTES_BY_VERSION = {1: 0, 2: 0, 3: ID_BYTES, 4: ID_BYTES}
-EXPIRED = 0
+# A token is this header, an electorate's id in some versions, the voter's name, and the MAC of all
+# of that.
+_TOKEN_HEADER = Struct(">BQQ")  # version, expiry (microseconds since 1970), key version
 _MAC_BYTES = 32
+
+_ROLL_TOKEN = 1
+_ROLL_MEETING_TOKEN = 2
+_ELECTORATE_TOKEN = 3
+_ELECTORATE_MEETING_TOKEN = 4
+_MEETING_VERSIONS = {
+    _ROLL_TOKEN: _ROLL_MEETING_TOKEN,
+    _ELECTORATE_TOKEN: _ELECTORATE_MEETING_TOKEN,
+}
+"""The version that a token gets when it is extended for a meeting."""
+_ID_BYTES_BY_VERSION = {
+    _ROLL_TOKEN: 0,
+    _ROLL_MEETING_TOKEN: 0,
+    _ELECTORATE_TOKEN: ID_BYTES,
+    _ELECTORATE_MEETING_TOKEN: ID_BYTES,
+}
+
+EXPIRED = 0
+"""The key version of an expired token. No voter has it."""
 
 
 class Bearer(NamedTuple):
@@ -120,7 +144,7 @@ class Bearer(NamedTuple):
 
     @property
     def message(self) -> pb.Bearer:
-        """Its form in commands."""
+        """The bearer as a protobuf message, for commands."""
         return pb.Bearer(**self._asdict())
 
 
@@ -162,15 +186,13 @@ class TokenIssuer:
 
     def challenge(self, name: str, now_us: int) -> bytes:
         """Return the current challenge for a name."""
-        return _window_challenge(
-            self._ring.current(now_us).login, name, now_us // CHALLENGE_WINDOW_US
-        )
+        keys = self._ring.current(now_us)
+        return _window_challenge(keys.login, name, now_us // CHALLENGE_WINDOW_US)
 
     def course_challenge(self, name: str, now_us: int) -> bytes:
         """Return the current challenge for a client of the course."""
-        return _window_challenge(
-            self._ring.current(now_us).course, name, now_us // CHALLENGE_WINDOW_US
-        )
+        keys = self._ring.current(now_us)
+        return _window_challenge(keys.course, name, now_us // CHALLENGE_WINDOW_US)
 
     def issued(self, name: str, challenge: bytes, now_us: int) -> bool:
         """Return whether any node issued this challenge to `name` in the last minute.
@@ -179,16 +201,16 @@ class TokenIssuer:
         """
         if len(challenge) != CHALLENGE_BYTES:
             return False
-        windows = self._windows(now_us, ahead=1)
         return any(
-            bytes_eq(challenge, _window_challenge(keys.login, name, n)) for keys, n in windows
+            bytes_eq(challenge, _window_challenge(keys.login, name, window))
+            for keys, window in self._valid_windows(now_us, ahead=1)
         )
 
     def verify_login(
         self, name: str, public_key: bytes, challenge: bytes, signature: bytes
     ) -> bool:
         """Return whether the signature is a login to this cluster with this challenge."""
-        messages = (login_message(each, name, challenge) for each in self._authorities)
+        messages = (login_message(authority, name, challenge) for authority in self._authorities)
         return any(_verifies(public_key, signature, message) for message in messages)
 
     def verify_course_login(
@@ -198,23 +220,31 @@ class TokenIssuer:
 
         The signature may be detached, or followed by the challenge.
         """
-        challenges = (_window_challenge(keys.course, name, n) for keys, n in self._windows(now_us))
+        challenges = (
+            _window_challenge(keys.course, name, window)
+            for keys, window in self._valid_windows(now_us)
+        )
         return _signs_one_of(challenges, public_key, response)
 
     def verify_bare_login(self, name: str, public_key: bytes, response: bytes, now_us: int) -> bool:
         """Like `verify_course_login`, for a native challenge that was signed bare."""
         challenges = (
-            _window_challenge(keys.login, name, n) for keys, n in self._windows(now_us, ahead=1)
+            _window_challenge(keys.login, name, window)
+            for keys, window in self._valid_windows(now_us, ahead=1)
         )
         return _signs_one_of(challenges, public_key, response)
 
-    def _windows(self, now_us: int, ahead: int = 0) -> Iterator[tuple[MacKeys, int]]:
-        """Yield each window whose challenges are valid now, with the keys in use during it."""
-        present = now_us // CHALLENGE_WINDOW_US
-        for number in range(present + ahead, present - 2, -1):
-            begin_us = number * CHALLENGE_WINDOW_US
+    def _valid_windows(self, now_us: int, ahead: int = 0) -> Iterator[tuple[MacKeys, int]]:
+        """Yield the keys and the number of each window whose challenges are valid, newest first.
+
+        These are the previous window, the current one, and the next `ahead` ones.
+        """
+        current_window = now_us // CHALLENGE_WINDOW_US
+        windows = range(current_window - 1, current_window + ahead + 1)
+        for window in reversed(windows):
+            begin_us = window * CHALLENGE_WINDOW_US
             for keys in self._ring.in_use_between(begin_us, begin_us + CHALLENGE_WINDOW_US):
-                yield keys, number
+                yield keys, window
 
     # ------------------------------------------------------------------ tokens
 
@@ -223,31 +253,34 @@ class TokenIssuer:
     ) -> tuple[bytes, int]:
         """Return a token for a voter's key version, and its expiry in microseconds."""
         expiry_us = now_us + TOKEN_LIFETIME_US
-        version = _ENTRY_TOKEN_VERSION if electorate else _TOKEN_VERSION
-        body = _TOKEN.pack(version, expiry_us, key_version) + electorate + name.encode()
+        version = _ELECTORATE_TOKEN if electorate else _ROLL_TOKEN
+        body = _TOKEN_HEADER.pack(version, expiry_us, key_version) + electorate + name.encode()
         return body + mac(self._ring.current(now_us).token, body), expiry_us
 
     def for_meeting(self, token: bytes) -> tuple[bytes, int]:
-        """Return a valid token in a form that lasts 12 hours from its login, and that expiry.
+        """Extend a valid token to 12 hours from its login. Return the new token and its expiry.
 
         Such a token is never extended again, so only a login with the voter's key renews it. It
         keeps its secret, so a rotation ends it as it ends any other.
         """
-        version, expiry_us, key_version = _TOKEN.unpack_from(token)
-        made_with = self._keys_of(token)
-        if version not in _MEETING_VERSIONS or made_with is None:
+        version, expiry_us, key_version = _TOKEN_HEADER.unpack_from(token)
+        keys = self._find_issuing_keys(token)
+        if version not in _MEETING_VERSIONS or keys is None:
             return token, expiry_us
         expiry_us += MEETING_TOKEN_LIFETIME_US - TOKEN_LIFETIME_US
-        holder = token[_TOKEN.size : -_MAC_BYTES]
-        body = _TOKEN.pack(_MEETING_VERSIONS[version], expiry_us, key_version) + holder
-        return body + mac(made_with.token, body), min(expiry_us, made_with.until_us)
+        electorate_and_name = token[_TOKEN_HEADER.size : -_MAC_BYTES]
+        body = (
+            _TOKEN_HEADER.pack(_MEETING_VERSIONS[version], expiry_us, key_version)
+            + electorate_and_name
+        )
+        return body + mac(keys.token, body), min(expiry_us, keys.until_us)
 
-    def _keys_of(self, token: bytes) -> MacKeys | None:
-        """Return the keys that made a token's MAC."""
+    def _find_issuing_keys(self, token: bytes) -> MacKeys | None:
+        """Return the keys that made a token's MAC, or None if no known secret did."""
         body = token[:-_MAC_BYTES]
-        proof = token[-_MAC_BYTES:]
+        token_mac = token[-_MAC_BYTES:]
         for keys in self._ring:
-            if bytes_eq(proof, mac(keys.token, body)):
+            if bytes_eq(token_mac, mac(keys.token, body)):
                 return keys
         return None
 
@@ -257,31 +290,34 @@ class TokenIssuer:
         An expired token still names its voter, with a key version that no voter has. So a repeated
         request gets its first answer, and a new one is rejected.
         """
-        if not _TOKEN.size + _MAC_BYTES < len(token) <= MAX_TOKEN_BYTES:
+        if not _TOKEN_HEADER.size + _MAC_BYTES < len(token) <= MAX_TOKEN_BYTES:
             return None
         body = token[:-_MAC_BYTES]
-        made_with = self._keys_of(token)
-        if made_with is None:
+        keys = self._find_issuing_keys(token)
+        if keys is None:
             return None
-        version, expiry_us, key_version = _TOKEN.unpack_from(body)
+
+        version, expiry_us, key_version = _TOKEN_HEADER.unpack_from(body)
         if version not in _ID_BYTES_BY_VERSION:
             return None
-        name_at = _TOKEN.size + _ID_BYTES_BY_VERSION[version]
-        electorate = body[_TOKEN.size : name_at]
-        name = body[name_at:].decode()
-        good = now_us < min(expiry_us, made_with.until_us)
-        return Bearer(name, key_version if good else EXPIRED, electorate)
+        name_offset = _TOKEN_HEADER.size + _ID_BYTES_BY_VERSION[version]
+        electorate = body[_TOKEN_HEADER.size : name_offset]
+        name = body[name_offset:].decode()
+        is_current = now_us < min(expiry_us, keys.until_us)
+        return Bearer(name, key_version if is_current else EXPIRED, electorate)
 
 
-def _window_challenge(key: HMAC, name: str, number: int) -> bytes:
-    return mac(key, number.to_bytes(8) + name.encode())
+def _window_challenge(key: HMAC, name: str, window: int) -> bytes:
+    """Return the challenge for a name in the time window with this number (rule 1)."""
+    return mac(key, window.to_bytes(8) + name.encode())
 
 
 def _signs_one_of(challenges: Iterator[bytes], public_key: bytes, response: bytes) -> bool:
+    """Return whether a response is a challenge's signature, alone or followed by the challenge."""
     signature = response[:SIGNATURE_BYTES]
-    rest = response[SIGNATURE_BYTES:]
+    appended = response[SIGNATURE_BYTES:]
     return any(
-        rest in (b"", challenge) and _verifies(public_key, signature, challenge)
+        appended in (b"", challenge) and _verifies(public_key, signature, challenge)
         for challenge in challenges
     )
 
