@@ -3,9 +3,18 @@
 Import from this package: `__all__` is the public API. `AsyncClient` implements every call, and
 `Client` is its synchronous wrapper. The library starts no processes and prints nothing.
 
-It imports `quorate_common`, `quorate_proto`, `quorate_counting` and `quorate_record`. Officers'
-tools that go beyond calling the cluster are in `quorate_office`. Quorate's other packages also use
-`files` (local files), `keys`, `validation`, `event_loop` and `survey`.
+A ballot passes through these modules:
+
+    api/voting.py                 `cast_ballot` builds the request.
+    api/base.py                   `_send_as` adds the request id and the voter's token.
+    transport/call.py             `Call.run` sends it, retries it and fails over to other nodes.
+    transport/retry_policy.py     `RetryPolicy` decides which node is next, and when to give up.
+
+The other calls are in `api/`, and those for sealed elections in `sealed/`. `aio.py` lists them all.
+
+The package imports `quorate_common`, `quorate_proto`, `quorate_counting` and `quorate_record`.
+Officers' tools that go beyond calling the cluster are in `quorate_office`. Quorate's other packages
+also use `files` (local files), `keys`, `validation`, `event_loop` and `survey`.
 """
 
 import os

@@ -1,1 +1,1 @@
-"""The methods of `AsyncClient`, one group a module."""
+"""The methods of `AsyncClient`, with one group of calls in each module. `aio.py` combines them."""

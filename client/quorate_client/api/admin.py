@@ -1,4 +1,8 @@
-"""Officers' calls: signed actions on elections, and voter registration."""
+"""Officers' calls: signed actions, drafts of elections, and voter registration.
+
+An action is an officer's command with a name and JSON fields. It is signed on this machine, and the
+nodes keep it in the audit log.
+"""
 
 import secrets
 from collections.abc import AsyncGenerator, Iterable, Mapping, Sequence
@@ -13,7 +17,7 @@ from quorate_client import validation
 from quorate_client.acting import acting_officer
 from quorate_client.api.base import A, Listing, O
 from quorate_client.api.status import StatusApi
-from quorate_client.errors import InvalidRequest, NotDone, NotFound
+from quorate_client.errors import InvalidRequest, NotDone, NotFound, Unknown
 from quorate_client.keys import OfficerKey, load_former_key, load_officer_key
 from quorate_client.models import (
     ActionOutcome,
@@ -27,6 +31,7 @@ from quorate_client.models import (
     parse_outcome,
 )
 from quorate_client.transport.call import Call, Method
+from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat, upgrade_advice
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition, DefinitionError
@@ -47,7 +52,7 @@ from quorate_record.formats.signed_messages import Head
 
 
 class _RegistrarRequest(Protocol):
-    """A registrar's request."""
+    """A request that the registrar's TLS certificate authorises, without a signature."""
 
     request_id: bytes
 
@@ -60,6 +65,8 @@ class AdminApi(StatusApi):
 
     After Unknown, repeat an action with the same `act_id`.
     """
+
+    # ------------------------------------------------------------------ signed actions
 
     async def submit_action(
         self,
@@ -75,58 +82,101 @@ class AdminApi(StatusApi):
         The table in `quorate/v1/office.proto` lists each action's name (`what`) and fields
         (`act_object`). Methods such as `close_election` build them for you.
         """
-        call = self._new_call(act_id or secrets.token_bytes(ID_BYTES), repeated=act_id is not None)
+        action_id = act_id or secrets.token_bytes(ID_BYTES)
+        call = self._new_call(action_id, repeated=act_id is not None)
         return await self._submit(call, what, act_object, attachment, read_token)
 
     async def _submit(
         self,
         call: Call,
-        what: str,
-        act_object: Mapping[str, object],
+        action_name: str,
+        fields: Mapping[str, object],
         attachment: bytes = b"",
         read_token: bytes = b"",
     ) -> ActionResult:
+        """Sign an action and send it. The call's request id is the action's id."""
         request = office_pb2.ActRequest(
             id=call.request_id,
-            what=validation.text(what, "what"),
-            object=validation.json(act_object, "act_object"),
+            what=validation.text(action_name, "what"),
+            object=validation.json(fields, "act_object"),
             attachment=attachment,
             officer=acting_officer(),
             read_token=read_token,
         )
-        if not self._profile.lab:
-            cluster = await self._signing_cluster_id(call)
+        if not self._profile.lab:  # a lab has no officers' keys
+            cluster_id = await self._signing_cluster_id(call)
             message = action_message(
-                cluster, request.id, request.what, request.object, request.officer
+                cluster_id, request.id, request.what, request.object, request.officer
             )
-            request.signature = (await self._signing_key(act_object)).sign(message)
-        answer = await call.run(
+            key = await self._choose_signing_key(fields)
+            request.signature = key.sign(message)
+
+        response = await call.run(
             self._routes.officers("registrar"),
             lambda channel: OfficeServiceStub(channel).Act,
             request,
             mutates=True,
         )
-        outcome = parse_outcome(ActionOutcome, answer.outcome, call.request_id)
-        warnings = _warnings_of(answer)
-        reason = CLUSTER_CLOCK_AHEAD if answer.cluster_clock_ahead else answer.refused_because
-        return ActionResult(outcome, answer.annulled_because, warnings, reason)
+        outcome = parse_outcome(ActionOutcome, response.outcome, call.request_id)
+        warnings = _read_warnings(response)
+        reason = CLUSTER_CLOCK_AHEAD if response.cluster_clock_ahead else response.refused_because
+        return ActionResult(outcome, response.annulled_because, warnings, reason)
 
-    async def _signing_key(self, fields: Mapping[str, object]) -> OfficerKey:
-        """Return the registrar's key, or the former one that a restored election needs."""
-        own = load_officer_key(self._profile, "registrar")
-        if not self._profile.former_cas or "election" not in fields:
-            return own
+    async def _choose_signing_key(self, fields: Mapping[str, object]) -> OfficerKey:
+        """Return the registrar's key, or the former one that a restored sealed election needs."""
+        current_key = load_officer_key(self._profile, "registrar")
+        is_on_sealed_election = "election" in fields
+        if not self._profile.former_cas or not is_on_sealed_election:
+            return current_key
+
         try:
-            found = await self._new_call().run(
+            election = await self._new_call().run(
                 self._routes.officers("registrar"),
                 lambda channel: RecordServiceStub(channel).GetSealedElection,
                 record_pb2.GetSealedElectionRequest(election=from_base64(fields["election"])),
                 mutates=False,
             )
-        except (NotFound, ValueError):  # the action's outcome reports it
-            return own
-        needed = found.restored.registrar_key
-        return (load_former_key(self._profile, needed) if needed else None) or own
+        except (NotFound, ValueError):  # the action's outcome will report it
+            return current_key
+
+        if not election.restored.registrar_key:
+            return current_key
+        return load_former_key(self._profile, election.restored.registrar_key) or current_key
+
+    async def _act_on_election(
+        self,
+        action_name: str,
+        election: str,
+        fields: Mapping[str, object],
+        action_id: bytes | None,
+        needed_format: DataFormat = DataFormat.V5,
+    ) -> ActionResult:
+        """Submit an action that names a plain election by its name, or a sealed one by its hash."""
+        target = {"name": election}
+        try:
+            response = await self._get_election(election, as_officer=True)
+            if election_hash := response.election.sealed:
+                target = {"election": to_base64(election_hash)}
+        except NotFound:
+            # Let the action's outcome report it. Only actions on sealed elections may have a `key`.
+            fields = {name: value for name, value in fields.items() if name != "key"}
+        except NotDone as error:
+            if action_id is None:
+                raise
+            message = f"{error}; an earlier attempt may have been applied"
+            raise Unknown(message, action_id) from error
+
+        # A node that is too old for the action calls it invalid, or refuses it if it is sealed.
+        try:
+            result = await self.submit_action(action_name, {**target, **fields}, act_id=action_id)
+        except InvalidRequest:
+            await self._check_format(needed_format)
+            raise
+        if result.outcome is ActionOutcome.ACT_REFUSED:
+            await self._check_format(needed_format)
+        return result
+
+    # ------------------------------------------------------------------ drafts and elections
 
     async def put_draft(
         self,
@@ -168,23 +218,26 @@ class AdminApi(StatusApi):
         act_id: bytes | None = None,
         electorate: tuple[bytes, Head] | None = None,
     ) -> ActionResult:
-        """Announce a draft as an election, if it has this definition or definition hash.
+        """Announce the draft `name` as an election, if its definition is still `definition`.
 
-        If the definition has an `electorate`, write that first, and give its id and head.
+        `definition` may also be the definition's hash. If the definition has an `electorate`, write
+        that first with `change_electorate`, and pass its id and head.
         """
         if isinstance(definition, Definition):
-            definition = sha256(to_json(definition.as_json())).digest()
-        await self._check_older_draft(name, definition)
-        fields: dict[str, object] = {"definition": to_base64(definition), "name": name}
+            definition_hash = hash_definition(definition)
+        else:
+            definition_hash = definition
+        await self._check_older_draft(name, definition_hash)
+
+        fields: dict[str, object] = {"definition": to_base64(definition_hash), "name": name}
         if electorate is not None:
             electorate_id, head = electorate
-            root = to_base64(head.root)
             fields["electorate"] = {
                 "count": head.count,
                 "id": to_base64(electorate_id),
-                "root": root,
+                "root": to_base64(head.root),
             }
-        read_token = secrets.token_bytes(READ_TOKEN_BYTES)  # ignored if it is public
+        read_token = secrets.token_bytes(READ_TOKEN_BYTES)  # ignored if the election is public
         return await self.submit_action("announce", fields, act_id=act_id, read_token=read_token)
 
     async def _check_older_draft(self, name: str, definition_hash: bytes) -> None:
@@ -193,7 +246,7 @@ class AdminApi(StatusApi):
             draft = await self.get_draft(name)
             definition = Definition.from_json(from_json(draft.definition))
         except (NotFound, DefinitionError):
-            return  # the cluster's outcome says what became of it
+            return  # the announcement's outcome will report it
         if draft.definition_hash == definition_hash:
             validation.answer_order(definition.questions)
 
@@ -201,8 +254,8 @@ class AdminApi(StatusApi):
         self, name: str, *, end_time: datetime, act_id: bytes | None = None
     ) -> ActionResult:
         """Postpone the end of any election. Its creator can use `extend_election` instead."""
-        ends = validation.timestamp(end_time, "end_time").ToMicroseconds()
-        return await self.submit_action("extend", {"ends": ends, "name": name}, act_id=act_id)
+        ends_us = validation.timestamp(end_time, "end_time").ToMicroseconds()
+        return await self.submit_action("extend", {"ends": ends_us, "name": name}, act_id=act_id)
 
     async def publish_results(self, name: str, *, act_id: bytes | None = None) -> ActionResult:
         """Publish the results of an election whose definition leaves that to officers."""
@@ -231,21 +284,21 @@ class AdminApi(StatusApi):
 
     async def get_draft(self, name: str) -> Draft:
         """Return a draft with its definition (any officer). Raises NotFound."""
-        answer = await self._query(
+        response = await self._query(
             lambda channel: OfficeServiceStub(channel).GetDraft,
             office_pb2.GetDraftRequest(name=validation.text(name, "name")),
             as_officer=True,
         )
-        return answer.draft
+        return response.draft
 
     def list_drafts(self, *, page_size: int = 100) -> Listing[Draft]:
         """Return the drafts in name order, without their definitions (any officer)."""
-        size = validation.page_size(page_size)
+        page_size = validation.page_size(page_size)
 
-        async def fetch(token: str) -> tuple[Sequence[Draft], str]:
+        async def fetch(page_token: str) -> tuple[Sequence[Draft], str]:
             page = await self._query(
                 lambda channel: OfficeServiceStub(channel).ListDrafts,
-                office_pb2.ListDraftsRequest(page_size=size, page_token=token),
+                office_pb2.ListDraftsRequest(page_size=page_size, page_token=page_token),
                 as_officer=True,
             )
             return page.drafts, page.next_page_token
@@ -254,19 +307,23 @@ class AdminApi(StatusApi):
 
     def list_actions(self, *, page_size: int = 100) -> Listing[AuditLogRow]:
         """Return the unverified rows of the audit log, oldest first (any officer)."""
-        size = validation.page_size(page_size)
+        page_size = validation.page_size(page_size)
 
-        async def fetch(token: str) -> tuple[Sequence[AuditLogRow], str]:
+        async def fetch(page_token: str) -> tuple[Sequence[AuditLogRow], str]:
             page = await self._query(
                 lambda channel: OfficeServiceStub(channel).ListActions,
-                office_pb2.ListActionsRequest(page_size=size, page_token=token),
+                office_pb2.ListActionsRequest(page_size=page_size, page_token=page_token),
                 as_officer=True,
             )
-            known = {signer_of(certificate): certificate for certificate in page.certificates}
-            rows = [AuditLogRow(row, known.get(row_signer(row), b"")) for row in page.rows]
+            certificates = {
+                signer_of(certificate): certificate for certificate in page.certificates
+            }
+            rows = [AuditLogRow(row, certificates.get(row_signer(row), b"")) for row in page.rows]
             return rows, page.next_page_token
 
         return Listing(fetch)
+
+    # ------------------------------------------------------------------ calls without a signature
 
     async def register_voter(  # noqa: PLR0913 - a voter has that many properties
         self,
@@ -314,7 +371,7 @@ class AdminApi(StatusApi):
         self, name: str, *, reason: str, request_id: bytes | None = None
     ) -> Withdrawal:
         """Remove an election, or annul it if anyone has voted in it (registrar)."""
-        outcome, answer = await self._send_as_registrar(
+        outcome, response = await self._send_as_registrar(
             self._new_call(request_id),
             lambda channel: ElectionServiceStub(channel).WithdrawElection,
             election_pb2.WithdrawElectionRequest(
@@ -322,15 +379,16 @@ class AdminApi(StatusApi):
             ),
             WithdrawElectionOutcome,
         )
-        return Withdrawal(outcome, answer.annulled_because)
+        return Withdrawal(outcome, response.annulled_because)
 
     async def get_creators(self) -> Sequence[str] | None:
         """Return the groups that may create elections. None means every voter, `()` none."""
-        answer = await self._query(
+        response = await self._query(
             lambda channel: ElectionServiceStub(channel).GetCreators,
             election_pb2.GetCreatorsRequest(),
         )
-        return tuple(answer.groups) if answer.groups or answer.officers_alone else None
+        is_restricted = bool(response.groups) or response.officers_alone
+        return tuple(response.groups) if is_restricted else None
 
     async def set_creators(
         self, groups: Sequence[str] | None, *, request_id: bytes | None = None
@@ -339,8 +397,10 @@ class AdminApi(StatusApi):
 
         `set_creator_groups` does the same as a signed action.
         """
-        request = election_pb2.SetCreatorsRequest(officers_alone=groups is not None and not groups)
-        request.groups.extend([] if groups is None else validation.texts(groups, "groups"))
+        request = election_pb2.SetCreatorsRequest()
+        if groups is not None:
+            request.officers_alone = not groups
+            request.groups.extend(validation.texts(groups, "groups"))
         outcome, _ = await self._send_as_registrar(
             self._new_call(request_id),
             lambda channel: ElectionServiceStub(channel).SetCreators,
@@ -354,19 +414,19 @@ class AdminApi(StatusApi):
 
         The roll may spell the name with fewer spaces than `name` has.
         """
-        *others, last = spellings(validation.text(name, "name"))
-        for each in others:
+        *other_spellings, last_spelling = spellings(validation.text(name, "name"))
+        for spelling in other_spellings:
             with suppress(NotFound):
-                return await self._get_voter(each)
-        return await self._get_voter(last)
+                return await self._get_voter(spelling)
+        return await self._get_voter(last_spelling)
 
     async def _get_voter(self, name: str) -> Voter:
-        answer = await self._query(
+        response = await self._query(
             lambda channel: RollServiceStub(channel).GetVoter,
             roll_pb2.GetVoterRequest(name=name),
             as_officer=True,
         )
-        return answer.voter
+        return response.voter
 
     def list_voters(
         self, *, page_size: int = 100, numbers: Iterable[int] | None = None
@@ -375,18 +435,20 @@ class AdminApi(StatusApi):
 
         With `numbers`, at most 1,000, return only the voters who have one of these.
         """
-        size = validation.page_size(page_size)
-        wanted = None if numbers is None else set(numbers)
+        page_size = validation.page_size(page_size)
+        wanted_numbers = None if numbers is None else set(numbers)
 
-        async def fetch(token: str) -> tuple[Sequence[Voter], str]:
-            if wanted == set():
+        async def fetch(page_token: str) -> tuple[Sequence[Voter], str]:
+            if wanted_numbers == set():  # a node would take no numbers to mean all voters
                 return (), ""
             page = await self._query(
                 lambda channel: RollServiceStub(channel).ListVoters,
-                roll_pb2.ListVotersRequest(page_size=size, page_token=token, numbers=wanted),
+                roll_pb2.ListVotersRequest(
+                    page_size=page_size, page_token=page_token, numbers=wanted_numbers
+                ),
                 as_officer=True,
             )
-            return _among(page.voters, wanted), page.next_page_token
+            return _filter_by_number(page.voters, wanted_numbers), page.next_page_token
 
         return Listing(fetch)
 
@@ -395,46 +457,54 @@ class AdminApi(StatusApi):
     ) -> frozenset[str] | None:
         """Return the login ids of the voters who have voted in an election (registrar).
 
-        Returns None if it is deleted, unknown, or sealed without `officers_see_voters`, or if a
-        node is too old to tell.
-        With `numbers`, at most 1,000, only the voters who have one of these are considered.
+        Returns None if the election is deleted, unknown, or sealed without `officers_see_voters`,
+        or if a node is too old to tell. With `numbers`, at most 1,000, only the voters who have one
+        of these are considered.
         """
         request = roll_pb2.ListVotersRequest(
-            page_size=1000, voted_in=validation.text(election, "election"), numbers=numbers
+            page_size=MAX_PAGE_SIZE, voted_in=validation.text(election, "election"), numbers=numbers
         )
-        return await self._filtered_voters(request)
+        return await self._list_login_ids(request)
 
     async def who_is_excluded(
         self, election: str, *, numbers: Iterable[int] = ()
     ) -> frozenset[str]:
         """Return the login ids that an election refuses despite their group (registrar, operator).
 
-        They are not in its electorate, or were not on the signed roll when it froze that. The set
-        is empty for other elections, after the end, and if a node is too old to tell. `numbers` is
-        as in `who_has_voted`.
+        These voters are not in its electorate, or were not on the signed roll when that was frozen
+        for it. The set is empty for other elections, after the end, and if a node is too old to
+        tell. `numbers` is as in `who_has_voted`.
         """
         request = roll_pb2.ListVotersRequest(
-            page_size=1000, excluded_from=validation.text(election, "election"), numbers=numbers
+            page_size=MAX_PAGE_SIZE,
+            excluded_from=validation.text(election, "election"),
+            numbers=numbers,
         )
-        return await self._filtered_voters(request) or frozenset()
+        return await self._list_login_ids(request) or frozenset()
 
-    async def _filtered_voters(self, request: roll_pb2.ListVotersRequest) -> frozenset[str] | None:
+    async def _list_login_ids(self, request: roll_pb2.ListVotersRequest) -> frozenset[str] | None:
         """Return the login ids on all pages, or None if a node did not apply the filter."""
-        names: set[str] = set()
+        login_ids: set[str] = set()
         while True:
             page = await self._query(
                 lambda channel: RollServiceStub(channel).ListVoters, request, as_officer=True
             )
-            if not (page.only_voted or page.only_excluded):
+            if not page.only_voted and not page.only_excluded:
                 return None
-            names.update(voter.name for voter in _among(page.voters, set(request.numbers)))
+            voters = _filter_by_number(page.voters, set(request.numbers))
+            login_ids.update(voter.name for voter in voters)
             if not page.next_page_token:
-                return frozenset(names)
+                return frozenset(login_ids)
             request.page_token = page.next_page_token
+
+    # ------------------------------------------------------------------ helpers
 
     @asynccontextmanager
     async def _needing_format_5(self, *, needs: bool = True) -> AsyncGenerator[None]:
-        """Name the real cause if an older node calls a newer action invalid."""
+        """Replace InvalidRequest by advice to upgrade, if the cluster is before data format 5.
+
+        An older node calls every action invalid that it does not know.
+        """
         try:
             yield
         except InvalidRequest:
@@ -445,21 +515,21 @@ class AdminApi(StatusApi):
     async def _check_format(self, needed: DataFormat) -> None:
         """Raise NotDone if the cluster still writes an older data format."""
         try:
-            nodes = (await self.cluster_status()).nodes
+            status = await self.cluster_status()
         except NotDone:
             return  # the node's own refusal stands
-        if all(node.format < needed for node in nodes):
+        if all(node.format < needed for node in status.nodes):
             raise NotDone(upgrade_advice(needed))
 
     async def _send_as_registrar(
-        self, call: Call, method: Method[D, A], request: D, kind: type[O]
+        self, call: Call, method: Method[D, A], request: D, outcome_type: type[O]
     ) -> tuple[O, A]:
         """Send a registrar's request. Return outcome and response."""
         request.request_id = call.request_id
         if hasattr(request, "officer"):  # a check-in leaves no row in the audit log
             request.officer = acting_officer()
-        answer = await call.run(self._routes.officers("registrar"), method, request, mutates=True)
-        return parse_outcome(kind, answer.outcome, call.request_id), answer
+        response = await call.run(self._routes.officers("registrar"), method, request, mutates=True)
+        return parse_outcome(outcome_type, response.outcome, call.request_id), response
 
     # Names of earlier releases.
     act = submit_action
@@ -467,14 +537,21 @@ class AdminApi(StatusApi):
     move_end = extend_as_officer
 
 
-def _warnings_of(answer: office_pb2.ActResponse) -> tuple[str, ...]:
+def hash_definition(definition: Definition) -> bytes:
+    """Return the hash by which actions name a draft's definition."""
+    return sha256(to_json(definition.as_json())).digest()
+
+
+def _read_warnings(response: office_pb2.ActResponse) -> tuple[str, ...]:
     """Return an action's warnings, each a `Message` with its code unless the node is too old."""
-    if len(answer.warning_codes) != len(answer.warnings):
-        return tuple(answer.warnings)
-    coded = zip(answer.warnings, answer.warning_codes, strict=True)
-    return tuple(Message(text, detail.code, **detail.params) for text, detail in coded)
+    if len(response.warning_codes) != len(response.warnings):
+        return tuple(response.warnings)
+    coded_warnings = zip(response.warnings, response.warning_codes, strict=True)
+    return tuple(Message(text, detail.code, **detail.params) for text, detail in coded_warnings)
 
 
-def _among(voters: Sequence[Voter], numbers: set[int] | None) -> Sequence[Voter]:
-    """Apply a request's `numbers`, which an older node ignores."""
-    return [each for each in voters if each.number in numbers] if numbers else voters
+def _filter_by_number(voters: Sequence[Voter], numbers: set[int] | None) -> Sequence[Voter]:
+    """Apply a request's `numbers` on this side, because an older node ignores them."""
+    if not numbers:
+        return voters
+    return [voter for voter in voters if voter.number in numbers]

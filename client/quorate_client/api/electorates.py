@@ -3,10 +3,11 @@
 from collections.abc import Iterable, Sequence
 
 from quorate_client import validation
+from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
-from quorate_client.api.decisions import DecisionsApi
 from quorate_client.api.roll import RollApi
 from quorate_client.models import ActionResult
+from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1 import roll_pb2
@@ -14,8 +15,11 @@ from quorate_proto.v1.roll_pb2 import ElectorateSummary, Voter
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 
 
-class ElectorateApi(RollApi, DecisionsApi):
-    """An electorate is the signed roll of one election or meeting. `change_roll` writes it."""
+class ElectorateApi(RollApi, AdminApi):
+    """Calls on electorates. An electorate is the signed roll of one election or meeting.
+
+    `change_electorate` writes its entries.
+    """
 
     def list_entries(
         self,
@@ -28,28 +32,28 @@ class ElectorateApi(RollApi, DecisionsApi):
     ) -> Listing[Voter]:
         """Return an electorate's entries by login id, without voting cards (any officer).
 
-        With `names` or `numbers`, at most 1,000, return only theirs. With the name of an election
-        as `voted_in`, return only those with a ballot in it, or none if the nodes do not tell
-        (registrar). With `guests`, return a meeting's guests instead of its members.
+        With `names` or `numbers`, at most 1,000, return only those entries. With the name of an
+        election as `voted_in`, return only the entries with a ballot in it, or none if the nodes do
+        not disclose that (registrar). With `guests`, return a meeting's guests, not its members.
         """
-        wanted = None if names is None else set(names)
+        wanted_names = None if names is None else set(names)
 
-        async def fetch(token: str) -> tuple[Sequence[Voter], str]:
-            if wanted == set():
+        async def fetch(page_token: str) -> tuple[Sequence[Voter], str]:
+            if wanted_names == set():  # a node would take no names to mean all entries
                 return (), ""
             request = roll_pb2.ListVotersRequest(
                 electorate=electorate,
-                names=wanted,
+                names=wanted_names,
                 numbers=numbers,
                 voted_in=voted_in,
                 guests=guests,
-                page_size=1000,
-                page_token=token,
+                page_size=MAX_PAGE_SIZE,
+                page_token=page_token,
             )
             page = await self._query(
                 lambda channel: RollServiceStub(channel).ListVoters, request, as_officer=True
             )
-            if voted_in and not page.only_voted:
+            if voted_in and not page.only_voted:  # the node has not applied the filter
                 return (), ""
             return page.voters, page.next_page_token
 
@@ -57,17 +61,18 @@ class ElectorateApi(RollApi, DecisionsApi):
 
     async def list_electorates(self) -> list[ElectorateSummary]:
         """Return the electorates that can still change, oldest first (any officer)."""
-        if (await self.get_roll_head()).data_format < DataFormat.V6:
+        head = await self.get_roll_head()
+        if head.data_format < DataFormat.V6:
             return []
-        answer = await self._query(
+        response = await self._query(
             lambda channel: RollServiceStub(channel).ListElectorates,
             roll_pb2.ListElectoratesRequest(),
             as_officer=True,
         )
-        return list(answer.electorates)
+        return list(response.electorates)
 
     async def drop_electorate(self, electorate: bytes) -> ActionResult:
-        """Drop an electorate that nothing is announced with (registrar). Its id is free again."""
+        """Delete an electorate that no announcement uses, and free its id (registrar)."""
         return await self.submit_action("drop-electorate", {"id": to_base64(electorate)})
 
     async def post_notice(
@@ -75,7 +80,7 @@ class ElectorateApi(RollApi, DecisionsApi):
     ) -> ActionResult:
         """Put a signed notice on the ballot of a running election, for good (registrar)."""
         fields = {"text": validation.text(text, "text")}
-        return await self._act_on("notice", election, fields, act_id, DataFormat.V6)
+        return await self._act_on_election("notice", election, fields, act_id, DataFormat.V6)
 
     async def record_dispute(
         self, election: str, number: int, *, act_id: bytes | None = None
@@ -85,7 +90,7 @@ class ElectorateApi(RollApi, DecisionsApi):
         The ballot still counts. Results state how many are disputed.
         """
         fields = {"number": number}
-        return await self._act_on("disputed", election, fields, act_id, DataFormat.V6)
+        return await self._act_on_election("disputed", election, fields, act_id, DataFormat.V6)
 
     async def disclose(self, name: str, *, act_id: bytes | None = None) -> ActionResult:
         """Make an election, or a meeting with its votes, public for good (registrar)."""

@@ -3,9 +3,10 @@
 from collections.abc import Sequence
 
 from quorate_client import validation
+from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
-from quorate_client.api.decisions import DecisionsApi
 from quorate_client.models import ActionResult
+from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.office_pb2 import ListPaperMarksRequest, PaperMark
@@ -13,17 +14,17 @@ from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
 from quorate_record.offline_votes import PaperStack
 
 
-class PaperApi(DecisionsApi):
-    """These need an election, or a meeting's vote, whose definition allows paper."""
+class PaperApi(AdminApi):
+    """Calls for an election, or a meeting's vote, whose definition allows paper ballots."""
 
     def list_paper_marks(self, election: str) -> Listing[PaperMark]:
-        """Return who is marked for a paper ballot, by number (any officer)."""
+        """Return the entries and cards that are marked for paper, by number (any officer)."""
         name = validation.text(election, "election")
 
-        async def fetch(token: str) -> tuple[Sequence[PaperMark], str]:
+        async def fetch(page_token: str) -> tuple[Sequence[PaperMark], str]:
             page = await self._query(
                 lambda channel: OfficeServiceStub(channel).ListPaperMarks,
-                ListPaperMarksRequest(name=name, page_size=1000, page_token=token),
+                ListPaperMarksRequest(name=name, page_size=MAX_PAGE_SIZE, page_token=page_token),
                 as_officer=True,
             )
             return page.marks, page.next_page_token
@@ -33,13 +34,13 @@ class PaperApi(DecisionsApi):
     async def is_marked_for_paper(self, election: str, number: int) -> bool:
         """Return whether an entry or a voting card is marked for a paper ballot (any officer)."""
         name = validation.text(election, "election")
-        after = str(max(number - 1, 0))
+        page_token = str(max(number - 1, 0))  # a page begins after the number in its token
         page = await self._query(
             lambda channel: OfficeServiceStub(channel).ListPaperMarks,
-            ListPaperMarksRequest(name=name, page_size=1, page_token=after),  # the number before
+            ListPaperMarksRequest(name=name, page_size=1, page_token=page_token),
             as_officer=True,
         )
-        return any(each.number == number for each in page.marks)
+        return any(mark.number == number for mark in page.marks)
 
     async def mark_paper(
         self, election: str, number: int, *, key: bytes = b"", act_id: bytes | None = None
@@ -49,8 +50,10 @@ class PaperApi(DecisionsApi):
         A sealed election needs a new public ballot `key`, which then casts the paper. Hand out no
         paper unless the outcome is DONE.
         """
-        fields = {"number": number} | ({"key": to_base64(key)} if key else {})
-        return await self._act_on("paper", election, fields, act_id, DataFormat.V6)
+        fields: dict[str, object] = {"number": number}
+        if key:
+            fields["key"] = to_base64(key)
+        return await self._act_on_election("paper", election, fields, act_id, DataFormat.V6)
 
     async def count_papers(
         self, election: str, stack: PaperStack, *, before: int, act_id: bytes | None = None
@@ -60,8 +63,11 @@ class PaperApi(DecisionsApi):
         `before` is the number of papers counted so far, so that none are entered twice. A stack
         counts whole or not at all, and has 64 KiB at most.
         """
-        fields = {"before": before, "name": validation.text(election, "election")}
-        fields["stack"] = to_base64(stack.digest)
+        fields = {
+            "before": before,
+            "name": validation.text(election, "election"),
+            "stack": to_base64(stack.digest),
+        }
         return await self.submit_action(
             "paper-ballots", fields, attachment=stack.written, act_id=act_id
         )
@@ -69,6 +75,9 @@ class PaperApi(DecisionsApi):
     async def finish_paper(
         self, election: str, *, marks: int, papers: int, act_id: bytes | None = None
     ) -> ActionResult:
-        """Let the count begin, if these are the numbers of marks and papers (registrar)."""
+        """Finish entering papers, so that the count can begin (registrar).
+
+        `marks` and `papers` must equal the cluster's numbers of marked voters and entered papers.
+        """
         fields = {"marks": marks, "papers": papers}
-        return await self._act_on("paper-done", election, fields, act_id, DataFormat.V6)
+        return await self._act_on_election("paper-done", election, fields, act_id, DataFormat.V6)

@@ -1,22 +1,28 @@
-"""Voters' calls: logins, casting and checking ballots, creating elections and reading results."""
+"""Voters' calls: logging in, casting and checking ballots, and creating elections.
+
+These methods build the requests. `Call.run` in `transport/call.py` sends each one, retries it and
+fails over between the nodes.
+"""
 
 import asyncio
+import json
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from itertools import islice
 from typing import NamedTuple
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import validation
-from quorate_client.api.base import ClientBase, Listing
-from quorate_client.api.elections import (
-    RegistrarCreation,
-)
+from quorate_client.api.admin import AdminApi
+from quorate_client.api.base import ClientBase
+from quorate_client.api.elections import ElectionsApi
+from quorate_client.api.registrar_creation import create_as_registrar, holds_registrar_key
 from quorate_client.errors import (
     LocalError,
     NotDone,
+    NotFound,
     QuorateError,
     Unauthenticated,
     Unknown,
@@ -36,13 +42,11 @@ from quorate_client.tokens import Credential, VoterKey, look_up_code, redeem_cha
 from quorate_client.transport.call import Call
 from quorate_client.transport.streams import Items, exchange
 from quorate_client.validation import new_request_id
+from quorate_counting.definition import Definition
 from quorate_proto.signing.confusables import lookalikes
 from quorate_proto.v1 import ballot_pb2, election_pb2
 from quorate_proto.v1.auth_pb2 import GetChallengeResponse
 from quorate_proto.v1.ballot_pb2_grpc import BallotServiceStub
-from quorate_proto.v1.election_pb2 import (
-    Election,
-)
 from quorate_proto.v1.election_pb2_grpc import ElectionServiceStub
 
 # Rejections that may not hold later, because the roll and the elections change.
@@ -57,10 +61,12 @@ _RESULTS_PENDING = {
     GetResultsOutcome.AWAITS_PAPER,
     GetResultsOutcome.COUNTING,
 }
-_NOT_FOUND = {CheckBallotOutcome.NOT_COUNTED, CheckBallotOutcome.NOT_COUNTED_YET}
-FIRST_POLL_S = 0.2
-MAX_POLL_S = 5.0  # someone may extend the election, and this machine's clock may be wrong
+_BALLOT_NOT_FOUND = {CheckBallotOutcome.NOT_COUNTED, CheckBallotOutcome.NOT_COUNTED_YET}
 
+# The shortest and the longest pause of `wait_results`. It does not simply sleep until the end,
+# because someone may extend the election, and this machine's clock may be wrong.
+FIRST_POLL_S = 0.2
+MAX_POLL_S = 5.0
 
 MAX_BATCH_BALLOTS = 2000  # ballots whose voters log in before any of them is cast
 MAX_CONCURRENT_LOGINS = 16  # as many as a node handles at once
@@ -87,8 +93,12 @@ class Ballot:
     card: int = 0
 
 
-class VotingApi(RegistrarCreation):
-    """Voters' calls: one at a time, or many ballots over one stream for polling stations."""
+class VotingApi(ElectionsApi, AdminApi):
+    """Voters' calls: one at a time, or many ballots over one stream for polling stations.
+
+    Casting a ballot needs only `ClientBase`. `wait_results` uses `ElectionsApi`, and
+    `create_election` uses `AdminApi` if it must sign as the registrar.
+    """
 
     async def authenticate(self, voter: str, key: Ed25519PrivateKey) -> bytes:
         """Return a token for the voter. It is cached until five minutes before it expires."""
@@ -113,7 +123,8 @@ class VotingApi(RegistrarCreation):
             election_name=validation.text(election, "election"),
             choice=validation.text(choice, "choice"),
         )
-        return await self._cast(by, self._new_call(request_id, repeated=repeated), request)
+        call = self._new_call(request_id, repeated=repeated)
+        return await self._cast(by, call, request)
 
     async def cast_vote(  # noqa: PLR0913 - a ballot, and how it is sent
         self,
@@ -127,17 +138,39 @@ class VotingApi(RegistrarCreation):
     ) -> CastBallot:
         """Cast a ballot that answers every question in order. Otherwise like `cast_ballot`.
 
-        Choices are numbered from 0. An answer is `[]` for blank, ascending choices such as `[0,
-        3]`, a ranking such as `[[2], [0, 1]]` with the best first, or one score per choice with -1
-        for none. In a meeting, `card` is the voting card of a proxy that the voter holds. Check its
-        ballot under the name `quorate_record.meetings.card_name(card)`.
+        Choices are numbered from 0. A blank answer is `[]`. A selection lists its choices in
+        ascending order, such as `[0, 3]`. A ranking has the best first, such as `[[2], [0, 1]]`. A
+        rating has one score for each choice, with -1 for none.
+
+        In a meeting, `card` is the voting card of a proxy that the voter holds. Check its ballot
+        under the name `quorate_record.meetings.card_name(card)`.
         """
         request = ballot_pb2.CastBallotRequest(
             election_name=validation.text(election, "election"),
             vote=validation.json(vote, "vote"),
             card=card,
         )
-        return await self._cast(by, self._new_call(request_id, repeated=repeated), request)
+        call = self._new_call(request_id, repeated=repeated)
+        return await self._cast(by, call, request)
+
+    async def _cast(
+        self, by: Credential, call: Call, request: ballot_pb2.CastBallotRequest
+    ) -> CastBallot:
+        """Send a ballot with failover, and return its result. Raises Unknown if that may change."""
+        request.knows_deletion = True  # this client understands the outcome ELECTION_DELETED
+        outcome, response = await self._send_as(
+            by,
+            call,
+            lambda channel: BallotServiceStub(channel).CastBallot,
+            request,
+            CastBallotOutcome,
+        )
+        # A node that did not answer may still submit its copy, when the rejection no longer holds.
+        if call.may_still_apply and outcome in TRANSIENT_REJECTIONS:
+            raise Unknown(
+                f"{outcome}, but an earlier attempt may yet be carried out", call.request_id
+            )
+        return CastBallot(outcome, response.receipt, response.annulled_because, response.flaw)
 
     async def check_ballot(self, election: str, *, voter: str, ballot_id: bytes) -> CheckedBallot:
         """Check whether a ballot was counted. `ballot_id` is the request id it was cast with.
@@ -151,18 +184,28 @@ class VotingApi(RegistrarCreation):
             ballot_id=validation.request_id(ballot_id, "ballot_id"),
             knows_deletion=True,
         )
-        answer = ballot_pb2.CheckBallotResponse(outcome=ballot_pb2.CHECK_BALLOT_OUTCOME_NOT_COUNTED)
-        for name in lookalikes(validation.text(voter, "voter")):
-            if answer.outcome in _NOT_FOUND:
-                request.voter_name = name
-                answer = await self._read(
-                    lambda channel: BallotServiceStub(channel).CheckBallot,
-                    request,
-                    election,
-                    is_missing=lambda each: each.outcome == CheckBallotOutcome.ELECTION_NOT_FOUND,
-                )
-        outcome = CheckBallotOutcome(answer.outcome)
-        return CheckedBallot(outcome, answer.receipt, answer.annulled_because)
+
+        def is_election_missing(response: ballot_pb2.CheckBallotResponse) -> bool:
+            return response.outcome == CheckBallotOutcome.ELECTION_NOT_FOUND
+
+        # The roll may spell the voter's name differently, so try each spelling that looks the same.
+        response = ballot_pb2.CheckBallotResponse(
+            outcome=ballot_pb2.CHECK_BALLOT_OUTCOME_NOT_COUNTED
+        )
+        for spelling in lookalikes(validation.text(voter, "voter")):
+            request.voter_name = spelling
+            response = await self._read(
+                lambda channel: BallotServiceStub(channel).CheckBallot,
+                request,
+                election,
+                is_missing=is_election_missing,
+            )
+            if response.outcome not in _BALLOT_NOT_FOUND:
+                break
+        outcome = CheckBallotOutcome(response.outcome)
+        return CheckedBallot(outcome, response.receipt, response.annulled_because)
+
+    # ------------------------------------------------------------------ a voter's own elections
 
     async def create_election(  # noqa: PLR0913 - an election has that many properties
         self,
@@ -176,7 +219,8 @@ class VotingApi(RegistrarCreation):
     ) -> CreateElectionOutcome:
         """Create an election for the voters of `groups` that ends at `end_time`.
 
-        A voter who may not create elections can do so with the registrar's key in the profile.
+        If the voter may not create elections and the profile has the registrar's key, the election
+        is created with that key and transferred to the voter.
         """
         request = election_pb2.CreateElectionRequest(
             name=validation.text(name, "name"),
@@ -191,9 +235,20 @@ class VotingApi(RegistrarCreation):
             request,
             CreateElectionOutcome,
         )
-        if outcome is CreateElectionOutcome.NOT_A_CREATOR and self._holds_registrar_key():
-            return await self._create_as_registrar(request, self._tokens.owner(request.token))
+        if outcome is CreateElectionOutcome.NOT_A_CREATOR and holds_registrar_key(self._profile):
+            voter = self._tokens.owner(request.token)
+            return await create_as_registrar(self, self._find_definition, request, voter)
         return outcome
+
+    async def _find_definition(self, name: str) -> Definition | None:
+        """Return the definition of the election or draft with this name, if there is one."""
+        with suppress(NotFound):
+            response = await self._get_election(name)
+            return Definition.from_json(json.loads(response.definition))
+        with suppress(NotFound):
+            draft = await self.get_draft(name)
+            return Definition.from_json(json.loads(draft.definition))
+        return None
 
     async def find_warnings(
         self, *, groups: Sequence[str], choices: Sequence[str], by: Credential | None = None
@@ -207,14 +262,14 @@ class VotingApi(RegistrarCreation):
             groups=validation.texts(groups, "groups"), choices=validation.texts(choices, "choices")
         )
         if by is not None:
-            request.token = by if isinstance(by, bytes) else await self._tokens.get(call, by)
-        answer = await call.run(
+            request.token = await self._get_token(call, by)
+        response = await call.run(
             self._route_for(as_officer=by is None),
             lambda channel: ElectionServiceStub(channel).FindSlips,
             request,
             mutates=False,
         )
-        return tuple(answer.warnings)
+        return tuple(response.warnings)
 
     async def extend_election(
         self, name: str, *, end_time: datetime, by: Credential, request_id: bytes | None = None
@@ -232,46 +287,6 @@ class VotingApi(RegistrarCreation):
         )
         return outcome
 
-    async def get_election(self, name: str, *, as_officer: bool = False) -> Election:
-        """Return an election, whose `state` is an ElectionState. Raises NotFound.
-
-        With `as_officer`, the turnout is included even if voters may not see it yet.
-        """
-        return (await self._get_election(name, as_officer=as_officer)).election
-
-    def list_elections(self, *, page_size: int = 100) -> Listing[Election]:
-        """Return every election, in name order. Those for members only need an officer."""
-        size = validation.page_size(page_size)
-        (route, is_officer) = self._listing_route()
-
-        async def fetch(token: str) -> tuple[Sequence[Election], str]:
-            page = await self._new_call().run(
-                route,
-                lambda channel: ElectionServiceStub(channel).ListElections,
-                election_pb2.ListElectionsRequest(
-                    page_size=size, page_token=token, include_members_only=is_officer
-                ),
-                mutates=False,
-            )
-            return page.elections, page.next_page_token
-
-        return Listing(fetch)
-
-    async def get_results(self, name: str) -> Results:
-        """Return an election's results, if they are AVAILABLE.
-
-        Those of a sealed election leave out withheld ballots, so also ask `get_undecided`.
-        """
-        answer = await self._read(
-            lambda channel: ElectionServiceStub(channel).GetResults,
-            election_pb2.GetResultsRequest(name=validation.text(name, "name")),
-            name,
-            is_missing=lambda each: each.outcome == GetResultsOutcome.ELECTION_NOT_FOUND,
-        )
-        outcome = GetResultsOutcome(answer.outcome)
-        details = answer.annulled_because, answer.result, answer.waits_for
-        return Results(outcome, answer.counts, *details, dict(answer.casting_votes))
-
     async def wait_results(self, name: str) -> Results:
         """Wait until an election has ended and is counted, then return its results."""
         poll_s = FIRST_POLL_S
@@ -279,27 +294,15 @@ class VotingApi(RegistrarCreation):
             results = await self.get_results(name)
             if results.outcome not in _RESULTS_PENDING:
                 return results
-            end_time = (await self.get_election(name)).end_time.ToDatetime(UTC)
-            left_s = (end_time - datetime.now(UTC)).total_seconds()
-            poll_s = min(left_s, MAX_POLL_S) if left_s > 0 else min(2 * poll_s, MAX_POLL_S)
+
+            election = await self.get_election(name)
+            left_s = (election.end_time.ToDatetime(UTC) - datetime.now(UTC)).total_seconds()
+            # Wait for the end. After it, back off: there is no telling how long the count takes.
+            wanted_s = left_s if left_s > 0 else 2 * poll_s
+            poll_s = min(wanted_s, MAX_POLL_S)
             await asyncio.sleep(max(poll_s, FIRST_POLL_S))
 
-    async def _cast(
-        self, by: Credential, call: Call, request: ballot_pb2.CastBallotRequest
-    ) -> CastBallot:
-        request.knows_deletion = True
-        outcome, answer = await self._send_as(
-            by,
-            call,
-            lambda channel: BallotServiceStub(channel).CastBallot,
-            request,
-            CastBallotOutcome,
-        )
-        if call.may_still_apply and outcome in TRANSIENT_REJECTIONS:
-            raise Unknown(
-                f"{outcome}, but an earlier attempt may yet be carried out", call.request_id
-            )
-        return CastBallot(outcome, answer.receipt, answer.annulled_because, answer.flaw)
+    # ------------------------------------------------------------------ many ballots at once
 
     async def cast_ballots(
         self,
@@ -316,54 +319,60 @@ class VotingApi(RegistrarCreation):
         once and gets its first result.
 
         Args:
-            ballots: of any voters, in any elections.
+            ballots: the ballots, which may be from any voters and for any elections.
             repeated: whether they may have been sent before. If so, no failure is definite.
             on_result: called with each ballot's index and result, as it arrives.
             told: an earlier name of `on_result`.
         """
         self._check_open()
-        requests = [_request_for(ballot) for ballot in ballots]
-        answers = list[CastBallot]()
-        for first in range(0, len(ballots), MAX_BATCH_BALLOTS):
-            batch = slice(first, first + MAX_BATCH_BALLOTS)
-            repeated = repeated or first > 0
+        on_result = on_result or told
+        requests = [_build_request(ballot) for ballot in ballots]
+        results = list[CastBallot]()
+        for batch_start in range(0, len(ballots), MAX_BATCH_BALLOTS):
+            batch = slice(batch_start, batch_start + MAX_BATCH_BALLOTS)
+            if batch_start > 0:  # earlier batches were cast, so no failure is definite any more
+                repeated = True
+
             tokens = await self._log_in_all(ballots[batch], repeated=repeated)
             for request, token in zip(requests[batch], tokens, strict=True):
                 request.token = token
-            items = _items(requests[batch], repeated=repeated)
+
+            items = _build_items(requests[batch], repeated=repeated)
             async for response in exchange(
                 self._routes.clients(),
                 lambda channel: BallotServiceStub(channel).CastBallots,
                 items,
                 timeout_s=self._timeout_s,
             ):
-                in_doubt = len(answers) - first < items.in_doubt
-                answer = await self._resolve(ballots[len(answers)], response, in_doubt=in_doubt)
-                answers.append(answer)
-                if callback := on_result or told:
-                    callback(len(answers) - 1, answers[-1])
-        return answers
+                index = len(results)
+                in_doubt = index - batch_start < items.in_doubt
+                result = await self._resolve(ballots[index], response, in_doubt=in_doubt)
+                results.append(result)
+                if on_result:
+                    on_result(index, result)
+        return results
 
     async def _log_in_all(self, ballots: Sequence[Ballot], *, repeated: bool) -> list[bytes]:
         """Return each ballot's token, or empty bytes where the login was refused."""
         tokens = {ballot.by: b"" for ballot in ballots if isinstance(ballot.by, VoterKey)}
-        waiting = iter(list(tokens))
+        waiting_voters = iter(list(tokens))  # shared by the workers, so each voter is taken once
 
-        async def work() -> None:
-            for voter in waiting:
-                try:
+        async def log_in_waiting_voters() -> None:
+            for voter in waiting_voters:
+                with suppress(Unauthenticated):
                     tokens[voter] = await self._tokens.get(self._new_call(), voter)
-                except Unauthenticated:
-                    continue
 
+        worker_count = min(len(tokens), MAX_CONCURRENT_LOGINS)
         try:
-            await asyncio.gather(*(work() for _ in islice(tokens, MAX_CONCURRENT_LOGINS)))
+            await asyncio.gather(*(log_in_waiting_voters() for _ in range(worker_count)))
         except NotDone as error:
             if not repeated:
                 raise
             message = f"it may have been done before or not ({error}); repeat the call"
             raise Unknown(message, ballots[0].request_id) from error
-        return [by if isinstance(by, bytes) else tokens[by] for by in (b.by for b in ballots)]
+
+        credentials = [ballot.by for ballot in ballots]
+        return [by if isinstance(by, bytes) else tokens[by] for by in credentials]
 
     async def _resolve(
         self, ballot: Ballot, response: ballot_pb2.CastBallotResponse, *, in_doubt: bool
@@ -376,17 +385,18 @@ class VotingApi(RegistrarCreation):
         if outcome is CastBallotOutcome.INVALID_TOKEN and isinstance(ballot.by, VoterKey):
             try:
                 token, _ = await self._tokens.request_new(self._new_call(), ballot.by)
-                return await self._cast(
-                    token, self._new_call(ballot.request_id), _request_for(ballot)
-                )
+                call = self._new_call(ballot.request_id)
+                return await self._cast(token, call, _build_request(ballot))
             except Unauthenticated:
-                pass
+                pass  # the key is wrong, so INVALID_TOKEN stands
             except NotDone as error:
                 message = f"it may have been done before or not ({error}); repeat the call"
                 raise Unknown(message, ballot.request_id) from error
+
         if in_doubt and outcome in TRANSIENT_REJECTIONS:
             message = f"{outcome}, but an earlier attempt may yet be carried out; repeat the call"
             raise Unknown(message, ballot.request_id)
+
         if response.refused_because:  # every node would refuse it; newer ones have other limits
             outcome = CastBallotOutcome.VOTE_INVALID
         problem = response.flaw or response.refused_because
@@ -396,7 +406,8 @@ class VotingApi(RegistrarCreation):
     find_slips = find_warnings
 
 
-def _request_for(ballot: Ballot) -> ballot_pb2.CastBallotRequest:
+def _build_request(ballot: Ballot) -> ballot_pb2.CastBallotRequest:
+    """Validate a ballot and return its request, which has no token yet."""
     return ballot_pb2.CastBallotRequest(
         request_id=validation.request_id(ballot.request_id, "request_id"),
         election_name=validation.text(ballot.election, "election"),
@@ -407,16 +418,17 @@ def _request_for(ballot: Ballot) -> ballot_pb2.CastBallotRequest:
     )
 
 
-def _items(
+def _build_items(
     requests: Sequence[ballot_pb2.CastBallotRequest], *, repeated: bool
 ) -> Items[
     ballot_pb2.CastBallotsRequest, ballot_pb2.CastBallotsResponse, ballot_pb2.CastBallotResponse
 ]:
+    """Return the requests in the form that `exchange` sends over a stream."""
     return Items(
-        [request.ByteSize() for request in requests],
-        lambda first, end: ballot_pb2.CastBallotsRequest(ballots=requests[first:end]),
-        lambda message: message.answers,
-        lambda index: requests[index].request_id,
+        sizes=[request.ByteSize() for request in requests],
+        pack=lambda first, end: ballot_pb2.CastBallotsRequest(ballots=requests[first:end]),
+        unpack=lambda message: message.answers,
+        id_of=lambda index: requests[index].request_id,
         repeated=repeated,
     )
 
@@ -448,7 +460,8 @@ class LoginApi(ClientBase):
 
     async def log_in(self, by: VoterKey) -> Login:
         """Return a new token. Unlike `authenticate`, this does not cache it."""
-        return _login(*await self._tokens.request_new(self._new_call(), by))
+        token, expiry_s = await self._tokens.request_new(self._new_call(), by)
+        return Login(token, datetime.fromtimestamp(expiry_s, UTC))
 
     async def get_challenge(self, voter: str) -> Challenge:
         """Return a challenge for the voter to sign. Pass it to `log_in_signed` within a minute."""
@@ -465,10 +478,11 @@ class LoginApi(ClientBase):
         name = validation.text(voter, "voter")
         call = self._new_call()
         errors: list[QuorateError] = []
+        # While the CA is being replaced there are two routes, and only one of them may work.
         for authority, route in self._routes.logins().items():
             try:
-                found = await look_up_code(call, route, name, lookup)
-                return Challenge(authority, found.challenge), found
+                response = await look_up_code(call, route, name, lookup)
+                return Challenge(authority, response.challenge), response
             except (LocalError, Unauthenticated) as error:
                 errors.append(error)
         raise errors[0]
@@ -485,12 +499,7 @@ class LoginApi(ClientBase):
         route = self._routes.logins().get(given.authority)
         if route is None:
             raise NotDone("the cluster has another certificate authority since; try again")
-        return _login(
-            *await redeem_challenge(
-                self._new_call(), route, name, given.challenge, signature, electorate=electorate
-            )
+        token, expiry_s = await redeem_challenge(
+            self._new_call(), route, name, given.challenge, signature, electorate=electorate
         )
-
-
-def _login(token: bytes, end_s: float) -> Login:
-    return Login(token, datetime.fromtimestamp(end_s, UTC))
+        return Login(token, datetime.fromtimestamp(expiry_s, UTC))

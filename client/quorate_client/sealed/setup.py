@@ -19,7 +19,7 @@ from grpc import aio
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.audit_log import AuditLogApi, AuditLogReader, load_authorities
-from quorate_client.api.elections import ElectionQueries
+from quorate_client.api.base import ANY_SUBJECT
 from quorate_client.api.roll import RollApi
 from quorate_client.errors import NotDone, NotFound, Unknown, local_error
 from quorate_client.keys import load_officer_key
@@ -36,7 +36,7 @@ from quorate_client.sealed.definition import (
 from quorate_client.transport.call import Call, Failure, classify_error, trailing_metadata
 from quorate_client.transport.channels import NotConnected
 from quorate_client.transport.routes import Route
-from quorate_client.validation import new_request_id
+from quorate_client.validation import MAX_PAGE_SIZE, new_request_id
 from quorate_common.data_format import DataFormat
 from quorate_counting.definition import MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
@@ -45,9 +45,7 @@ from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 from quorate_proto.v1 import office_pb2, record_pb2
-from quorate_proto.v1.cluster_pb2 import (
-    NodeStatus,
-)
+from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_proto.v1.election_pb2 import Restore
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
@@ -65,12 +63,15 @@ T = TypeVar("T")
 
 CHUNK_BYTES = 64 << 10
 MIN_UPLOAD_TIMEOUT_S = 60.0  # a node audits the upload, and a majority stores it
-_AUDITED_BYTES_PER_S = 20_000  # at least, also by a busy node
-ASK_OTHERS_S = 5.0
+_AUDITED_BYTES_PER_S = 20_000  # even a busy node audits an upload this fast
+ASK_OTHERS_S = 5.0  # the timeout for asking every node for a missing receipt key
 
 
-class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
-    """Setting up a sealed election, and uploads, which anyone may send to any node, repeatedly."""
+class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
+    """Calls that set up a sealed election, and that upload trustees' openings and notes.
+
+    Anyone may send an opening or a note to any node, and repeat it.
+    """
 
     async def define_sealed(
         self,
@@ -84,35 +85,52 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         """Build the definition of a sealed election from the current roll (registrar).
 
         If the roll is already frozen for `election_id`, the frozen roll is used. Raises LocalError
-        if the election is invalid, or if a node's receipt key is unknown. That of an unreachable
+        if the election is invalid, or if a node's receipt key is unknown. The key of an unreachable
         node is known if any node that answers has heard from it before.
 
         For a preview, give the numbers of `voters` by group and weight. The roll is then not read.
         An election with an electorate always needs them, and its `read_token` if it is for members
-        only. Afterwards replace `roll` by the electorate's head.
+        only. Afterwards replace the definition's `roll` by the electorate's head.
         """
         self._check_open()
         validation.answer_order(written.definition.questions)
         has_electorate = written.definition.has_electorate(sealed=True)
         if has_electorate and voters is None:
             raise ValueError("an election with an electorate needs the numbers of its voters")
-        rows = await self.get_roll_log() if voters is None else []
-        if rows and (frozen := await self._frozen_head(election_id)) is not None:
-            rows = rows[: frozen.count]
+
+        roll_rows: Sequence[bytes] = []
+        if voters is None:
+            roll_rows = await self._read_roll_for(election_id)
         head = await self.get_roll_head()
-        cluster = head.cluster
         summary = None if voters is None else (Head(head.rows, head.root), voters)
-        ca = ca_fingerprint(self._authority())
-        if not has_electorate:  # its record has only its own actions
-            await self._check_audit_log(cluster)
-        now_us = await self._now_us()
-        nodes = await self._signers()
-        others = self._other_cas(ca)
-        facts = ClusterFacts(cluster, ca, nodes, rows, now_us, others, summary, read_token)
+
+        ca = ca_fingerprint(self._find_authority())
+        if not has_electorate:  # with an electorate, the record has only the election's own actions
+            await self._check_audit_log(head.cluster)
+        now_us = await self._get_cluster_time_us()
+        facts = ClusterFacts(
+            cluster=head.cluster,
+            ca=ca,
+            nodes=await self._get_signers(),
+            roll=roll_rows,
+            now_us=now_us,
+            other_cas=self._list_other_cas(ca),
+            summary=summary,
+            read_token=read_token,
+        )
+
         definition = build_definition(written, election_id, trustees, facts)
-        if definition.by_heads or has_electorate:  # refused before trustees sign
+        if definition.by_heads or has_electorate:  # fail now, before the trustees sign it
             await self._check_format(DataFormat.V6)
         return definition
+
+    async def _read_roll_for(self, election_id: bytes) -> Sequence[bytes]:
+        """Return the roll's log, up to where it was frozen for this election if it was."""
+        rows = await self.get_roll_log()
+        if not rows:
+            return rows
+        frozen_head = await self._find_frozen_head(election_id)
+        return rows if frozen_head is None else rows[: frozen_head.count]
 
     async def make_charter(
         self, meeting_id: bytes, chair: bytes, trustees: Sequence[Trustee]
@@ -122,15 +140,15 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         Raises LocalError if a node's receipt key is unknown, as `define_sealed` does.
         """
         self._check_open()
-        ca = ca_fingerprint(self._authority())
-        cluster = (await self.get_roll_head()).cluster
-        await self._check_audit_log(cluster)
+        ca = ca_fingerprint(self._find_authority())
+        head = await self.get_roll_head()
+        await self._check_audit_log(head.cluster)
         return Charter(
             ca=ca,
             chair=chair,
-            cluster=cluster,
+            cluster=head.cluster,
             meeting_id=meeting_id,
-            nodes=await self._signers(),
+            nodes=await self._get_signers(),
             trustees=tuple(trustees),
         )
 
@@ -143,34 +161,43 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         *,
         count_every_ballot: bool = False,
     ) -> Definition:
-        """Build the definition of a meeting's vote, for its chair to sign. Raises LocalError."""
+        """Build the definition of a meeting's secret vote, for its chair to sign.
+
+        `asked` has the vote's questions and rules. Raises LocalError.
+        """
         self._check_open()
-        if charter.ca not in map(ca_fingerprint, load_authorities(self._profile.ca)):
+        current_cas = [ca_fingerprint(ca) for ca in load_authorities(self._profile.ca)]
+        if charter.ca not in current_cas:
             raise local_error(
                 "the servers were restored or have new certificates since the secret votes were "
                 "set up; vote openly, or create a new meeting for the remaining secret votes",
                 code="meeting-ca-changed",
             )
+
         electorate = entitled.meeting_id if asked.codes else b""
         audience = b""
         if asked.audience == MEMBERS:
             audience = hash_read_token(await self.get_read_token(name))
-        now_us = await self._now_us()
+        now_us = await self._get_cluster_time_us()
         head = await self.get_roll_head(electorate=electorate)
-        facts = VoteFacts(Head(head.rows, head.root), now_us, self._other_cas(charter.ca), audience)
+        facts = VoteFacts(
+            roll=Head(head.rows, head.root),
+            now_us=now_us,
+            other_cas=self._list_other_cas(charter.ca),
+            audience=audience,
+        )
         return build_secret_vote(
             charter, name, asked, entitled, facts, count_every_ballot=count_every_ballot
         )
 
-    async def _now_us(self) -> int:
+    async def _get_cluster_time_us(self) -> int:
         return validation.timestamp(await self.cluster_clock(), "now").ToMicroseconds()
 
-    def _other_cas(self, ca: bytes) -> tuple[bytes, ...]:
-        """Return the certificates of this profile's CAs, but for the one with this fingerprint."""
-        known = load_authorities(self._profile.all_cas)
-        return tuple(
-            each.public_bytes(Encoding.DER) for each in known if ca_fingerprint(each) != ca
-        )
+    def _list_other_cas(self, fingerprint: bytes) -> tuple[bytes, ...]:
+        """Return the profile's CA certificates (DER), except the one with this fingerprint."""
+        authorities = load_authorities(self._profile.all_cas)
+        others = [ca for ca in authorities if ca_fingerprint(ca) != fingerprint]
+        return tuple(ca.public_bytes(Encoding.DER) for ca in others)
 
     async def officer_name(self) -> str:
         """Return the name in the registrar's certificate, which signs this client's actions."""
@@ -193,57 +220,60 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
 
     async def list_freezes(self) -> list[RollFreeze]:
         """Return the elections that keep the roll frozen, oldest first (any officer)."""
-        answer = await self._query(
+        response = await self._query(
             lambda channel: OfficeServiceStub(channel).ListFreezes,
             office_pb2.ListFreezesRequest(),
             as_officer=True,
         )
-        return list(answer.freezes)
+        return list(response.freezes)
 
     async def list_held_elections(self) -> list[str]:
         """Return the names of the elections that are on hold since a restore (any officer)."""
-        answer = await self._query(
+        response = await self._query(
             lambda channel: OfficeServiceStub(channel).ListHeldElections,
             office_pb2.ListHeldElectionsRequest(),
             as_officer=True,
         )
-        return list(answer.names)
+        return list(response.names)
 
     async def list_restores(self) -> list[Restore]:
         """Return the restores that no officer has dealt with yet, oldest first (any officer)."""
-        answer = await self._query(
+        response = await self._query(
             lambda channel: OfficeServiceStub(channel).ListRestores,
             office_pb2.ListRestoresRequest(),
             as_officer=True,
         )
-        restores = [Restore() for _ in answer.restores]
-        for restore, listed in zip(restores, answer.restores, strict=True):
+        restores = list[Restore]()
+        for listed in response.restores:
+            restore = Restore()
             restore.data_time.FromMicroseconds(listed.data_us)
             restore.restore_time.FromMicroseconds(listed.restore_us)
+            restores.append(restore)
         return restores
 
     async def resume_election(self, name: str, *, record: bytes | None) -> ActionResult:
-        """State that the cluster from before a restore is gone, and end a hold (registrar).
+        """Resume an election that is on hold since a restore (registrar).
 
-        `record` is that cluster's newest record of the election, and None states that there is no
-        newer one than the backup's. Raises InvalidRequest if it cannot be adopted.
+        With this you state that the cluster from before the restore is gone. `record` is that
+        cluster's newest record of the election. None states that there is no newer one than the
+        backup's. Raises InvalidRequest if the record cannot be adopted.
         """
         self._check_open()
+        record_hash = ""
         if record is not None:
-            chunks = [record[at : at + CHUNK_BYTES] for at in range(0, len(record), CHUNK_BYTES)]
+            chunks = list(_split_into_chunks(record))
             await self._upload(
                 self._routes.officers("registrar"),
                 lambda channel, left_s: OfficeServiceStub(channel).PutRecord(
-                    (office_pb2.PutRecordRequest(data=each) for each in chunks), timeout=left_s
+                    (office_pb2.PutRecordRequest(data=chunk) for chunk in chunks), timeout=left_s
                 ),
             )
-        fields = {
-            "name": name,
-            "record": "" if record is None else to_base64(sha256(record).digest()),
-        }
-        wait_s = max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S)
-        call = Call(timeout_s=wait_s, attempt_timeout_s=wait_s, request_id=token_bytes(ID_BYTES))
-        return await self._submit(call, "resume", fields)
+            record_hash = to_base64(sha256(record).digest())
+
+        timeout_s = max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S)
+        action_id = token_bytes(ID_BYTES)
+        call = Call(timeout_s=timeout_s, attempt_timeout_s=timeout_s, request_id=action_id)
+        return await self._submit(call, "resume", {"name": name, "record": record_hash})
 
     async def announce_sealed(
         self,
@@ -255,17 +285,17 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
     ) -> ActionResult:
         """Announce a sealed election, with every trustee's acceptance and check.
 
-        One that is for members only needs its `read_token`, unless it is a meeting's vote.
+        An election for members only needs its `read_token`, unless it is a meeting's vote.
         Raises LocalError if the definition predates the CA of this officer's certificate.
         """
-        if not self._profile.lab and not names_authority(self._authority(), definition):
+        if not self._profile.lab and not names_authority(self._find_authority(), definition):
             raise local_error(
                 "the cluster has a new CA since this election was defined; unfreeze the "
                 "roll and start with a new draft",
                 code="ca-changed",
             )
         attachment = {
-            "accepts": [each.as_json() for each in accepts],
+            "accepts": [accept.as_json() for accept in accepts],
             "checked": signatures_json(checked, "trustee"),
             "definition": from_json(definition.written),
         }
@@ -280,9 +310,11 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
 
         Closing a sealed election is always safe to repeat, and ignores `act_id`.
         """
-        with suppress(NotFound):  # the action's outcome reports it
-            if e := (await self._get_election(name)).election.sealed:
-                return await self.submit_action_once("close-early", {"election": to_base64(e)})
+        with suppress(NotFound):  # the outcome of "close" will report it
+            response = await self._get_election(name)
+            if election_hash := response.election.sealed:
+                fields = {"election": to_base64(election_hash)}
+                return await self.submit_action_once("close-early", fields)
         return await self.submit_action("close", {"name": name}, act_id=act_id)
 
     async def submit_action_once(
@@ -294,46 +326,51 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         read_token: bytes = b"",
     ) -> ActionResult:
         """Submit an action whose id is derived from its content, so that repeating it is safe."""
-        act_id = sha256(what.encode() + b"\0" + to_json(act_object)).digest()[:ID_BYTES]
+        action_id = sha256(what.encode() + b"\0" + to_json(act_object)).digest()[:ID_BYTES]
         return await self.submit_action(
-            what, act_object, attachment=attachment, act_id=act_id, read_token=read_token
+            what, act_object, attachment=attachment, act_id=action_id, read_token=read_token
         )
 
-    async def _frozen_head(self, election_id: bytes) -> Head | None:
-        """Return the head at which the roll is frozen for an election, if it is."""
+    async def _find_frozen_head(self, election_id: bytes) -> Head | None:
+        """Return the head at which the roll is frozen for an election, or None if it is not."""
+        # Rows are canonical JSON, so a search for these bytes saves parsing the other rows.
         id_field = b'"id":"%b"' % to_base64(election_id).encode()
-        found: Head | None = None
-        async for action in self.list_actions(page_size=1000):
-            if id_field in action.row:
-                row = audit_log.read(action.row)
-                if row.what == "freeze":
-                    found = FieldReader(dict(row.payload), "freeze").inner("roll", read_head)
-        return found
+        frozen_head: Head | None = None
+        async for action in self.list_actions(page_size=MAX_PAGE_SIZE):
+            if id_field not in action.row:
+                continue
+            row = audit_log.read(action.row)
+            if row.what == "freeze":
+                frozen_head = FieldReader(dict(row.payload), "freeze").inner("roll", read_head)
+        return frozen_head
 
-    async def _signers(self) -> tuple[Signer, ...]:
-        """Return the voting members with their receipt keys.
+    async def _get_signers(self) -> tuple[Signer, ...]:
+        """Return the nodes that sign receipts, with their keys. These are all but the learners.
 
-        An unreachable member is named by its last known key. The others must be a majority, so
-        that the election can end even if that key is lost.
+        An unreachable node is named by its last known key. The others must be a majority, so that
+        the election can end even if that key is lost.
         """
         status = await self.cluster_status()
-        members = [node for node in status.nodes if not node.learner]
-        if not _can_name_signers(members):  # what one node has never heard, another may know
+        nodes = [node for node in status.nodes if not node.learner]
+        if not _can_name_signers(nodes):  # another node may know a key that this one lacks
             survey = await self.survey_nodes(status, timeout_s=min(self._timeout_s, ASK_OTHERS_S))
-            members = [node for node in survey.nodes if not node.learner]
-        if not _can_name_signers(members):
-            silent = ", ".join(node.name for node in members if not node.receipt_key)
+            nodes = [node for node in survey.nodes if not node.learner]
+        if not _can_name_signers(nodes):
+            silent_names = ", ".join(node.name for node in nodes if not node.receipt_key)
             raise local_error(
-                f"cannot get the receipt key of {silent}; start each of these nodes, "
+                f"cannot get the receipt key of {silent_names}; start each of these nodes, "
                 "or replace one that is lost, and try again",
                 code="nodes-unreachable",
-                nodes=silent,
+                nodes=silent_names,
             )
-        return tuple(Signer(node.name, _receipt_key(node)) for node in members)
+        return tuple(Signer(node.name, _receipt_key(node)) for node in nodes)
 
-    async def _check_audit_log(self, cluster: bytes) -> None:
-        """Refuse an election that would fail its audit: its record includes the whole log."""
-        reader = AuditLogReader(self._profile.all_cas, (cluster.hex(),))
+    async def _check_audit_log(self, cluster_id: bytes) -> None:
+        """Raise LocalError if the audit log has a signature that does not verify.
+
+        A new election's record includes the whole log, so that election would fail its audit.
+        """
+        reader = AuditLogReader(self._profile.all_cas, (cluster_id.hex(),))
         log = await self._read_audit_log(reader)
         if reader.unknown_signers:
             raise local_error(
@@ -350,26 +387,26 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
                 code="audit-log-foreign",
             )
 
-    def _authority(self) -> x509.Certificate:
-        """Return the authority that issued this officer's certificate."""
+    def _find_authority(self) -> x509.Certificate:
+        """Return the CA that issued the registrar's certificate. Raises LocalError."""
         if self._profile.lab or self._profile.ca is None:
             raise local_error(
                 "a lab has no officers' certificates: sealed elections need a cluster",
                 code="lab-cannot-seal",
             )
-        own = x509.load_der_x509_certificate(
-            load_officer_key(self._profile, "registrar").certificate
-        )
+        registrar_key = load_officer_key(self._profile, "registrar")
+        certificate = x509.load_der_x509_certificate(registrar_key.certificate)
         for authority in load_authorities(self._profile.ca):
-            if has_issued(authority, own):
+            if has_issued(authority, certificate):
                 return authority
         text = "your certificate does not belong to the servers that this folder is for"
         raise local_error(text, code="certificate-foreign")
 
     async def put_opening(self, e: bytes, files: Mapping[str, bytes]) -> bytes:
-        """Upload one trustee's opening: a layer's lists and accounts, by their record names.
+        """Upload one trustee's opening, which is the result of decrypting their layer.
 
-        Returns the hash of the completed step. Raises InvalidRequest if the opening is wrong.
+        `e` is the election hash. `files` has the layer's lists and accounts, by their names in the
+        record. Returns the hash of the completed step. Raises InvalidRequest for a wrong opening.
         """
         self._check_open()
         layers = {layer for layer, _ in layers_in(files)}
@@ -378,44 +415,56 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
                 "this file does not hold one trustee's opened ballots", code="opening-invalid"
             )
         [layer] = layers
-        answer = await self._upload(
+        total_bytes = sum(len(content) for content in files.values())
+        response = await self._upload(
             self._upload_route(),
             lambda channel, left_s: RecordServiceStub(channel).PutOpening(
-                _upload_messages(e, layer, files, self._read_token(e)), timeout=left_s
+                _build_upload(e, layer, files, self._read_token(e)), timeout=left_s
             ),
-            extra_s=sum(map(len, files.values())) / _AUDITED_BYTES_PER_S,
+            extra_s=total_bytes / _AUDITED_BYTES_PER_S,
         )
-        return bytes(answer.step)
+        return bytes(response.step)
 
     async def _upload(
         self, route: Route, send: Callable[[aio.Channel, float], Awaitable[T]], extra_s: float = 0
     ) -> T:
-        """Send a stream to one node after another, until one has taken it."""
+        """Send a stream to one node after another, until one has accepted it.
+
+        `send` takes a channel and the seconds that are left. `extra_s` adds to the timeout.
+        """
         await self.get_roll_head()  # a stream is not hedged, so first find a node that answers
         deadline = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S + extra_s)
         untried = list(route.health.endpoints)
-        definite = True
+        all_definite = True
         failure = Failure(definite=True, reason="no node has answered")
-        while untried and (left_s := deadline - time.monotonic()) > 0:
+        while untried:
+            left_s = deadline - time.monotonic()
+            if left_s <= 0:
+                break
             endpoint = route.health.best(untried, time.monotonic())
             untried.remove(endpoint)
             try:
                 async with route.channels.ready(endpoint) as lease:
-                    answer = await send(lease.channel, left_s)
+                    response = await send(lease.channel, left_s)
                     route.health.answered(endpoint)
-                    return answer
+                    return response
             except aio.AioRpcError as error:
                 failure = classify_error(error, trailing_metadata(error))
             except NotConnected as error:
                 failure = Failure(definite=True, reason=error.diagnosis.reason)
-            definite = definite and failure.definite
+            if not failure.definite:
+                all_definite = False
             route.health.failed(endpoint, time.monotonic())
-        if definite:
+
+        if all_definite:
             raise NotDone(f"{failure.reason}; try again")
         raise Unknown(f"{failure.reason}; repeat the upload, which is safe", new_request_id())
 
     async def put_note(self, what: str, said: Mapping[str, object]) -> None:
-        """Upload a note for the log, signed by an auditor ("seen") or a trustee ("here")."""
+        """Upload a signed note for the log.
+
+        `what` is "seen" for an auditor's note, or "here" for a trustee's. `said` has its fields.
+        """
         call = self._new_call()
         await call.run(
             self._upload_route(),
@@ -423,7 +472,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
             record_pb2.PutNoteRequest(
                 what=validation.text(what, "what"),
                 object=validation.json(said, "said"),
-                read_token=self._read_token(""),
+                read_token=self._read_token(ANY_SUBJECT),
             ),
             mutates=True,
         )
@@ -437,28 +486,34 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
     thaw_roll = unfreeze_roll
 
 
-def _upload_messages(
-    e: bytes, layer: int, files: Mapping[str, bytes], read_token: bytes
+def _build_upload(
+    election_hash: bytes, layer: int, files: Mapping[str, bytes], read_token: bytes
 ) -> Iterator[PutOpeningRequest]:
-    """Yield the upload stream: for each file a header, then its chunks."""
-    yield PutOpeningRequest(
-        begin=PutOpeningRequest.Begin(election=e, layer=layer, read_token=read_token)
-    )
+    """Yield the messages of an opening's upload: for each file a header, then its chunks."""
+    begin = PutOpeningRequest.Begin(election=election_hash, layer=layer, read_token=read_token)
+    yield PutOpeningRequest(begin=begin)
     for _, weight in layers_in(files):
         for name in (list_name(layer, weight), account_name(layer, weight)):
             content = files[name]
             is_list = name == list_name(layer, weight)
-            file = PutOpeningRequest.File(weight=weight, is_list=is_list, size=len(content))
-            yield PutOpeningRequest(file=file)
-            for at in range(0, len(content), CHUNK_BYTES):
-                yield PutOpeningRequest(data=content[at : at + CHUNK_BYTES])
+            header = PutOpeningRequest.File(weight=weight, is_list=is_list, size=len(content))
+            yield PutOpeningRequest(file=header)
+            for chunk in _split_into_chunks(content):
+                yield PutOpeningRequest(data=chunk)
+
+
+def _split_into_chunks(content: bytes) -> Iterator[bytes]:
+    for offset in range(0, len(content), CHUNK_BYTES):
+        yield content[offset : offset + CHUNK_BYTES]
 
 
 def _receipt_key(node: NodeStatus) -> bytes:
+    """Return the key that a node reports, or else the last one that its peers heard from it."""
     return node.receipt_key or node.last_receipt_key
 
 
-def _can_name_signers(members: Sequence[NodeStatus]) -> bool:
-    """Return whether every member's key is known, and a majority has just reported its own."""
-    reporting = [node for node in members if node.receipt_key]
-    return 2 * len(reporting) > len(members) and all(map(_receipt_key, members))
+def _can_name_signers(nodes: Sequence[NodeStatus]) -> bool:
+    """Return whether every node's key is known, and a majority has just reported its own."""
+    reporting_nodes = [node for node in nodes if node.receipt_key]
+    is_majority = 2 * len(reporting_nodes) > len(nodes)
+    return is_majority and all(_receipt_key(node) for node in nodes)

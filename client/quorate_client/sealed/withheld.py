@@ -1,8 +1,12 @@
-"""The withheld and uncounted ballots that a published result lacks, as the nodes report them."""
+"""Adds to a published result the ballots that it lacks: withheld ones, and uncounted papers.
+
+A sealed election withholds the ballots of a weight that too few voters used, since counting them
+would reveal their votes. A question is undecided if the missing ballots could change its outcome.
+"""
 
 from dataclasses import replace
 
-from quorate_client.api.voting import VotingApi
+from quorate_client.api.elections import ElectionsApi
 from quorate_client.errors import LocalError
 from quorate_client.models import ElectionDetails
 from quorate_client.sealed.ballots import SealedVotingApi
@@ -13,61 +17,73 @@ from quorate_counting.rules import Headcount
 from quorate_record.formats.tally import Outcome
 
 
-class WithheldApi(SealedVotingApi, VotingApi):
-    """The call that qualifies an election's results."""
+class WithheldApi(ElectionsApi, SealedVotingApi):
+    """The query for questions that missing ballots leave undecided."""
 
     async def get_undecided(self, name: str) -> list[str]:
         """Return the ids of the questions that have no decision, whatever `get_results` says.
 
-        Withheld ballots could change their outcome, or papers that missed their deadline.
+        Their outcome could be changed by withheld ballots, or by papers that missed their deadline.
         """
-        if not (result := (await self.get_results(name)).result):
+        results = await self.get_results(name)
+        if not results.result:
             return []
-        now = await self.get_election_details(name)
-        e = now.election.sealed
-        if not (e or now.election.paper.HasField("missing")):
+
+        details = await self.get_election_details(name)
+        election_hash = details.election.sealed
+        if not election_hash and not details.election.paper.HasField("missing"):
             return []
-        sealed = await self.get_sealed_election(name, e=e) if e else None
+        sealed = None
+        if election_hash:
+            sealed = await self.get_sealed_election(name, e=election_hash)
+
         try:
-            counted = Publication.read(name, now.definition, result, committed=True)
+            publication = Publication.read(name, details.definition, results.result, committed=True)
         except (ValueError, KeyError) as error:
             raise LocalError(f"{name}: {error}; a newer quorate may know it") from error
-        return [question.id for question in apply_doubts(counted, now, sealed).undecided]
+        return [question.id for question in apply_doubts(publication, details, sealed).undecided]
 
 
 def apply_doubts(
-    publication: Publication, now: ElectionDetails, sealed: SealedElection | None
+    publication: Publication, details: ElectionDetails, sealed: SealedElection | None
 ) -> Publication:
-    """Return the publication with the ballots that it lacks. Fetch the other two after it."""
-    missing = now.election.paper.missing
+    """Return the publication with its withheld ballots and its uncounted papers.
+
+    Fetch `details` and `sealed` after the publication's result, so that they are not older.
+    """
+    missing = details.election.paper.missing
     doubts = replace(
-        _withheld(publication, sealed) if sealed else Doubts(),
-        papers=now.missing_papers,
-        papers_at_most=now.definition.uses_weights and not missing.weight,
+        _count_withheld(publication, sealed) if sealed else Doubts(),
+        papers=details.missing_papers,
+        papers_at_most=details.definition.uses_weights and not missing.weight,
         is_paper_done=missing.confirmed,
     )
     return publication.doubting(doubts)
 
 
 def apply_withholding(publication: Publication, sealed: SealedElection) -> Publication:
-    """Return the publication with the ballots that `sealed`, fetched after it, withholds."""
-    return publication.doubting(_withheld(publication, sealed))
+    """Return the publication with its withheld ballots. Fetch `sealed` after its result."""
+    return publication.doubting(_count_withheld(publication, sealed))
 
 
-def _withheld(publication: Publication, sealed: SealedElection) -> Doubts:
+def _count_withheld(publication: Publication, sealed: SealedElection) -> Doubts:
+    """Return the number and weight of the withheld ballots, or upper bounds for them."""
     response = sealed.response
     if response.withheld_ballots:
         return Doubts(withheld=Headcount(response.withheld_ballots, response.withheld_weight))
     outcome = Outcome.read(response.outcome)
     if not outcome.withheld:
         return Doubts()
-    # Older nodes name only the weights. Each has too few ballots, and none of those was counted.
-    most = sealed.definition.min_cast - 1
-    heads = most * len(outcome.withheld)
-    weight = most * sum(outcome.withheld)
+
+    # Older nodes name only the withheld weights. Each has fewer than `min_cast` ballots.
+    max_ballots_per_weight = sealed.definition.min_cast - 1
+    max_ballots = max_ballots_per_weight * len(outcome.withheld)
+    max_weight = max_ballots_per_weight * sum(outcome.withheld)
+    # No withheld ballot was counted, so the turnout minus the counted ballots is a bound too.
     for question, result in publication.counted:
+        counted = result.valid + result.blank
         if not publication.definition.is_weighted(question):
-            heads = min(heads, publication.voted - result.valid - result.blank)
+            max_ballots = min(max_ballots, publication.voted - counted)
         elif outcome.voted:
-            weight = min(weight, outcome.voted.weight - result.valid - result.blank)
-    return Doubts(withheld=Headcount(heads, weight), withheld_at_most=True)
+            max_weight = min(max_weight, outcome.voted.weight - counted)
+    return Doubts(withheld=Headcount(max_ballots, max_weight), withheld_at_most=True)

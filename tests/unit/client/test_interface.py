@@ -343,6 +343,12 @@ def test_usage_is_a_local_error_and_a_value_error() -> None:
     assert issubclass(UsageError, ValueError)
 
 
+def test_async_client_lists_every_group_of_calls_with_voting_first() -> None:
+    groups = AsyncClient.__mro__[1:-2]  # without itself, `ClientBase` and `object`
+    assert AsyncClient.__bases__ == groups
+    assert "cast_ballot" in vars(groups[0])
+
+
 @pytest.mark.parametrize("client", [Client, AsyncClient])
 def test_no_method_group_hides_a_method_of_another(client: type) -> None:
     names = [name for base in client.__mro__ for name in vars(base) if not name.startswith("__")]
