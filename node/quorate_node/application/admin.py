@@ -12,7 +12,7 @@ from quorate_counting.definition import MAX_TITLE_BYTES, MEMBERS, Definition, De
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_node.application import secrecy, validation
 from quorate_node.application.clock_leaps import ClockChecks
-from quorate_node.application.erasure import erased_among
+from quorate_node.application.erasure import find_erased
 from quorate_node.application.queries import ResultQueries, fit_page
 from quorate_node.application.signed_roll import check_officer_name, enter_signer
 from quorate_node.application.validation import ConfusableChecker, NewVoter, find_warnings
@@ -52,20 +52,21 @@ from quorate_replication.state.commands.sealed import explain_refusal
 from quorate_replication.state.election import Election, Restore
 from quorate_replication.state.paper import Mark
 
-DRAFT_BYTES = limits.MAX_NAME_BYTES + MAX_TITLE_BYTES + 50  # the most that a list entry takes
+# The most that a draft takes in a list: its name, its title, its hash and the framing.
+DRAFT_BYTES = limits.MAX_NAME_BYTES + MAX_TITLE_BYTES + 50
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
 
 def reports_outcome(
-    change: Callable[P, Coroutine[Any, Any, Outcome]],
+    method: Callable[P, Coroutine[Any, Any, Outcome]],
 ) -> Callable[P, Coroutine[Any, Any, Outcome]]:
     """Wrap an application method so that its outcome goes to `on_outcome`, for the metrics."""
 
-    @functools.wraps(change)
+    @functools.wraps(method)
     async def wrapper(*args: P.args, **kwargs: P.kwargs) -> Outcome:
-        outcome = await change(*args, **kwargs)
+        outcome = await method(*args, **kwargs)
         cast("AdminApplication", args[0]).on_outcome(outcome)
         return outcome
 
@@ -103,16 +104,22 @@ class AdminApplication:
 
     @reports_outcome
     async def act(self, act: pb.Act, signer: OfficerKey | None, timeout_s: float) -> Outcome:
-        """Carry out a signed action."""
+        """Check a signed action, and propose it.
+
+        The state machine judges the action. The checks here are those that it cannot make, or whose
+        refusal needs a better explanation than an outcome.
+        """
         self._check_clock()
         if not self._supports_actions():
             raise NotCommitted("officers can act once every node runs this version")
         check_officer_name(self._replica, act.officer)
-        if (definition := _definition_in(act)) is not None:
-            await self._confusables.check_definition(*definition, timeout_s)
-        enabled = self._replica.status.configuration.format
-        if await self._replica.read(lambda state: needs_newer_format(state, act, enabled)):
-            raise NotCommitted(upgrade_advice(enabled + 1))
+        if (draft := _read_draft_definition(act)) is not None:
+            name, definition = draft
+            await self._confusables.check_definition(name, definition, timeout_s)
+        data_format = self._replica.status.configuration.format
+        if await self._replica.read(lambda state: needs_newer_format(state, act, data_format)):
+            raise NotCommitted(upgrade_advice(data_format + 1))
+
         action = parse_action(act.what, act.object)
         await self._check_meeting_document(action, act.attachment, timeout_s)
         if isinstance(action, CountPapers):
@@ -124,10 +131,12 @@ class AdminApplication:
         if isinstance(action, SetClockBack):
             await self.clock_checks.check_setting_back()
         if isinstance(action, Delete):
-            kept = await self.results.to_keep(action.name, timeout_s)
-            if isinstance(kept, Outcome):
-                return kept
-            act.kept.CopyFrom(kept)
+            # The result cannot be counted again without the ballots, so the command carries it.
+            kept_result = await self.results.to_keep(action.name, timeout_s)
+            if isinstance(kept_result, Outcome):
+                return kept_result
+            act.kept.CopyFrom(kept_result)
+
         act.by = await self._enter_signer(signer, timeout_s)
         return await self._replica.propose(pb.Command(act=act), timeout_s)
 
@@ -137,28 +146,34 @@ class AdminApplication:
         """Refuse a meeting's terms or a vote's draft that is invalid, or could be misread."""
         if isinstance(action, PutMeeting) and action.terms:
             terms = _read_attachment(attachment, "terms", action.terms, MeetingTerms.read)
-            planned = Definition(terms.title, (), terms.groups, 0)
+            planned = Definition(terms.title, questions=(), groups=terms.groups, ends_us=0)
             await self._confusables.check_definition(action.name, planned, timeout_s)
         elif isinstance(action, PutVote) and action.draft:
             draft = _read_attachment(attachment, "draft", action.draft, VoteDraft.read)
-            planned = Definition(draft.title, draft.questions, (), 0)
+            planned = Definition(draft.title, draft.questions, groups=(), ends_us=0)
             await self._confusables.check_definition(action.vote, planned, timeout_s)
 
-    async def check_announcer(self, act: pb.Act) -> None:
-        """Raise Refusal if a rejected action lacks what a client before version 0.4 cannot send."""
+    async def check_old_client(self, act: pb.Act) -> None:
+        """Explain a rejected announcement, if the cause is a client older than version 0.4.
+
+        Such a client sends neither a read token nor an electorate. Raises Refusal if the action
+        needed one of them.
+        """
         action = parse_action(act.what, act.object)
-        needs_token = needs_electorate = False
+        needs_token = False
+        lacks_electorate = False
         if isinstance(action, Announce | AnnounceTo):
-            if draft := await self._replica.read(lambda state: state.drafts.get(action.name)):
-                terms = parse_definition(draft)
-                needs_token = terms.audience == MEMBERS
-                needs_electorate = terms.has_electorate(sealed=False) and not isinstance(
-                    action, AnnounceTo
-                )
+            draft = await self._replica.read(lambda state: state.drafts.get(action.name))
+            if draft:
+                definition = parse_definition(draft)
+                needs_token = definition.audience == MEMBERS
+                names_electorate = isinstance(action, AnnounceTo)
+                lacks_electorate = definition.has_electorate(sealed=False) and not names_electorate
         elif isinstance(action, PutMeeting) and action.terms and not action.replaces:
             needs_token = MeetingTerms.read(act.attachment).audience == MEMBERS
+
         advice = "use Quorate 0.4 or newer"
-        if needs_electorate:
+        if lacks_electorate:
             raise invalid(
                 f"this election has its own electorate, which `announce` must name; {advice}"
             )
@@ -167,78 +182,100 @@ class AdminApplication:
                 "read_token", f"is needed, since this is for members only; {advice}"
             )
 
-    async def former_signer(self, act: pb.Act) -> OfficerKey | None:
-        """Return the former registrar, if their key signed this action on a restored election."""
+    async def find_former_signer(self, act: pb.Act) -> OfficerKey | None:
+        """Return the registrar from before a restore, if their key signed this action.
+
+        Returns None unless the action is about a sealed election that was restored.
+        """
         try:
             action = parse_action(act.what, act.object)
             if not isinstance(action, SealedAction):
                 return None
-            e = from_base64(action.fields.get("election"))
+            election_hash = from_base64(action.fields.get("election"))
         except ValueError:
             return None
 
         def query(state: Elections) -> OfficerKey | None:
-            election = state.sealed(e)
-            signers = state.signed.signers
+            election = state.sealed(election_hash)
             if election is None or election.box.restored is None:
                 return None
-            by = election.box.restored.registrar
+            signers = state.signed.signers
+            registrar_id = election.box.restored.registrar
             cluster = election.box.terms.cluster
             message = action_message(cluster, act.id, act.what, act.object, act.officer)
-            former = signers.get(by) if signers.signed(by, "", message, act.signature) else None
-            return None if former is None else OfficerKey(*former)
+            if not signers.signed(registrar_id, "", message, act.signature):
+                return None
+            registrar = signers.get(registrar_id)
+            return None if registrar is None else OfficerKey(*registrar)
 
         return await self._replica.read(query)
 
-    async def why_refused(self, act: pb.Act) -> str:
+    async def explain_refusal(self, act: pb.Act) -> str:
         """Return the rule of sealed elections or electorates that an action violates."""
         return await self._replica.read(lambda state: explain_refusal(state, act, 0))
 
-    async def why_invalid(self, act: pb.Act) -> str:
+    async def explain_invalid_vote(self, act: pb.Act) -> str:
         """Return why a stack of papers, or a show of hands, does not fit its vote."""
         action = parse_action(act.what, act.object)
         if isinstance(action, CountPapers):
-            return await self._replica.read(lambda s: paper.why_invalid(s, action, act.attachment))
+            return await self._replica.read(
+                lambda state: paper.why_invalid(state, action, act.attachment)
+            )
         if isinstance(action, ShowOfHands):
             return await self._replica.read(lambda state: hands.why_invalid(state, action))
         return ""
 
-    async def warnings(self, act: pb.Act) -> list[Message]:
+    async def action_warnings(self, act: pb.Act) -> list[Message]:
         """Return warnings about the definition, terms or draft in an action, if it has one."""
         action = parse_action(act.what, act.object)
         if isinstance(action, PutMeeting) and action.terms:
             terms = MeetingTerms.read(act.attachment)
-            planned = Definition(terms.title, (), terms.groups, 0)
+            planned = Definition(terms.title, questions=(), groups=terms.groups, ends_us=0)
             return await self.definition_warnings(planned, weights=False)
         if isinstance(action, PutVote) and action.draft:
-            meeting = await self._replica.read(lambda state: state.meetings.get(action.name))
-            draft = VoteDraft.read(act.attachment)
-            if meeting is None or not draft.questions:
-                return []
-            asked = draft.definition(meeting.terms, 0)
-            found = await self.draft_warnings(asked, is_secret=draft.secret)
-            return found + await secrecy.vote_warnings(self._replica, action.name, draft)
-        if (definition := _definition_in(act)) is None:
+            return await self._vote_warnings(action.name, VoteDraft.read(act.attachment))
+        draft = _read_draft_definition(act)
+        if draft is None:
             return []
-        return await self.draft_warnings(definition[1])
+        _, definition = draft
+        return await self.draft_warnings(definition)
 
-    async def draft_warnings(self, parsed: Definition, *, is_secret: bool = False) -> list[Message]:
+    async def _vote_warnings(self, meeting_name: str, draft: VoteDraft) -> list[Message]:
+        """Return warnings about the draft of a meeting's vote."""
+        meeting = await self._replica.read(lambda state: state.meetings.get(meeting_name))
+        if meeting is None or not draft.questions:
+            return []
+        definition = draft.definition(meeting.terms, 0)
+        warnings = await self.draft_warnings(definition, is_secret=draft.secret)
+        warnings += await secrecy.vote_warnings(self._replica, meeting_name, draft)
+        return warnings
+
+    async def draft_warnings(
+        self, definition: Definition, *, is_secret: bool = False
+    ) -> list[Message]:
         """Return warnings about a draft, including its rules, which can still be changed."""
-        weights = await self._replica.read(lambda state: state.roll.groups.weights(parsed.groups))
-        return [
-            *await self.definition_warnings(parsed, weights=not is_secret),
-            *(Message(it.text, it.code, **it.params) for it in find_pitfalls(parsed, weights)),
-        ]
+        voters_by_weight = await self._replica.read(
+            lambda state: state.roll.groups.weights(definition.groups)
+        )
+        warnings = await self.definition_warnings(definition, weights=not is_secret)
+        for pitfall in find_pitfalls(definition, voters_by_weight):
+            warnings.append(Message(pitfall.text, pitfall.code, **pitfall.params))
+        return warnings
 
-    async def definition_warnings(self, parsed: Definition, *, weights: bool) -> list[Message]:
-        """Return warnings about a definition. Those about `weights` are for officers only."""
+    async def definition_warnings(self, definition: Definition, *, weights: bool) -> list[Message]:
+        """Return warnings about a definition.
+
+        `weights` adds the warning about voters' weights, which only officers may see.
+        """
 
         def query(state: Elections) -> tuple[Sequence[str], Mapping[int, int]]:
             groups = state.roll.groups
-            known = groups.weights(parsed.groups) if weights and parsed.uses_weights else {}
-            return groups.names, known
+            if weights and definition.uses_weights:
+                return groups.names, groups.weights(definition.groups)
+            return groups.names, {}
 
-        return list(find_warnings(parsed, *await self._replica.read(query)))
+        group_names, voters_by_weight = await self._replica.read(query)
+        return list(find_warnings(definition, group_names, voters_by_weight))
 
     async def planned_warnings(
         self, groups: Sequence[str], choices: Sequence[str], timeout_s: float
@@ -246,19 +283,20 @@ class AdminApplication:
         """Return warnings about an election before it is created."""
         await self._replica.barrier(timeout_s)  # see the latest roll
         planned = Definition.of_one_choice("", choices, sorted(set(groups)), 0)
-        found = await self.definition_warnings(planned, weights=False)
-        # Clients ask for confirmation of these, and scripts may create one choice without --yes.
-        return [warning for warning in found if warning.code != "one-choice"]
+        warnings = await self.definition_warnings(planned, weights=False)
+        # Clients ask their user to confirm any of these warnings. Scripts must remain able to
+        # create an election with one choice without --yes.
+        return [warning for warning in warnings if warning.code != "one-choice"]
 
     async def why_annulled_by(self, act: pb.Act) -> str:
         """Return the reason for the annulment of the election that an action is about."""
         action = parse_action(act.what, act.object)
         if isinstance(action, Setting | Erase | DropElectorate):
-            return ""
+            return ""  # these name no election
         election: Election | None
         if isinstance(action, SealedAction):
-            e = from_base64(action.fields.get("election"))
-            election = await self._replica.read(lambda state: state.sealed(e))
+            election_hash = from_base64(action.fields.get("election"))
+            election = await self._replica.read(lambda state: state.sealed(election_hash))
         else:
             election = await self._replica.read(lambda state: state.elections.get(action.name))
         return "" if election is None else election.annulled_because
@@ -301,7 +339,8 @@ class AdminApplication:
         officer: str = "",
     ) -> Outcome:
         """Remove a voter from the roll."""
-        if await erased_among(self._replica, [Bearer(name, 0)], timeout_s):
+        # The command would write an erased name to the log again.
+        if await find_erased(self._replica, [Bearer(name, key_version=0)], timeout_s):
             return Outcome.VOTER_NOT_FOUND
         command = pb.UnregisterVoter(request_id=request_id, name=validation.name(name))
         return await self._propose_as(
@@ -346,35 +385,40 @@ class AdminApplication:
 
     # ------------------------------------------------------------------ reading
 
-    async def actions(self, start: int, size: int, timeout_s: float) -> AuditLogPage:
+    async def list_actions(self, start: int, size: int, timeout_s: float) -> AuditLogPage:
         """Return a page of the audit log."""
 
         def query(state: Elections) -> AuditLogPage:
-            rows = fit_page(state.audit_log.after(start, size), limits.MAX_PAGE_BYTES, len)
+            audit_log = state.audit_log
+            rows = fit_page(audit_log.after(start, size), limits.MAX_PAGE_BYTES, len)
             end = start + len(rows)
-            following = end if end < len(state.audit_log) else 0
-            return AuditLogPage(rows, (), following, len(state.audit_log), state.audit_log.root)
+            next_start = end if end < len(audit_log) else 0
+            return AuditLogPage(rows, (), next_start, len(audit_log), audit_log.root)
 
-        found = await self._replica.read_latest(query, timeout_s)
-        named = dict.fromkeys(map(row_signer, found.rows))
+        page = await self._replica.read_latest(query, timeout_s)
+        # The rows are parsed outside the Raft thread, so the certificates need a second read.
+        signer_ids = dict.fromkeys(map(row_signer, page.rows))
         certificates = await self._replica.read(
-            lambda state: [state.signed.signers.certificate(by) for by in named]
+            lambda state: [state.signed.signers.certificate(signer_id) for signer_id in signer_ids]
         )
-        return found._replace(certificates=[known for known in certificates if known])
+        known_certificates = [certificate for certificate in certificates if certificate]
+        return page._replace(certificates=known_certificates)
 
-    async def held_elections(self, timeout_s: float) -> list[str]:
+    async def list_held_elections(self, timeout_s: float) -> list[str]:
         """Return the names of the elections that wait for an officer since a restore."""
-        return await self._replica.read_latest(
-            lambda state: sorted(it.name for it in state.all_sealed() if awaits_statement(it.box)),
-            timeout_s,
-        )
 
-    async def restores(self, timeout_s: float) -> tuple[Restore, ...]:
+        def query(state: Elections) -> list[str]:
+            elections = state.all_sealed()
+            return sorted(election.name for election in elections if awaits_statement(election.box))
+
+        return await self._replica.read_latest(query, timeout_s)
+
+    async def list_restores(self, timeout_s: float) -> tuple[Restore, ...]:
         """Return the restores that no officer has dealt with yet."""
         return await self._replica.read_latest(lambda state: state.restores, timeout_s)
 
-    async def paper_marks(self, name: str, timeout_s: float) -> Mapping[int, Mark] | None:
-        """Return an election's marks by number, or None if there is no such election."""
+    async def get_paper_marks(self, name: str, timeout_s: float) -> Mapping[int, Mark] | None:
+        """Return an election's paper marks by voter number, or None if it does not exist."""
 
         def query(state: Elections) -> Mapping[int, Mark] | None:
             election = state.elections.get(name)
@@ -382,13 +426,15 @@ class AdminApplication:
 
         return await self._replica.read_latest(query, timeout_s)
 
-    async def drafts(self, after: str, size: int, timeout_s: float) -> Page[tuple[str, bytes]]:
+    async def list_drafts(self, after: str, size: int, timeout_s: float) -> Page[tuple[str, bytes]]:
         """Return a page of draft elections as names and definitions."""
-        every = await self._replica.read_latest(lambda s: list(s.drafts.in_order()), timeout_s)
-        rest = ((name, (name, draft), DRAFT_BYTES) for name, draft in every if name > after)
-        return paginate(rest, size)
+        drafts = await self._replica.read_latest(
+            lambda state: list(state.drafts.in_order()), timeout_s
+        )
+        records = ((name, (name, draft), DRAFT_BYTES) for name, draft in drafts if name > after)
+        return paginate(records, size)
 
-    async def draft(self, name: str, timeout_s: float) -> bytes | None:
+    async def get_draft(self, name: str, timeout_s: float) -> bytes | None:
         """Return the definition of a draft election."""
         return await self._replica.read_latest(lambda state: state.drafts.get(name), timeout_s)
 
@@ -415,35 +461,49 @@ class AdminApplication:
 
     async def _enter_signer(self, signer: OfficerKey | None, timeout_s: float) -> bytes:
         """Return the id of an officer's certificate, adding it to the state if it is new."""
-        return b"" if signer is None else await enter_signer(self._replica, signer, timeout_s)
+        if signer is None:
+            return b""
+        return await enter_signer(self._replica, signer, timeout_s)
 
 
-def _definition_in(act: pb.Act) -> tuple[str, Definition] | None:
-    """Return the name and definition in a draft action. Raises Refusal if it is malformed."""
+def _read_draft_definition(act: pb.Act) -> tuple[str, Definition] | None:
+    """Return the name and the definition that an action saves as a draft, or None if it saves none.
+
+    Raises Refusal if the action, of whatever kind, or the definition is malformed.
+    """
     try:
-        parsed = parse_action(act.what, act.object)
+        action = parse_action(act.what, act.object)
     except MemberError as error:
         raise invalid_field(error.member, error.reason) from None
-    if not isinstance(parsed, PutDraft) or not parsed.definition:
+    if not isinstance(action, PutDraft) or not action.definition:
         return None
-    definition = _read_attachment(act.attachment, "definition", parsed.definition, parse_definition)
+
+    definition = _read_attachment(act.attachment, "definition", action.definition, parse_definition)
     if definition.roll_call or definition.by_hands:
         field = "roll_call" if definition.roll_call else "by_hands"
         raise invalid_field(field, "only a meeting's vote can have this")
-    for number, question in enumerate(definition.questions):
+    for index, question in enumerate(definition.questions):
         if needs_meeting(question):
-            why = "only a meeting's vote can have a majority or a quorum of those present"
-            raise invalid_field(f"questions[{number}]", why)
-    return parsed.name, definition
+            raise invalid_field(
+                f"questions[{index}]",
+                "only a meeting's vote can have a majority or a quorum of those present",
+            )
+    return action.name, definition
 
 
-def _read_attachment(attachment: bytes, field: str, named: bytes, read: Callable[[bytes], T]) -> T:
-    """Parse the attachment whose hash is `named` in a field. Raises Refusal."""
-    if len(attachment) > limits.MAX_DEFINITION_BYTES:
-        size = len(attachment)
-        most = limits.MAX_DEFINITION_BYTES
-        raise invalid_field("attachment", f"has {size} bytes, {most} are allowed")
-    if sha256(attachment).digest() != named:
+def _read_attachment(
+    attachment: bytes, field: str, signed_hash: bytes, read: Callable[[bytes], T]
+) -> T:
+    """Parse an action's attachment. Raises Refusal.
+
+    The officer signs only the attachment's hash, `signed_hash`, which is in the action's `field`.
+    """
+    size = len(attachment)
+    if size > limits.MAX_DEFINITION_BYTES:
+        raise invalid_field(
+            "attachment", f"has {size} bytes, {limits.MAX_DEFINITION_BYTES} are allowed"
+        )
+    if sha256(attachment).digest() != signed_hash:
         raise invalid_field(field, "is not the hash of the attachment")
     try:
         return read(attachment)

@@ -1,4 +1,9 @@
-"""What a wrong clock means for requests: which must wait, and which it causes to be refused."""
+"""Checks that keep a wrong clock from deciding a request.
+
+When a machine's clock leaps, the node waits for a while before it believes the new time (see
+`NodeClock`). Requests whose outcome depends on that must be retried later. The cluster clock can be
+wrong too: it stays ahead of the members' clocks until an officer sets it back.
+"""
 
 import asyncio
 from collections.abc import Callable, Iterable
@@ -18,23 +23,27 @@ class ClockChecks:
         self._clock = clock
 
     async def check_ballots(self, find_elections: FindElections, timeout_s: float) -> None:
-        """Raise NotCommitted if a leap that is not believed yet decides whether ballots count.
+        """Raise NotCommitted if an unconfirmed leap of the clock decides whether ballots count.
 
-        They must not be accepted, since the leap may be right, nor rejected, since it may be wrong.
+        Such ballots must not be accepted, since the leap may be right. Nor must they be rejected,
+        since it may be wrong. `find_elections` returns the elections that they are cast in.
         """
         if not self._clock.start_checked.is_set():
             await self._await_start_check(timeout_s)
         wait = self._clock.wait
         if wait is None:
-            return
+            return  # there is no unconfirmed leap
+
         trusted_us = self._clock.reading_us()
         machine_us = trusted_us + wait.leap_us
 
         def is_in_doubt(state: Elections) -> bool:
             for election in find_elections(state):
-                ends = not state.is_over(election) and election.due_us <= machine_us
-                opens = not election.has_opened(trusted_us) and election.has_opened(machine_us)
-                if ends or opens:
+                leap_ends_it = not state.is_over(election) and election.due_us <= machine_us
+                leap_opens_it = not election.has_opened(trusted_us) and election.has_opened(
+                    machine_us
+                )
+                if leap_ends_it or leap_opens_it:
                     return True
             return False
 
@@ -45,6 +54,7 @@ class ClockChecks:
             )
 
     async def _await_start_check(self, timeout_s: float) -> None:
+        """Wait until the node has checked its clock after starting. Raises NotCommitted."""
         try:
             async with asyncio.timeout(timeout_s):
                 await self._clock.start_checked.wait()
@@ -52,7 +62,10 @@ class ClockChecks:
             raise NotCommitted("the cluster has no leader; nothing was done") from None
 
     async def check_setting_back(self) -> None:
-        """Raise NotCommitted unless this node's reading is what a majority reads now."""
+        """Raise NotCommitted unless a majority of the nodes agrees with this node's time.
+
+        Only then may the cluster clock be set back to that time.
+        """
         if self._clock.wait is not None:
             raise NotCommitted("this node's clock has just leapt: try again when its wait is over")
         if not await self._clock.peers.majority_agrees():

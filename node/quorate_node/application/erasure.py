@@ -1,8 +1,11 @@
-"""Plans the erasure of a person, and keeps their old tokens from writing the name to the log."""
+"""The node's part in erasing a person's name from the replicated state.
+
+`plan_erasure` shows an officer beforehand what the erasure would do, and where the name would
+remain. `find_erased` keeps an erased person's old tokens from writing the name to the log again.
+"""
 
 import asyncio
 import json
-from collections import deque
 from collections.abc import Collection, Iterator, Sequence
 from itertools import chain, islice
 from typing import NamedTuple
@@ -31,29 +34,32 @@ from quorate_replication.state.commands.erasure import (
 )
 from quorate_replication.state.election import Election
 from quorate_replication.state.machine import FrozenElections
-from quorate_replication.state.roll.voters import unpack
+from quorate_replication.state.meetings.meeting import Meeting
+from quorate_replication.state.roll.voters import Voter, unpack
 
 Place = pb.Mention.Place
 
 
-async def erased_among(
+async def find_erased(
     replica: Replica, bearers: Collection[Bearer], timeout_s: float
 ) -> set[Bearer]:
-    """Return the bearers of valid tokens whose names are gone. Raises NotCommitted.
+    """Return the bearers whose names have been erased. Raises NotCommitted.
 
     A token outlives its voter's erasure, and a command with it would put the name on every disk
-    again. The roll has every other name that ever had a token, but this node may lag. So has an
-    electorate, until it is deleted.
+    again. The roll keeps every other name that ever had a token, and so does an electorate until it
+    is deleted. So a missing name was erased, unless this node lags.
     """
 
     def query(state: Elections) -> set[Bearer]:
-        return {
-            each
-            for each in bearers
-            if (each.electorate or state.roll.erased)
-            and each.voter_name not in state.roll_of(each.electorate).roll.names
-        }
+        erased = set[Bearer]()
+        for bearer in bearers:
+            if not bearer.electorate and not state.roll.erased:
+                continue  # nobody was ever erased from the roll
+            if bearer.voter_name not in state.roll_of(bearer.electorate).roll.names:
+                erased.add(bearer)
+        return erased
 
+    # Usually the local state has every name, and no barrier is needed.
     if replica.peek(lambda state: not query(state)):
         return set()
     return await replica.read_latest(query, timeout_s)
@@ -62,7 +68,7 @@ async def erased_among(
 async def plan_erasure(
     replica: Replica, request: pb.PlanErasureRequest, reading_us: int, timeout_s: float
 ) -> pb.PlanErasureResponse:
-    """Return what the state has of a person, and what erasing them leaves. Raises NotCommitted.
+    """Return what is stored about a person, and what an erasure would leave. Raises NotCommitted.
 
     Where officers may not see who has voted, the answer is the same with and without a ballot.
     """
@@ -72,16 +78,18 @@ async def plan_erasure(
             "0.3 or newer; finish the upgrade and try again"
         )
     plan, frozen = await replica.read_latest(
-        lambda state: (_plan(state, request, reading_us), state.freeze()), timeout_s
+        lambda state: (_make_plan(state, request, reading_us), state.freeze()), timeout_s
     )
     search = NameSearch((request.name, plan.display_name, *request.spellings))
-    plan.mentions.extend(await asyncio.to_thread(_find_mentions, frozen, search, request.name))
+    mentions = await asyncio.to_thread(_find_mentions, frozen, search, request.name)
+    plan.mentions.extend(mentions)
     return plan
 
 
-def _plan(
+def _make_plan(
     state: Elections, request: pb.PlanErasureRequest, reading_us: int
 ) -> pb.PlanErasureResponse:
+    """Return the plan without its mentions, which are searched for outside the Raft thread."""
     plan = pb.PlanErasureResponse(done=opaque_id(request.act_id) in state.roll.names)
     voter = find_person(state, request.name)
     if voter is None:
@@ -91,37 +99,55 @@ def _plan(
     plan.number = voter.number
     plan.display_name = voter.display_name
     plan.public_key = voter.public_key
+
     for reason, name in islice(obstacles(state, voter, reading_us), MAX_LISTED):
         is_secret = reason is Reason.HAS_VOTED and hides_voters(state.elections[name])
-        shown = Reason.CAN_VOTE if is_secret else reason
-        plan.obstacles.add(reason=pb.Obstacle.Reason.ValueType(shown), name=name)
-    requests = (
-        Command(register_voter=RegisterVoter(request_id=it.request_id)) for it in voter.answers
-    )
-    plan.hashed_rows = sum(state.audit_log.has_id(row_id(each)) for each in requests)
+        shown_reason = Reason.CAN_VOTE if is_secret else reason
+        plan.obstacles.add(reason=pb.Obstacle.Reason.ValueType(shown_reason), name=name)
+
+    # Count the audit log's rows that registered or removed the person. They hash the name.
+    for answer in voter.answers:
+        registration = Command(register_voter=RegisterVoter(request_id=answer.request_id))
+        if state.audit_log.has_id(row_id(registration)):
+            plan.hashed_rows += 1
+
     for election in state.elections.values():
-        plan.ballots += voter.name in election.participation and not hides_voters(election)
-        plan.created += election.creator == voter.name
+        if voter.name in election.participation and not hides_voters(election):
+            plan.ballots += 1
+        if election.creator == voter.name:
+            plan.created += 1
     for meeting in state.meetings.by_name.values():
-        entry = state.roll_of(meeting.electorate_id).roll.get_any(voter.name)
-        if entry is not None and entry.number:
-            journal = meeting.attendance.journal
-            plan.meetings += any(entry.number in (each.member, each.holder) for each in journal)
+        if _is_in_attendance_journal(state, meeting, voter):
+            plan.meetings += 1
     return plan
 
 
+def _is_in_attendance_journal(state: Elections, meeting: Meeting, voter: Voter) -> bool:
+    """Return whether a meeting's journal has a person, as a member or as the holder of a proxy."""
+    entry = state.roll_of(meeting.electorate_id).roll.get_any(voter.name)
+    if entry is None or not entry.number:
+        return False
+    return any(entry.number in (event.member, event.holder) for event in meeting.attendance.journal)
+
+
 def _find_mentions(frozen: FrozenElections, search: NameSearch, login: str) -> list[pb.Mention]:
-    """Return the places that keep the name, and release the frozen state."""
-    texts = (
-        pb.Mention(place=place, name=name)
-        for place, name, plain, documents in _kept_texts(frozen)
-        if search.is_in(*plain) or any(_is_in_json(search, each) for each in documents)
+    """Return the places that would keep the name, and release the frozen state."""
+    mentions = chain(
+        _find_text_mentions(frozen, search), _find_roll_mentions(frozen, search, login)
     )
-    voters = _roll_mentions(frozen, search, login)
     try:
-        return list(islice(chain(texts, voters), MAX_LISTED))
+        return list(islice(mentions, MAX_LISTED))
     finally:
-        deque(frozen.dismantle(), maxlen=0)
+        for _ in frozen.dismantle():
+            pass  # freed in steps: all at once would block every thread
+
+
+def _find_text_mentions(frozen: FrozenElections, search: NameSearch) -> Iterator[pb.Mention]:
+    """Yield the places whose texts or documents contain the name."""
+    for place, name, plain_texts, documents in _list_texts(frozen):
+        is_in_texts = search.is_in(*plain_texts)
+        if is_in_texts or any(_is_in_json(search, document) for document in documents):
+            yield pb.Mention(place=place, name=name)
 
 
 class _Texts(NamedTuple):
@@ -133,58 +159,76 @@ class _Texts(NamedTuple):
     documents: Sequence[bytes] = ()
 
 
-def _kept_texts(frozen: FrozenElections) -> Iterator[_Texts]:
-    """Yield all that people have written into the state, apart from the roll."""
+def _list_texts(frozen: FrozenElections) -> Iterator[_Texts]:
+    """Yield all texts that people have written into the state, apart from the roll."""
     for name, election in frozen.elections.in_order():
-        plain, documents = _texts_of(election)
-        yield _Texts(
-            Place.PLACE_ELECTION, name, (name, election.annulled_because, *plain), documents
-        )
-    for each in frozen.withdrawals:
-        if not each.annulled:
-            yield _Texts(Place.PLACE_ELECTION, each.name, (each.name, each.reason))
+        box_texts, documents = _ballot_box_texts(election)
+        plain_texts = (name, election.annulled_because, *box_texts)
+        yield _Texts(Place.PLACE_ELECTION, name, plain_texts, documents)
+    for withdrawal in frozen.withdrawals:
+        if not withdrawal.annulled:  # an annulled election still exists, and was yielded above
+            yield _Texts(
+                Place.PLACE_ELECTION, withdrawal.name, (withdrawal.name, withdrawal.reason)
+            )
     for name, definition in frozen.drafts.in_order():
         yield _Texts(Place.PLACE_DRAFT, name, [name], [definition])
+
     for meeting in frozen.meetings:
-        names = [meeting.name, *(vote.name for vote in meeting.votes)]
-        drafts = [meeting.terms.written, *(vote.draft for vote in meeting.votes)]
+        names = [meeting.name] + [vote.name for vote in meeting.votes]
+        drafts = [meeting.terms.written] + [vote.draft for vote in meeting.votes]
         yield _Texts(Place.PLACE_MEETING, meeting.name, names, drafts)
-    files = [file for it in frozen.relays for file in (it.draft, it.definition, *it.files.values())]
-    yield _Texts(Place.PLACE_RELAY, "", documents=files)
-    yield _Texts(Place.PLACE_CERTIFICATE, "", [_subject(it.certificate) for it in frozen.signers])
+
+    relayed_files = list[bytes]()
+    for relay in frozen.relays:
+        relayed_files += [relay.draft, relay.definition]
+        relayed_files += relay.files.values()
+    yield _Texts(Place.PLACE_RELAY, "", documents=relayed_files)
+
+    subjects = [_certificate_subject(signer.certificate) for signer in frozen.signers]
+    yield _Texts(Place.PLACE_CERTIFICATE, "", subjects)
     for number, row in enumerate(frozen.audit_log.rows(), 1):
         yield _Texts(Place.PLACE_AUDIT_LOG, str(number), documents=[row])
 
 
-def _subject(certificate: bytes) -> str:
+def _certificate_subject(certificate: bytes) -> str:
+    """Return the subject of a certificate (DER) as text, or "" if it cannot be parsed."""
     try:
         subject = x509.load_der_x509_certificate(certificate).subject
     except ValueError:
         return ""
-    return " ".join(str(each.value) for each in subject)
+    return " ".join(str(attribute.value) for attribute in subject)
 
 
-def _roll_mentions(frozen: FrozenElections, search: NameSearch, login: str) -> Iterator[pb.Mention]:
-    """Yield the other people with that name, on the roll or in an electorate, and the groups."""
-    groups = set[str]()
-    named = {login}
-    rolls = (frozen.voters, *(each.voters for each in frozen.electorates))
-    for name, packed in chain.from_iterable(each.in_order() for each in rolls):
-        if not search.may_be_in(packed.decode(errors="replace")):
-            continue
-        voter = unpack(packed)
-        if name not in named and is_person(voter) and search.is_in(name, voter.display_name):
-            named.add(name)
-            yield pb.Mention(place=Place.PLACE_VOTER, name=name)
-        is_kept = (name != login or voter.number) and not is_card_group(voter.group)
-        if is_kept and voter.group not in groups and search.is_in(voter.group):
-            groups.add(voter.group)
-            yield pb.Mention(place=Place.PLACE_GROUP, name=voter.group)
+def _find_roll_mentions(
+    frozen: FrozenElections, search: NameSearch, login: str
+) -> Iterator[pb.Mention]:
+    """Yield other people, and groups, that have the name, on the roll or in an electorate."""
+    seen_groups = set[str]()
+    seen_names = {login}
+    rolls = [frozen.voters] + [electorate.voters for electorate in frozen.electorates]
+    for roll in rolls:
+        for name, packed in roll.in_order():
+            if not search.may_be_in(packed.decode(errors="replace")):
+                continue  # spares unpacking most entries
+            voter = unpack(packed)
+
+            is_other_person = name not in seen_names and is_person(voter)
+            if is_other_person and search.is_in(name, voter.display_name):
+                seen_names.add(name)
+                yield pb.Mention(place=Place.PLACE_VOTER, name=name)
+
+            # The person's own group remains only in the signed roll's log, so only with a number.
+            group_remains = name != login or bool(voter.number)
+            is_new_group = not is_card_group(voter.group) and voter.group not in seen_groups
+            if group_remains and is_new_group and search.is_in(voter.group):
+                seen_groups.add(voter.group)
+                yield pb.Mention(place=Place.PLACE_GROUP, name=voter.group)
 
 
-def _texts_of(election: Election) -> tuple[Sequence[str], Sequence[bytes]]:
+def _ballot_box_texts(election: Election) -> tuple[Sequence[str], Sequence[bytes]]:
     """Return the plain texts and the JSON documents of an election's ballot box."""
-    match box := election.box:
+    box = election.box
+    match box:
         case SimpleBox():
             return (*box.choices, *box.groups), ()
         case SealedBox():
@@ -202,10 +246,12 @@ def _is_in_json(search: NameSearch, document: bytes) -> bool:
         return False
     try:
         values: list[object] = [json.loads(text)]
-    except (ValueError, RecursionError):
+    except (ValueError, RecursionError):  # it cannot be parsed, so search all of it
         return search.is_in(text)
+
     while values:
-        match value := values.pop():
+        value = values.pop()
+        match value:
             case str() if search.is_in(value):
                 return True
             case dict():

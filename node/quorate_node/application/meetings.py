@@ -15,7 +15,7 @@ from quorate_common.data_format import DataFormat
 from quorate_counting.answers import SPOILT, SPOILT_PACKED, unpack
 from quorate_counting.questions import Question
 from quorate_counting.rules import Presence
-from quorate_node.application.erasure import erased_among
+from quorate_node.application.erasure import find_erased
 from quorate_node.application.queries import fit_page
 from quorate_node.auth import audience
 from quorate_node.auth.audience import INSIDER, Reader, not_found
@@ -49,17 +49,22 @@ NEEDS_FORMAT_5 = (
     "newer; nothing was done"
 )
 MAX_CACHED_MEETINGS = 16
-UNKNOWN = "meeting of that name"
+UNKNOWN = "meeting of that name"  # completes "there is no ..."
+FRAMING_BYTES = 4  # protobuf's tag and length for each message in a list
 
 T = TypeVar("T")
 
 
-class _Live(NamedTuple):
-    """A meeting's attendance, and the versions of the state that it was computed from."""
+class _LiveAttendance(NamedTuple):
+    """A meeting's attendance, and the version of the state that it was computed from."""
 
-    versions: tuple[object, int]
+    state_version: object
+    revision: int
+    """The revision of the meeting's attendance."""
     presence: bytes
+    """How many are present and represented, as JSON."""
     numbers: pb.GetMeetingResponse
+    """A partial response with the numbers of those present, and the proxies."""
     weights: dict[int, int]
     """By member. Without them, each check-in would unpack the entries of all who are present."""
 
@@ -78,12 +83,13 @@ class MeetingApplication:
         self._tokens = tokens
         self._clock_us = clock_us
         self._check_clock = check_clock
-        self._live: dict[str, _Live] = {}  # used only in queries, which run in one thread
+        # Only queries use it, and they all run in one thread.
+        self._attendance_cache: dict[str, _LiveAttendance] = {}
 
     async def check_in(self, command: commands.CheckIn, token: bytes, timeout_s: float) -> Outcome:
         """Check the bearer of a token in or out."""
-        bearer = self._bearer(token)
-        if bearer is None or await erased_among(self._replica, [bearer], timeout_s):
+        bearer = self._find_bearer(token)
+        if bearer is None or await find_erased(self._replica, [bearer], timeout_s):
             return Outcome.INVALID_TOKEN
         command.bearer.CopyFrom(bearer.message)
         outcome = await self.propose(command, timeout_s)
@@ -102,9 +108,9 @@ class MeetingApplication:
             raise NotCommitted(NEEDS_FORMAT_5)
         return await self._replica.propose(commands.Command(check_in=command), timeout_s)
 
-    async def mine(self, name: str, token: bytes, timeout_s: float) -> pb.MyMeeting:
+    async def get_my_meeting(self, name: str, token: bytes, timeout_s: float) -> pb.MyMeeting:
         """Return a voter's part in a meeting, by a linearizable read."""
-        bearer = self._bearer(token)
+        bearer = self._find_bearer(token)
         if bearer is None:
             raise invalid_token()
 
@@ -113,13 +119,17 @@ class MeetingApplication:
                 raise not_found(UNKNOWN)
             return part_of(state, meeting, bearer)
 
-        found = await self._query(name, INSIDER, query, timeout_s)
-        if found is None:
+        part = await self._query_meeting(name, INSIDER, query, timeout_s)
+        if part is None:
             raise invalid_token()
-        return self._with_token(*found, token)
+        my_meeting, stage = part
+        return self._add_meeting_token(my_meeting, stage, token)
 
-    async def mine_after_write(self, name: str, token: bytes) -> pb.MyMeeting | None:
-        """Like `mine`, from the local state, which has applied the voter's own check-in."""
+    async def get_my_meeting_locally(self, name: str, token: bytes) -> pb.MyMeeting | None:
+        """Like `get_my_meeting`, from the local state, which has the voter's own check-in.
+
+        Returns None instead of refusing.
+        """
         bearer = self._tokens.bearer(token, self._clock_us())
 
         def query(state: Elections) -> tuple[pb.MyMeeting, Stage] | None:
@@ -128,50 +138,54 @@ class MeetingApplication:
                 return None
             return part_of(state, meeting, bearer)
 
-        found = await self._replica.read(query)
-        return None if found is None else self._with_token(*found, token)
+        part = await self._replica.read(query)
+        if part is None:
+            return None
+        my_meeting, stage = part
+        return self._add_meeting_token(my_meeting, stage, token)
 
-    async def meeting(
+    async def get_meeting(
         self, name: str, timeout_s: float, reader: Reader, *, numbers: bool
     ) -> pb.GetMeetingResponse:
-        """Return a meeting."""
+        """Return a meeting. With `numbers`, it says by their numbers which members take part."""
 
         def query(state: Elections, meeting: Meeting) -> pb.GetMeetingResponse:
-            live = self._attendance(state, meeting)
-            current = meeting.current
-            answer = pb.GetMeetingResponse(
+            attendance = self._get_attendance(state, meeting)
+            current_vote = meeting.current
+            response = pb.GetMeetingResponse(
                 terms=meeting.terms.written,
                 state=pb.MeetingState.ValueType(meeting.stage),
                 revision=meeting.attendance.revision,
-                presence=live.presence,
+                presence=attendance.presence,
                 votes=[vote_message(state, vote) for vote in meeting.votes if vote.has_questions],
                 without_vote={
-                    place: vote_message(state, item)
-                    for place, item in enumerate(meeting.votes, 1)
-                    if not item.has_questions
+                    position: vote_message(state, agenda_item)
+                    for position, agenda_item in enumerate(meeting.votes, 1)
+                    if not agenda_item.has_questions
                 },
-                current="" if current is None else current.name,
+                current="" if current_vote is None else current_vote.name,
                 members_only=meeting.access.members_only,
                 shown=meeting.shown,
             )
             if meeting.began_us:
-                answer.begin_time.FromMicroseconds(meeting.began_us)
+                response.begin_time.FromMicroseconds(meeting.began_us)
             if meeting.ended_us:
-                answer.end_time.FromMicroseconds(meeting.ended_us)
+                response.end_time.FromMicroseconds(meeting.ended_us)
             if numbers:
-                answer.MergeFrom(live.numbers)
-                answer.entitled = b"" if current is None else current.entitled
-                if (election := state.elections.get(answer.current)) is not None:
-                    answer.on_paper.extend(sorted(election.marks))
-            return answer
+                response.MergeFrom(attendance.numbers)
+                response.entitled = b"" if current_vote is None else current_vote.entitled
+                election = state.elections.get(response.current)
+                if election is not None:
+                    response.on_paper.extend(sorted(election.marks))
+            return response
 
-        return await self._query(name, reader, query, timeout_s)
+        return await self._query_meeting(name, reader, query, timeout_s)
 
-    async def meetings(
+    async def list_meetings(
         self, after: str, size: int, timeout_s: float, reader: Reader, token: bytes
     ) -> Page[pb.MeetingSummary]:
-        """Return a page of the meetings that a reader may see, or the bearer of a `token`."""
-        bearer = self._bearer(token) if token else None
+        """Return a page of the meetings that the bearer of `token`, or else `reader`, may see."""
+        bearer = self._find_bearer(token) if token else None
 
         def is_shown(state: Elections, meeting: Meeting) -> bool:
             if bearer is None:
@@ -183,17 +197,21 @@ class MeetingApplication:
         def query(state: Elections) -> Page[pb.MeetingSummary]:
             if token and (bearer is None or state.login(bearer.message) is None):
                 raise invalid_token()
-            listed = (
-                _summary(it) for it in state.meetings.by_name.after(after) if is_shown(state, it)
+            meetings = state.meetings.by_name.after(after)
+            summaries = (
+                _meeting_summary(meeting) for meeting in meetings if is_shown(state, meeting)
             )
-            return paginate(((each.name, each, each.ByteSize() + 4) for each in listed), size)
+            records = (
+                (summary.name, summary, summary.ByteSize() + FRAMING_BYTES) for summary in summaries
+            )
+            return paginate(records, size)
 
         return await self._replica.read_latest(query, timeout_s)
 
-    async def entitled(
+    async def get_entitled(
         self, request: pb.GetEntitledRequest, timeout_s: float, reader: Reader
     ) -> pb.GetEntitledResponse:
-        """Return a vote's entitled set, and what else an opening needs."""
+        """Return who is entitled to take part in a vote, and the other documents that open it."""
 
         def query(state: Elections, meeting: Meeting) -> pb.GetEntitledResponse:
             vote = meeting.vote(request.vote)
@@ -201,117 +219,151 @@ class MeetingApplication:
                 raise Refusal(grpc.StatusCode.NOT_FOUND, "the meeting has no vote of that name")
             if vote.is_deleted:
                 raise election_deleted(grpc.StatusCode.NOT_FOUND)
-            entitled = vote.entitled
+
+            entitled = vote.entitled  # fixed when the vote opens, and empty before
             if request.current or not entitled:
-                revision = None
-                if request.current and request.HasField("attendance_time"):
-                    time = request.attendance_time  # its methods reject a time out of range
-                    revision = meeting.attendance.revision_at(
-                        time.seconds * 1_000_000 + time.nanos // 1000
-                    )
+                revision = _requested_revision(request, meeting)
                 excluded = VoteDraft.read(vote.draft).excluded
                 entitled = entitled_set(state, meeting, excluded, revision).written
             terms = meeting.terms.written
             return pb.GetEntitledResponse(entitled=entitled, terms=terms, draft=vote.draft)
 
-        answer = await self._query(request.meeting, reader, query, timeout_s)
-        answer.cluster_time.FromMicroseconds(self._clock_us())
-        return answer
+        response = await self._query_meeting(request.meeting, reader, query, timeout_s)
+        response.cluster_time.FromMicroseconds(self._clock_us())
+        return response
 
-    async def events(
+    async def list_events(
         self, name: str, start: int, size: int, timeout_s: float
     ) -> tuple[Sequence[Event], int]:
-        """Return a page of the journal, and the start of the next page or 0."""
+        """Return a page of the attendance journal, and the start of the next page or 0."""
 
         def query(_: Elections, meeting: Meeting) -> tuple[Sequence[Event], int]:
             journal = meeting.attendance.journal
             end = start + size
-            return journal[start:end], end if end < len(journal) else 0
+            next_start = end if end < len(journal) else 0
+            return journal[start:end], next_start
 
-        return await self._query(name, INSIDER, query, timeout_s)
+        return await self._query_meeting(name, INSIDER, query, timeout_s)
 
-    async def roll_call(
+    async def list_roll_call(
         self, name: str, after: int, size: int, timeout_s: float
     ) -> tuple[Sequence[pb.RollCallVote], int]:
-        """Return a page of a roll call, and its last member, or 0 if no page follows."""
-        found = await self._replica.read_latest(lambda s: roll_call_of(s, name), timeout_s)
-        members = list(islice(found.answers.keys_after(roll_call_key(after)), size + 1))
-        votes = map(found.vote_of, map(int, members[:size]))
-        page = fit_page(votes, limits.MAX_PAGE_BYTES, lambda each: each.ByteSize() + 4)
-        return page, page[-1].member if len(page) < len(members) else 0
+        """Return a page of a roll call, and its last member's number, or 0 if no page follows."""
+        roll_call = await self._replica.read_latest(
+            lambda state: roll_call_of(state, name), timeout_s
+        )
+        # One key more than a page shows whether another page follows.
+        member_keys = list(islice(roll_call.answers.keys_after(roll_call_key(after)), size + 1))
+        votes = (roll_call.vote_of(int(key)) for key in member_keys[:size])
+        page = fit_page(votes, limits.MAX_PAGE_BYTES, lambda vote: vote.ByteSize() + FRAMING_BYTES)
+        has_more = len(page) < len(member_keys)
+        next_after = page[-1].member if has_more else 0
+        return page, next_after
 
     async def check_proxy(
         self, request: pb.CheckProxyRequest, timeout_s: float
     ) -> tuple[Outcome, pb.CheckProxyResponse]:
-        """Return whether a proxy could be given, and what its card needs."""
+        """Return whether a proxy could be given, and the facts for making its voting card."""
 
         def query(state: Elections) -> tuple[Outcome, pb.CheckProxyResponse]:
             meeting = state.meetings.get(request.meeting)
-            holder = request.holder
             if meeting is None:
                 return Outcome.MEETING_NOT_FOUND, pb.CheckProxyResponse()
-            outcome = check_proxy(state, meeting, request.member, holder)
-            answer = pb.CheckProxyResponse(
+            outcome = check_proxy(state, meeting, request.member, request.holder)
+            response = pb.CheckProxyResponse(
                 meeting_id=meeting.terms.meeting_id,
                 weight=member_weight(state, meeting, request.member),
                 electorate=meeting.electorate_id,
             )
+
             voters = state.roll_of(meeting.electorate_id).voters
-            if (voter := voters.voter(holder)) is not None:
-                answer.holder_name = voter.name
-                answer.holder_key = voter.public_key
-            given = meeting.attendance.proxies.get(request.member)
-            if outcome is Outcome.PROXY_EXISTS and given is not None and given.holder == holder:
-                answer.card = given.card
-                if (card := voters.voter(given.card)) is not None:
-                    answer.card_key = card.public_key
-                    answer.card_key_pairs = card.pairs
-            return outcome, answer
+            holder = voters.voter(request.holder)
+            if holder is not None:
+                response.holder_name = holder.name
+                response.holder_key = holder.public_key
+
+            # If this very proxy exists already, the response describes its card.
+            proxy = meeting.attendance.proxies.get(request.member)
+            if (
+                outcome is Outcome.PROXY_EXISTS
+                and proxy is not None
+                and proxy.holder == request.holder
+            ):
+                response.card = proxy.card
+                card = voters.voter(proxy.card)
+                if card is not None:
+                    response.card_key = card.public_key
+                    response.card_key_pairs = card.pairs
+            return outcome, response
 
         return await self._replica.read_latest(query, timeout_s)
 
-    async def _query(
+    async def _query_meeting(
         self, name: str, reader: Reader, query: Callable[[Elections, Meeting], T], timeout_s: float
     ) -> T:
         """Run a linearizable query on a meeting. Raises Refusal if it is unknown or hidden."""
 
-        def find(state: Elections) -> T:
+        def find_and_query(state: Elections) -> T:
             meeting = state.meetings.get(name) if limits.is_name(name) else None
             if meeting is None or not reader.may_read(state, name):
                 raise not_found(UNKNOWN)
             return query(state, meeting)
 
-        return await self._replica.read_latest(find, timeout_s)
+        return await self._replica.read_latest(find_and_query, timeout_s)
 
-    def _attendance(self, state: Elections, meeting: Meeting) -> _Live:
-        """Return the live attendance. Every change of the roll replaces `state.version`."""
-        versions = state.version, meeting.attendance.revision
-        live = self._live.get(meeting.name)
-        if live is None or live.versions != versions:
-            weights = live.weights if live and live.versions[0] is state.version else {}
-            now = entitled_set(state, meeting, weights=weights)
-            proxies = (
-                pb.Proxy(**of._asdict()) for of in sorted(meeting.attendance.proxies.values())
-            )
-            others = meeting.attendance.present.difference(now.present)
-            guests = (number for number in others if is_guest(state, meeting, number))
-            present = sorted((*now.present, *guests))
-            numbers = pb.GetMeetingResponse(present=present, proxies=proxies)
-            if len(self._live) >= MAX_CACHED_MEETINGS:
-                self._live.clear()
-            live = _Live(versions, _written(now.presence), numbers, weights)
-            self._live[meeting.name] = live
+    def _get_attendance(self, state: Elections, meeting: Meeting) -> _LiveAttendance:
+        """Return a meeting's attendance, from the cache if nothing has changed (rule 2)."""
+        attendance = meeting.attendance
+        weights: dict[int, int] = {}
+        cached = self._attendance_cache.get(meeting.name)
+        # Every change of the roll replaces `state.version`. Until then the weights stay valid.
+        if cached is not None and cached.state_version is state.version:
+            if cached.revision == attendance.revision:
+                return cached
+            weights = cached.weights
+
+        entitled = entitled_set(state, meeting, weights=weights)
+        proxies = [pb.Proxy(**proxy._asdict()) for proxy in sorted(attendance.proxies.values())]
+        not_entitled = attendance.present.difference(entitled.present)
+        guests = [number for number in not_entitled if is_guest(state, meeting, number)]
+        present = sorted([*entitled.present, *guests])
+        live = _LiveAttendance(
+            state_version=state.version,
+            revision=attendance.revision,
+            presence=_presence_json(entitled.presence),
+            numbers=pb.GetMeetingResponse(present=present, proxies=proxies),
+            weights=weights,
+        )
+
+        if len(self._attendance_cache) >= MAX_CACHED_MEETINGS:
+            self._attendance_cache.clear()
+        self._attendance_cache[meeting.name] = live
         return live
 
-    def _bearer(self, token: bytes) -> Bearer | None:
+    def _find_bearer(self, token: bytes) -> Bearer | None:
+        """Return a token's bearer, or None if this cluster did not issue it."""
         self._check_clock()
         return self._tokens.bearer(token, self._clock_us())
 
-    def _with_token(self, mine: pb.MyMeeting, stage: Stage, token: bytes) -> pb.MyMeeting:
-        if mine.is_member and stage is not Stage.ENDED:
-            mine.token, expiry_us = self._tokens.for_meeting(token)
-            mine.token_expire_time.FromMicroseconds(expiry_us)
-        return mine
+    def _add_meeting_token(
+        self, my_meeting: pb.MyMeeting, stage: Stage, token: bytes
+    ) -> pb.MyMeeting:
+        """Give a member a token that lasts through the meeting, unless the meeting has ended."""
+        if my_meeting.is_member and stage is not Stage.ENDED:
+            meeting_token, expiry_us = self._tokens.for_meeting(token)
+            my_meeting.token = meeting_token
+            my_meeting.token_expire_time.FromMicroseconds(expiry_us)
+        return my_meeting
+
+
+def _requested_revision(request: pb.GetEntitledRequest, meeting: Meeting) -> int | None:
+    """Return the revision of the attendance at the requested time, or None for the latest."""
+    if not request.current or not request.HasField("attendance_time"):
+        return None
+    # `ToMicroseconds` would raise for a time that is out of range.
+    time = request.attendance_time
+    time_us = time.seconds * 1_000_000 + time.nanos // 1000
+    return meeting.attendance.revision_at(time_us)
 
 
 class _RollCall(NamedTuple):
@@ -322,10 +374,11 @@ class _RollCall(NamedTuple):
     on_paper: frozenset[int]
 
     def vote_of(self, member: int) -> pb.RollCallVote:
-        packed = AnswerState.FromString(self.answers[roll_call_key(member)]).packed
+        """Return how the member with this number has voted."""
+        packed_answers = AnswerState.FromString(self.answers[roll_call_key(member)]).packed
         vote = [
             SPOILT if answer == SPOILT_PACKED else unpack(question, answer)
-            for question, answer in zip(self.questions, packed, strict=True)
+            for question, answer in zip(self.questions, packed_answers, strict=True)
         ]
         return pb.RollCallVote(member=member, vote=to_json(vote), on_paper=member in self.on_paper)
 
@@ -341,105 +394,129 @@ def roll_call_of(state: Elections, name: str) -> _RollCall:
     return _RollCall(election.questions, election.box.roll_call.freeze(), on_paper)
 
 
-def _written(presence: Presence | None) -> bytes:
+def _presence_json(presence: Presence | None) -> bytes:
     return b"" if presence is None else to_json(presence.as_json())
 
 
-def _summary(meeting: Meeting) -> pb.MeetingSummary:
+def _meeting_summary(meeting: Meeting) -> pb.MeetingSummary:
     terms = meeting.terms
     state = pb.MeetingState.ValueType(meeting.stage)
-    listed = pb.MeetingSummary(
+    summary = pb.MeetingSummary(
         name=meeting.name, title=terms.title, state=state, groups=terms.groups
     )
     if terms.starts_us:
-        listed.start_time.FromMicroseconds(terms.starts_us)
-    return listed
+        summary.start_time.FromMicroseconds(terms.starts_us)
+    return summary
 
 
 def vote_message(state: Elections, vote: Vote) -> pb.MeetingVote:
     """Return an item of the agenda as the API shows it."""
-    shown = pb.MeetingVote(name=vote.name, draft=vote.draft, presence=_written(vote.presence))
-    shown.state = pb.VOTE_STATE_OPENING if vote.turn else pb.VOTE_STATE_PREPARED
-    if vote.turn:
-        shown.open_time.FromMicroseconds(vote.opened_us)
+    message = pb.MeetingVote(
+        name=vote.name, draft=vote.draft, presence=_presence_json(vote.presence)
+    )
+    if vote.turn:  # the chair has opened it
+        message.state = pb.VOTE_STATE_OPENING
+        message.open_time.FromMicroseconds(vote.opened_us)
+    else:
+        message.state = pb.VOTE_STATE_PREPARED
     if vote.hands_us:
-        shown.hands_time.FromMicroseconds(vote.hands_us)
-    if (election := state.elections.get(vote.name)) is not None:
-        shown.state = _state_of(state, election)
-        shown.ballots = election.voted.voters
-        shown.deleted = vote.is_deleted
-        if (paper := election.paper) is not None:
-            shown.takes_paper = True
-            shown.awaits_paper = paper.is_awaited
-            shown.paper_marks = paper.totals.marks
-            shown.paper_ballots = paper.totals.ballots
-        if holds(election, SealedBox):
-            shown.sealed = election.box.e
-        if shown.state in (pb.VOTE_STATE_CLOSED, pb.VOTE_STATE_PUBLISHED):
-            shown.close_time.FromMicroseconds(election.end_us)
-    return shown
+        message.hands_time.FromMicroseconds(vote.hands_us)
+
+    # Once a vote is held, it is an election of the same name.
+    election = state.elections.get(vote.name)
+    if election is None:
+        return message
+    message.state = _vote_state(state, election)
+    message.ballots = election.voted.voters
+    message.deleted = vote.is_deleted
+    if (paper := election.paper) is not None:
+        message.takes_paper = True
+        message.awaits_paper = paper.is_awaited
+        message.paper_marks = paper.totals.marks
+        message.paper_ballots = paper.totals.ballots
+    if holds(election, SealedBox):
+        message.sealed = election.box.e
+    if message.state in (pb.VOTE_STATE_CLOSED, pb.VOTE_STATE_PUBLISHED):
+        message.close_time.FromMicroseconds(election.end_us)
+    return message
 
 
-def _state_of(state: Elections, election: Election) -> pb.VoteState.ValueType:
+def _vote_state(state: Elections, election: Election) -> pb.VoteState.ValueType:
     if election.annulled_because:
         return pb.VOTE_STATE_ANNULLED
     if state.is_closed(election):
         is_published = state.summary_of(election).published
         return pb.VOTE_STATE_PUBLISHED if is_published else pb.VOTE_STATE_CLOSED
-    waits = holds(election, SealedBox) and not election.box.is_announced
-    return pb.VOTE_STATE_OPENING if waits else pb.VOTE_STATE_OPEN
+    if holds(election, SealedBox) and not election.box.is_announced:
+        return pb.VOTE_STATE_OPENING
+    return pb.VOTE_STATE_OPEN
 
 
 def part_of(
     state: Elections, meeting: Meeting, bearer: Bearer
 ) -> tuple[pb.MyMeeting, Stage] | None:
-    """Return a voter's part in a meeting and its stage, or None if their token is revoked."""
-    if (login := state.login(bearer.message)) is None:
+    """Return a voter's part in a meeting and the meeting's stage; None for an invalid login."""
+    login = state.login(bearer.message)
+    if login is None:
         return None
-    of = meeting.electorate_id
-    attendance = meeting.attendance
-    signed = state.roll_of(of)
-    voter = state.entry_for(of, bearer.message)
-    mine = pb.MyMeeting(
+    my_meeting = pb.MyMeeting(
         name=login.name,
         display_name=login.display_name or login.name,
         read_token=meeting.access.read_token,
     )
+
+    signed_roll = state.roll_of(meeting.electorate_id)
+    voter = state.entry_for(meeting.electorate_id, bearer.message)
     if voter is None:
-        mine.needs_other_code = signed.roll.get(login.name) is not None
-        return mine, meeting.stage
-    voters = signed.voters
+        # The meeting may have an entry of this name, with a key that this login does not have.
+        my_meeting.needs_other_code = signed_roll.roll.get(login.name) is not None
+        return my_meeting, meeting.stage
+
+    attendance = meeting.attendance
+    voters = signed_roll.voters
     number = voter.number
-    mine.number, mine.is_member = number, may_attend(state, meeting, number)
-    mine.is_guest = is_guest(state, meeting, number)
-    mine.present = mine.is_member and number in attendance.present
+    my_meeting.number = number
+    my_meeting.is_member = may_attend(state, meeting, number)
+    my_meeting.is_guest = is_guest(state, meeting, number)
+    my_meeting.present = my_meeting.is_member and number in attendance.present
     if number in attendance.proxies:
-        mine.represented_by = _display_name(voters, attendance.proxies[number].holder)
-    for member, _, card in attendance.held.get(number, ()):
-        mine.holds.add(member=member, card=card, display_name=_display_name(voters, member))
-    if (vote := meeting.current) is not None and not vote.is_deleted:
-        mine.vote = vote.name
+        my_meeting.represented_by = _display_name(voters, attendance.proxies[number].holder)
+    for proxy in attendance.held.get(number, ()):
+        display_name = _display_name(voters, proxy.member)
+        my_meeting.holds.add(member=proxy.member, card=proxy.card, display_name=display_name)
+
+    vote = meeting.current
+    if vote is not None and not vote.is_deleted:
+        my_meeting.vote = vote.name
+        entitled = parse_entitled(vote.entitled)
         election = state.elections.get(vote.name)
-        mine.ballots.extend(_ballots(voters, voter, parse_entitled(vote.entitled), election))
-    return mine, meeting.stage
+        my_meeting.ballots.extend(_list_my_ballots(voters, voter, entitled, election))
+    return my_meeting, meeting.stage
 
 
-def _ballots(
+def _list_my_ballots(
     voters: SignedVoters, voter: Voter, entitled: EntitledSet, election: Election | None
 ) -> list[pb.MyBallot]:
-    """Return a voter's ballots in a vote. Somebody who logs in with a card has that card's."""
-    own = [voter.number] if voter.number in entitled.voters else []
+    """Return the ballots that a voter may cast in a vote: their own, and one for each proxy.
+
+    If `voter` is itself a voting card, its own ballot is that of the member whom it stands for.
+    """
+    numbers = [voter.number] if voter.number in entitled.voters else []
+    numbers += [proxy.card for proxy in entitled.cards_of(voter.number)]
+
     ballots = list[pb.MyBallot]()
-    for number in (*own, *(proxy.card for proxy in entitled.cards_of(voter.number))):
+    for number in numbers:
         member = entitled.voters[number]
-        name = voter.name if number == member else card_name(number)
+        is_card = number != member
+        name = card_name(number) if is_card else voter.name
         on_paper = election is not None and number in election.marks
+        has_taken_part = election is not None and name in election.participation
         ballot = pb.MyBallot(
             member=member,
-            card=0 if number == member else number,
+            card=number if is_card else 0,
             display_name=_display_name(voters, member),
             weight=entitled.weight_of(number),
-            voted=election is not None and name in election.participation and not on_paper,
+            voted=has_taken_part and not on_paper,
             on_paper=on_paper,
         )
         ballots.append(ballot)
@@ -448,4 +525,6 @@ def _ballots(
 
 def _display_name(voters: SignedVoters, number: int) -> str:
     voter = voters.voter(number)
-    return str(number) if voter is None else voter.display_name or voter.name
+    if voter is None:
+        return str(number)
+    return voter.display_name or voter.name

@@ -1,4 +1,7 @@
-"""The officers' store: checks requests, and reads and writes it through the replica."""
+"""The officers' store, which holds their encrypted records in the replicated state.
+
+This module checks requests to the store, and reads and writes it through the replica.
+"""
 
 from collections.abc import Callable
 from typing import TypeVar
@@ -27,7 +30,8 @@ class StoreApplication:
 
     async def read(self, after: int, timeout_s: float) -> pb.ReadRecordsResponse:
         """Return a page of the changes after a revision."""
-        summary, size, page, leases = await self._read(
+        # One query takes all four, so that they are of the same revision.
+        summary, used_bytes, page, leases = await self._read(
             lambda state: (
                 state.office.summary,
                 state.office.size,
@@ -36,28 +40,30 @@ class StoreApplication:
             ),
             timeout_s,
         )
+        is_first_page = after == 0
         response = pb.ReadRecordsResponse(
             next=page.next_after,
             revision=summary.revision,
             head=summary.head,
             horizon=summary.horizon,
-            used_bytes=size,
-            recovery_key=b"" if after else summary.recovery_key,
-            leases=[pb.StoreLease(name=name, holder=of.holder) for name, of in leases.items()],
+            used_bytes=used_bytes,
+            recovery_key=summary.recovery_key if is_first_page else b"",
         )
-        for change in page.changes:
+        for name, lease in leases.items():
+            response.leases.add(name=name, holder=lease.holder)
+        for change in page.changes:  # each is a record's id, followed by its value
             response.records.add(id=change[:RECORD_ID_BYTES], value=change[RECORD_ID_BYTES:])
         return response
 
-    async def public_record(self, known_hash: bytes, timeout_s: float) -> bytes | None:
-        """Return the public record, unless it has this hash."""
+    async def get_public_record(self, known_hash: bytes, timeout_s: float) -> bytes | None:
+        """Return the public record, or None if the caller has it already, by its hash."""
         summary = await self._read(lambda state: state.office.summary, timeout_s)
         return None if summary.public_hash == known_hash else summary.public_record
 
     async def commit(self, request: pb.CommitRecordsRequest, timeout_s: float) -> Outcome:
         """Apply a commit."""
-        command = commands.Command(commit_records=_serialize(request, commit_error(request)))
-        outcome = await self._propose(command, timeout_s)
+        serialized = _serialize_or_refuse(request, commit_error(request))
+        outcome = await self._propose(commands.Command(commit_records=serialized), timeout_s)
         if outcome is Outcome.MALFORMED:
             raise invalid(
                 f"the changes must be a StoreChanges with different ids of {RECORD_ID_BYTES} bytes,"
@@ -68,14 +74,14 @@ class StoreApplication:
 
     async def put_part(self, request: pb.PutCommitPartRequest, timeout_s: float) -> bool:
         """Store a part of a commit. Returns false if the quota forbids it."""
-        command = commands.Command(put_commit_part=_serialize(request, part_error(request)))
-        outcome = await self._propose(command, timeout_s)
+        serialized = _serialize_or_refuse(request, part_error(request))
+        outcome = await self._propose(commands.Command(put_commit_part=serialized), timeout_s)
         return outcome is Outcome.ACCEPTED
 
     async def put_lease(self, request: pb.PutLeaseRequest, timeout_s: float) -> bool:
         """Take, renew or release a lease. Returns whether the holder has it now."""
-        command = commands.Command(put_lease=_serialize(request, lease_error(request)))
-        outcome = await self._propose(command, timeout_s)
+        serialized = _serialize_or_refuse(request, lease_error(request))
+        outcome = await self._propose(commands.Command(put_lease=serialized), timeout_s)
         return outcome is Outcome.ACCEPTED
 
     async def _read(self, query: Callable[[Elections], T], timeout_s: float) -> T:
@@ -88,6 +94,7 @@ class StoreApplication:
         return await self._replica.propose(command, timeout_s)
 
     async def _check_format(self, timeout_s: float) -> None:
+        """Raise Refusal unless the cluster's data format has the store."""
         if self._replica.status.configuration.format >= DataFormat.V6:
             return
         await self._replica.barrier(timeout_s)  # this node may only be behind
@@ -95,8 +102,11 @@ class StoreApplication:
             raise Refusal(grpc.StatusCode.UNIMPLEMENTED, STORE_NEEDS_FORMAT_6)
 
 
-def _serialize(request: Message, error: str) -> bytes:
-    """Raise a request's error, or return it without unknown fields, which newer nodes may apply."""
+def _serialize_or_refuse(request: Message, error: str) -> bytes:
+    """Serialize a request for the log, or raise Refusal if its check found an `error`.
+
+    Unknown fields are dropped, since newer nodes might apply them and older ones would not.
+    """
     if error:
         raise invalid(error)
     request.DiscardUnknownFields()

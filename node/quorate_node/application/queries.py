@@ -1,27 +1,28 @@
 """Read queries: elections, ballots, results and exported answers.
 
-Views are copied in the Raft thread in constant time, and decoded outside it.
+Queries run in the Raft thread, and writes wait meanwhile. So a query copies a view in constant
+time, and the view is decoded outside that thread.
 
-Exported answers let anyone count an election again:
+Anyone can count an election again from its exported answers. These rules protect the voters:
 
 Rule 1: equal answers are one entry, questions are separate, and entries are sorted by their bytes.
 Nothing reveals who gave an answer, or when.
-Rule 2: a rare answer with several choices can be demanded from a voter and looked up later. Such
-answers are exported only if the definition announced it.
+Rule 2: a coercer can demand a rare answer with several choices from a voter, and look it up later.
+So such answers are exported only if the definition announced it.
 Rule 3: nothing is exported of an election with few ballots. A spoilt answer is left out.
 """
 
 import asyncio
 import json
 import zlib
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from enum import Enum, auto
 from functools import lru_cache
 from heapq import merge
-from itertools import chain, groupby, islice
+from itertools import groupby, islice
 from time import monotonic
 from typing import NamedTuple, TypeVar, cast
 
@@ -63,10 +64,12 @@ from quorate_replication.state.roll.voters import Voter, is_listed
 
 
 class SealedResult(NamedTuple):
-    """`result` is set once it is published. Before that, `waits_for` names the pending step."""
+    """The result of a closed sealed election, or the reason why it has none yet."""
 
     result: bytes = b""
+    """JSON; empty until it is published."""
     waits_for: str = ""
+    """A sentence about the step that is pending."""
     is_counted: bool = False
     casting_votes: Mapping[str, bool] = {}
 
@@ -74,32 +77,38 @@ class SealedResult(NamedTuple):
 async def sealed_result(
     record_store: RecordStore, view: "ElectionView", now_us: int, timeout_s: float
 ) -> SealedResult:
-    """Return the result of a closed election. Raises NotCommitted."""
+    """Return the result of a closed sealed election. Raises NotCommitted."""
     progress = await record_store.progress(view.box.e, "", timeout_s, INSIDER)
     if progress is None:
         return SealedResult()
     stage = progress.stage(now_us)
     if stage in (pb.SEALED_STAGE_PROVISIONAL, pb.SEALED_STAGE_FINAL):
-        result = _result(progress, view, Outcome.read(await record_store.outcome(progress)))
+        outcome = Outcome.read(await record_store.outcome(progress))
+        result = _encode_outcome(progress, view, outcome)
         return SealedResult(result, is_counted=True, casting_votes=progress.life.casting_votes)
     if stage == pb.SEALED_STAGE_COUNTED:
         return SealedResult(is_counted=True)
-    if not progress.waits_for:
+
+    trustee = progress.waits_for
+    if not trustee:
         return SealedResult(waits_for="the nodes are still working: ask again in a moment")
-    may_open_us = progress.may_open_us(await record_store.since_us(progress.last_step))
+    last_step_us = await record_store.since_us(progress.last_step)
+    may_open_us = progress.may_open_us(last_step_us)
     begins = f", from {format_time(may_open_us)} on" if may_open_us > now_us else ""
-    due = format_time(progress.overdue_us())
-    return SealedResult(waits_for=f"{progress.waits_for} has to open them{begins}, until {due}")
+    deadline = format_time(progress.overdue_us())
+    return SealedResult(waits_for=f"{trustee} has to open them{begins}, until {deadline}")
 
 
-def _result(progress: ElectionProgress, view: "ElectionView", outcome: Outcome) -> bytes:
+def _encode_outcome(progress: ElectionProgress, view: "ElectionView", outcome: Outcome) -> bytes:
     """Return a sealed election's outcome in the format of all results."""
     board = progress.source.sealed.ballots
-    voted = outcome.voted or Headcount(0 if board is None else board.count)
+    ballots_on_board = 0 if board is None else board.count
+    voted = outcome.voted or Headcount(ballots_on_board)
     electorate = outcome.electorate or Headcount()
-    named = progress.terms.e
-    counted = outcome.questions
-    return encode_result(named, view.terms, counted, voted, electorate, view.paper)
+    election_hash = progress.terms.e
+    return encode_result(
+        election_hash, view.terms, outcome.questions, voted, electorate, view.paper
+    )
 
 
 def format_time(time_us: int) -> str:
@@ -115,6 +124,7 @@ class ElectionView:
     name: str
     creator: str
     box: BoxSummary
+    """The ballot box. `box.e` is the election hash of a sealed election, and otherwise empty."""
     end_us: int
     closed: bool
     """Whether online voting is over."""
@@ -137,21 +147,29 @@ class ElectionView:
     finish_us: int | None = None
     """Set while it is finished, and has its ballots. The retention period counts from then."""
     expire_us: int | None = None
+    """When the retention period ends, and its ballots are deleted."""
     deleted_us: int | None = None
     electorate: bytes = b""
+    """The id of its own electorate; empty if it uses the roll."""
     members_only: bool = False
     corrections: Summary | None = None
+    """What officers have changed since the announcement. None in lists."""
     restore: Restore | None = None
-    """None in lists."""
+    """The restore from a backup that affected it, if any."""
     vote_draft: bytes = b""
-    """Of a meeting's secret vote, whose definition has its name as the title."""
+    """The draft of a meeting's secret vote. It has the title: the definition has only the name."""
     paper: PaperTotals | None = None
     """None unless it allows paper ballots."""
     awaits_paper: bool = False
+    """Whether officers are still entering paper ballots after the close."""
     deadline_us: int = 0
+    """The latest time for entering paper ballots."""
     has_uncounted_paper: bool = False
     missing_weight: int | None = None
-    """Of the marks without a ballot. None without any, in lists, and until it is over."""
+    """The weight of the voters who were marked for a paper ballot that was not entered.
+
+    None if no ballot is missing, in lists, and until the election is over.
+    """
 
     @property
     def is_over(self) -> bool:
@@ -161,7 +179,7 @@ class ElectionView:
     @property
     def title(self) -> str:
         """The heading of the ballot."""
-        return _title_of(self.vote_draft) if self.vote_draft else self.terms.title
+        return _read_vote_title(self.vote_draft) if self.vote_draft else self.terms.title
 
     @property
     def groups(self) -> Sequence[str]:
@@ -180,7 +198,9 @@ class ElectionView:
 
         An election without an opening time is open even before a new cluster has a clock.
         """
-        return not self.closed and (not self.opens_us or self.cluster_us >= self.opens_us)
+        if self.closed:
+            return False
+        return not self.opens_us or self.cluster_us >= self.opens_us
 
     @property
     def terms(self) -> Definition:
@@ -198,21 +218,25 @@ class ElectionView:
 
 
 @lru_cache(256)
-def _title_of(vote_draft: bytes) -> str:
+def _read_vote_title(vote_draft: bytes) -> str:
     return VoteDraft.read(vote_draft).title
 
 
 class VotersElection(NamedTuple):
-    """An election, and where one voter stands in it."""
+    """An election, as it appears in one voter's list."""
 
     view: ElectionView
     voted: bool
+    """Whether the voter has cast a ballot online."""
     excluded: bool
+    """Whether the election refuses the voter despite their group."""
     read_token: bytes
     entry: Voter | None
-    """The one that the login can vote with, if the election has an electorate."""
+    """The electorate's entry that the login can vote with, if the election has an electorate."""
     needs_other_code: bool
+    """Whether the electorate has the voter, but with a key that this login does not have."""
     on_paper: bool = False
+    """Whether an officer has marked the voter for a paper ballot."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -223,15 +247,17 @@ class BallotView:
     closed: bool
     annulled_because: str
     replaced: bool = False
-    """The voter cast another one in its place."""
+    """Whether the voter cast another ballot in its place."""
     deleted: bool = False
-    """The election's ballots are gone, so `counted` and `replaced` say nothing."""
+    """Whether the election's ballots are gone. `counted` and `replaced` then mean nothing."""
 
 
 def view_of(state: Elections, election: Election) -> ElectionView:
-    """Return the view of an election."""
+    """Return the view of an election, without the fields that are too expensive for lists."""
     meeting = state.meetings.of_vote(election.name)
-    vote = meeting.vote(election.name) if meeting and election.box.is_sealed else None
+    secret_vote = None
+    if meeting is not None and election.box.is_sealed:
+        secret_vote = meeting.vote(election.name)
     is_finished = check_deletion(state, election) is ActOutcome.ACCEPTED
     return ElectionView(
         name=election.name,
@@ -250,7 +276,7 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         deleted_us=None if election.deletion is None else election.deletion.at_us,
         electorate=election.electorate_id,
         members_only=state.access(election.name).members_only,
-        vote_draft=b"" if vote is None else vote.draft,
+        vote_draft=b"" if secret_vote is None else secret_vote.draft,
         paper=None if election.paper is None else election.paper.totals,
         awaits_paper=election.awaits_paper,
         has_uncounted_paper=election.has_uncounted_paper,
@@ -260,16 +286,16 @@ def view_of(state: Elections, election: Election) -> ElectionView:
 
 
 def find(state: Elections, name: str, reader: Reader) -> ElectionView | None:
-    """Return the view of the named election, or None if it is unknown or hidden."""
+    """Return the full view of the named election, or None if it is unknown or hidden."""
     election = reader.election(state, name)
     if election is None:
         return None
     view = view_of(state, election)
-    is_announced = bool(view.box.definition or view.box.e)
-    lacks_papers = view.is_over and view.paper and view.paper.ballots < view.paper.marks
+    is_announced = bool(view.box.definition or view.box.e)  # by an officer, unlike a voter's own
+    lacks_papers = view.paper is not None and view.paper.ballots < view.paper.marks
     return replace(
         view,
-        missing_weight=election.missing_weight if lacks_papers else None,
+        missing_weight=election.missing_weight if view.is_over and lacks_papers else None,
         eligible=state.eligible.size(election),
         withdrawn=withdrawn_from(state, election),
         announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
@@ -277,23 +303,31 @@ def find(state: Elections, name: str, reader: Reader) -> ElectionView | None:
     )
 
 
-def _page(
+def _page_of_elections(
     state: Elections, after: str, size: int, is_shown: Callable[[Election], bool]
 ) -> Page[Election]:
-    """Return a page of elections. The others are left out first, since a page token is a name."""
+    """Return a page of the elections that are shown.
+
+    The others are dropped before paging. A page token is an election's name, and must not reveal a
+    hidden one.
+    """
     shown = filter(is_shown, state.elections.after(after))
-    return paginate(((each.name, each, each.listed_bytes) for each in shown), size)
+    records = ((election.name, election, election.listed_bytes) for election in shown)
+    return paginate(records, size)
 
 
 def list_elections(state: Elections, after: str, size: int, reader: Reader) -> Page[ElectionView]:
     """Return a page of the elections that a reader may see."""
-    page = _page(state, after, size, lambda each: reader.may_read(state, each.name))
-    return Page([view_of(state, each) for each in page.records], page.next_after)
+    page = _page_of_elections(
+        state, after, size, lambda election: reader.may_read(state, election.name)
+    )
+    return Page([view_of(state, election) for election in page.records], page.next_after)
 
 
 def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[VotersElection]:
-    """Return a page of the elections of a login's group, or with its entry. Raises Refusal."""
-    if (voter := state.login(bearer.message)) is None:
+    """Return a page of the elections that have a login's group or its entry. Raises Refusal."""
+    voter = state.login(bearer.message)
+    if voter is None:
         raise invalid_token()
 
     def is_shown(election: Election) -> bool:
@@ -301,8 +335,8 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
             return election.electorate_id == bearer.electorate
         return not is_hidden_from(state, election.name, bearer)
 
-    page = _page(state, after, size, is_shown)
-    mine = list[VotersElection]()
+    page = _page_of_elections(state, after, size, is_shown)
+    my_elections = list[VotersElection]()
     for election in page.records:
         has_entry = _has_entry(state, election, voter.name)
         if not has_entry and voter.group not in election.box.groups:
@@ -310,58 +344,75 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
         entry = state.entry_for(election.electorate_id, bearer.message) if has_entry else None
         needs_other_code = has_entry and entry is None
         on_paper = entry is not None and entry.number in election.marks
+        has_taken_part = voter.name in election.participation
+
         view = view_of(state, election)
-        if not election.box.is_sealed and (withdrawn := withdrawn_from(state, election)):
-            view = replace(view, withdrawn=withdrawn)
-        found = VotersElection(
+        if not election.box.is_sealed:
+            withdrawn = withdrawn_from(state, election)
+            if withdrawn:
+                view = replace(view, withdrawn=withdrawn)
+        my_election = VotersElection(
             view,
-            voted=voter.name in election.participation and not (needs_other_code or on_paper),
+            voted=has_taken_part and not needs_other_code and not on_paper,
             excluded=is_excluded(state, election, voter),
             read_token=state.access(election.name).read_token,
             entry=entry,
             needs_other_code=needs_other_code,
             on_paper=on_paper,
         )
-        mine.append(found)
-    return Page(mine, page.next_after)
+        my_elections.append(my_election)
+    return Page(my_elections, page.next_after)
 
 
 def _has_entry(state: Elections, election: Election, name: str) -> bool:
-    of = election.electorate_id
-    return bool(of) and state.roll_of(of).roll.key(name) is not None
+    """Return whether an election has its own electorate, with an entry of this name."""
+    if not election.electorate_id:
+        return False
+    return state.roll_of(election.electorate_id).roll.key(name) is not None
 
 
 class VoterSelection(NamedTuple):
-    """A page of the roll or of an `electorate`, or all who have one of `numbers` or `names`."""
+    """The voters to list: either a page, or all who have one of `numbers` or `names`."""
 
     after: str
     size: int
     numbers: Sequence[int] = ()
     names: Sequence[str] = ()
     electorate: bytes = b""
+    """The id of the electorate to list; empty for the roll."""
     guests: bool = False
-    """Only a meeting's guests. Otherwise a guest is listed only by number or name."""
+    """Whether to list only a meeting's guests. Otherwise a guest is listed only if named."""
 
-    def has(self, voter: Voter) -> bool:
+    @property
+    def is_page(self) -> bool:
+        """Whether a page is asked for, rather than particular voters."""
+        return not self.numbers and not self.names
+
+    def includes(self, voter: Voter) -> bool:
         """Return whether an entry is of a kind that is asked for."""
+        if not is_listed(voter):
+            return False
         is_guest = bool(self.electorate) and voter.group == GUEST
-        is_named = bool(self.numbers or self.names) and not self.guests
-        return is_listed(voter) and (is_named or is_guest == self.guests)
+        if self.guests:
+            return is_guest
+        return not is_guest or not self.is_page
 
 
-def list_voters(state: Elections, which: VoterSelection) -> Page[Voter]:
-    """Return some voters by name."""
-    signed = state.roll_of(which.electorate)
-    if not (which.numbers or which.names):
-        return signed.roll.page(which.after, which.size, which.has)
-    return Page(list(filter(which.has, _named(state, which))), "")
+def list_voters(state: Elections, selection: VoterSelection) -> Page[Voter]:
+    """Return the selected voters, ordered by name."""
+    if selection.is_page:
+        roll = state.roll_of(selection.electorate).roll
+        return roll.page(selection.after, selection.size, selection.includes)
+    voters = [voter for voter in _find_named(state, selection) if selection.includes(voter)]
+    return Page(voters, "")
 
 
-def _named(state: Elections, which: VoterSelection) -> list[Voter]:
-    """Return the entries with one of the numbers or names, voting cards too."""
-    signed = state.roll_of(which.electorate)
-    found = chain(map(signed.voters.voter, which.numbers), map(signed.roll.get, which.names))
-    return sorted(set(filter(None, found)))
+def _find_named(state: Elections, selection: VoterSelection) -> list[Voter]:
+    """Return the entries with one of the selection's numbers or names, including voting cards."""
+    signed_roll = state.roll_of(selection.electorate)
+    entries = [signed_roll.voters.voter(number) for number in selection.numbers]
+    entries += [signed_roll.roll.get(name) for name in selection.names]
+    return sorted({entry for entry in entries if entry is not None})
 
 
 def hides_voters(election: Election) -> bool:
@@ -369,7 +420,7 @@ def hides_voters(election: Election) -> bool:
     return holds(election, SealedBox) and not election.box.terms.officers_see_voters
 
 
-def list_participants(state: Elections, name: str, which: VoterSelection) -> Page[Voter] | None:
+def list_participants(state: Elections, name: str, selection: VoterSelection) -> Page[Voter] | None:
     """Like `list_voters`, but only those with a ballot or a mark. None if that is secret.
 
     A voting card is listed if it is asked for by number or name.
@@ -377,33 +428,52 @@ def list_participants(state: Elections, name: str, which: VoterSelection) -> Pag
     election = state.elections.get(name)
     if election is None or election.deletion is not None or hides_voters(election):
         return None
-    if not (which.numbers or which.names):
-        numbers = state.roll_of(election.electorate_id).voters.numbers
-        marked = sorted(name for name in map(numbers.name_of, election.marks) if name > which.after)
-        names = groupby(merge(election.participation.keys_after(which.after), marked))
-        return state.roll_of(which.electorate).roll.page_of((name for name, _ in names), which.size)
-    marks = election.marks if which.electorate == election.electorate_id else {}
-    cast = election.participation
-    return Page([it for it in _named(state, which) if it.name in cast or it.number in marks], "")
+    if selection.is_page:
+        names = _participant_names(state, election, selection.after)
+        return state.roll_of(selection.electorate).roll.page_of(names, selection.size)
+
+    # Marks are kept by number, and a number means something only in the election's electorate.
+    marks = election.marks if selection.electorate == election.electorate_id else {}
+    participants = [
+        voter
+        for voter in _find_named(state, selection)
+        if voter.name in election.participation or voter.number in marks
+    ]
+    return Page(participants, "")
 
 
-def list_excluded(state: Elections, name: str, which: VoterSelection) -> Page[Voter]:
+def _participant_names(state: Elections, election: Election, after: str) -> Iterator[str]:
+    """Yield the names after `after` that have a ballot or a paper mark, in order and once each."""
+    numbers = state.roll_of(election.electorate_id).voters.numbers
+    marked_names = [numbers.name_of(number) for number in election.marks]
+    later_marked_names = sorted(name for name in marked_names if name > after)
+    names = merge(election.participation.keys_after(after), later_marked_names)
+    for name, _duplicates in groupby(names):
+        yield name
+
+
+def list_excluded(state: Elections, name: str, selection: VoterSelection) -> Page[Voter]:
     """Like `list_voters`, but only those whom an election refuses despite their group."""
     election = state.elections.get(name)
-    if election is None or not (election.box.is_sealed or election.electorate_id):
+    if election is None:
         return Page([], "")
-    page = list_voters(state, which)
-    return Page([it for it in page.records if is_excluded(state, election, it)], page.next_after)
+    if not election.box.is_sealed and not election.electorate_id:
+        return Page([], "")  # it admits everybody in its groups
+    page = list_voters(state, selection)
+    excluded = [voter for voter in page.records if is_excluded(state, election, voter)]
+    return Page(excluded, page.next_after)
 
 
-def disputes_in(state: Elections, electorate_id: bytes) -> dict[int, list[str]]:
-    """Return, by an entry's number, the elections in which its ballot is disputed."""
+def list_disputes(state: Elections, electorate_id: bytes) -> dict[int, list[str]]:
+    """Return the elections in which an entry's ballot is disputed, by the entry's number."""
     electorate = state.electorates.get(electorate_id)
-    found = dict[int, list[str]]()
-    for election in () if electorate is None else elections_of(state, electorate):
+    if electorate is None:
+        return {}
+    disputes = dict[int, list[str]]()
+    for election in elections_of(state, electorate):
         for number in election.corrections.disputed:
-            found.setdefault(number, []).append(election.name)
-    return found
+            disputes.setdefault(number, []).append(election.name)
+    return disputes
 
 
 def is_excluded(state: Elections, election: Election, voter: Voter) -> bool:
@@ -411,13 +481,16 @@ def is_excluded(state: Elections, election: Election, voter: Voter) -> bool:
 
     A meeting's votes are left out, because the meeting says who may vote in them.
     """
-    if election.entitled or state.is_closed(election) or voter.group not in election.box.groups:
+    is_meetings_vote = bool(election.entitled)
+    if is_meetings_vote or state.is_closed(election) or voter.group not in election.box.groups:
         return False
     if election.electorate_id:
         return not _has_entry(state, election, voter.name)
-    return holds(election, SealedBox) and not (
-        voter.number and may_vote(state, election, voter.number, voter.group, voter.weight)
-    )
+    if not holds(election, SealedBox):
+        return False
+    if not voter.number:  # the voter is not on the signed roll
+        return True
+    return not may_vote(state, election, voter.number, voter.group, voter.weight)
 
 
 def find_ballot(
@@ -425,13 +498,13 @@ def find_ballot(
 ) -> BallotView | None:
     """Return a ballot's status, or None if the election is unknown or hidden.
 
-    The id of an accepted ballot does for a read token.
+    A caller who knows the id of an accepted ballot needs no read token.
     """
     election = state.elections.get(name)
     if election is None:
         return None
-    counted = election.participation.get(voter) == ballot_id
-    counted = counted or has_erased_ballot(state, election, ballot_id)
+    is_current_ballot = election.participation.get(voter) == ballot_id
+    counted = is_current_ballot or has_erased_ballot(state, election, ballot_id)
     replaced = not counted and election.has_counted(voter, ballot_id)
     if not (counted or replaced or reader.may_read(state, name)):
         return None
@@ -463,16 +536,18 @@ class Stage(Enum):
 
 
 class ResultLookup(NamedTuple):
-    """The result of a query. `counts` is parallel to the view's choices; `result` is JSON."""
+    """The answer to a query for an election's results."""
 
     stage: Stage
     view: ElectionView | None = None
     counts: Sequence[int] = ()
+    """The votes for each of the view's choices; empty unless it has one choosing question."""
     result: bytes = b""
+    """The whole result, as JSON."""
     waits_for: str = ""
-    """For a sealed election, a sentence about the step that is pending."""
+    """A sentence about the step that is pending, if trustees or officers have to act."""
     casting_votes: Mapping[str, bool] = {}
-    """By question id. `result` does not have them."""
+    """The chair's casting votes, by question id. `result` does not include them."""
 
 
 class ResultQueries:
@@ -496,37 +571,44 @@ class ResultQueries:
         view = await self._await_close(name, timeout_s, reader)
         if view is None:
             return ResultLookup(Stage.MISSING)
-        if view.annulled_because or not view.closed:
-            return ResultLookup(Stage.ANNULLED if view.annulled_because else Stage.OPEN, view)
+        if view.annulled_because:
+            return ResultLookup(Stage.ANNULLED, view)
+        if not view.closed:
+            return ResultLookup(Stage.OPEN, view)
         if view.awaits_paper:
             waits_for = f"officers enter the paper ballots, until {format_time(view.deadline_us)}"
             return ResultLookup(Stage.AWAITS_PAPER, view, waits_for=waits_for)
-        if view.box.counts:
-            return ResultLookup(Stage.AVAILABLE, view, view.box.counts, _simple_result(view))
+
+        if view.box.counts:  # a course election, which is counted as the ballots arrive
+            return ResultLookup(Stage.AVAILABLE, view, view.box.counts, _course_result(view))
         if view.box.e:
             return await self._sealed_result(view, timeout_s)
-        if not view.box.counted:
-            return ResultLookup(Stage.COUNTING, view)
-        if not (view.box.published or unpublished):
-            return ResultLookup(Stage.UNPUBLISHED, view)
-        result = await self._own_count(name, timeout_s - (monotonic() - started))
-        if result is None:
-            return ResultLookup(Stage.ANNULLED, view)
-        return _available(view, result, view.box.casting_votes)
+        left_s = timeout_s - (monotonic() - started)
+        return await self._plain_result(view, left_s, unpublished=unpublished)
 
     async def to_keep(self, name: str, timeout_s: float) -> KeptResult | ActOutcome:
-        """Return what the state needs to delete an election's ballots, or RESULT_TOO_LARGE.
+        """Return the result to keep when an election's ballots are deleted, or RESULT_TOO_LARGE.
 
         It is empty unless the election is finished. Raises NotCommitted and OSError.
         """
         started = monotonic()
         view = await self._await_close(name, timeout_s, INSIDER)
-        if view is None or view.finish_us is None or view.box.counts:
+        if view is None or view.finish_us is None:
             return KeptResult()
-        if view.box.e and (store := self.record_store) is not None:
+        if view.box.counts:  # a course election's counts are in the state anyway
+            return KeptResult()
+
+        store = self.record_store
+        if view.box.e and store is not None:
+            # Of a sealed election, keep how many ballots were lost or withheld in the count.
             progress = await store.progress(view.box.e, "", timeout_s, INSIDER)
-            return KeptResult(**(await store.losses(progress))._asdict() if progress else {})
-        result = await self._own_count(name, timeout_s - (monotonic() - started))
+            if progress is None:
+                return KeptResult()
+            losses = await store.losses(progress)
+            return KeptResult(**losses._asdict())
+
+        left_s = timeout_s - (monotonic() - started)
+        result = await self._count_locally(name, left_s)
         if result is None:  # annulled
             return KeptResult()
         compressed = await asyncio.to_thread(zlib.compress, result)
@@ -537,36 +619,56 @@ class ResultQueries:
     async def check_sealed_tie(
         self, fields: Mapping[str, object], timeout_s: float
     ) -> ActOutcome | None:
-        """Return the rejection of a casting vote in a sealed election, if it needs the outcome.
+        """Return the rejection of a casting vote in a sealed election, or None if it may go ahead.
 
         The state machine has only the outcome's hash, so it cannot see whether a motion is tied.
         A published outcome never changes, so the answer is still true when the action is applied.
         Raises NotCommitted and StoreError.
         """
         store = self.record_store
-        e = _election_hash(fields)
-        progress = await store.progress(e, "", timeout_s, INSIDER) if store and e else None
-        if store is None or progress is None:
+        election_hash = _read_election_hash(fields)
+        if store is None or not election_hash:
+            return ActOutcome.ELECTION_NOT_FOUND
+        progress = await store.progress(election_hash, "", timeout_s, INSIDER)
+        if progress is None:
             return ActOutcome.ELECTION_NOT_FOUND
         if progress.source.annulled_because:
             return ActOutcome.ELECTION_ANNULLED
         if not progress.life.outcome:
             return ActOutcome.ELECTION_OPEN
+
+        # A tie counts only if every ballot was counted: a missing one might have decided it.
         outcome = Outcome.read(await store.outcome(progress))
         view = await self._await_close(progress.terms.title, timeout_s, INSIDER)
-        is_whole = not outcome.withheld and not (view and view.has_uncounted_paper)
-        counted = results(progress.terms, outcome)
-        for question, result in zip(progress.terms.questions, counted, strict=True):
-            is_tied = is_whole and awaits_casting_vote(question, result)
+        has_uncounted_paper = view is not None and view.has_uncounted_paper
+        is_complete = not outcome.withheld and not has_uncounted_paper
+
+        question_results = results(progress.terms, outcome)
+        for question, result in zip(progress.terms.questions, question_results, strict=True):
+            is_tied = is_complete and awaits_casting_vote(question, result)
             if question.id == fields.get("question") and not is_tied:
                 return ActOutcome.NOT_TIED
         return None
 
-    async def _own_count(self, name: str, timeout_s: float) -> bytes | None:
-        """Return this node's count of a result that the cluster has, or None if it is annulled.
+    async def _plain_result(
+        self, view: ElectionView, timeout_s: float, *, unpublished: bool
+    ) -> ResultLookup:
+        """Return the result of a closed election that has a definition and is not sealed."""
+        if not view.box.counted:
+            return ResultLookup(Stage.COUNTING, view)
+        if not view.box.published and not unpublished:
+            return ResultLookup(Stage.UNPUBLISHED, view)
+        result = await self._count_locally(view.name, timeout_s)
+        if result is None:
+            return ResultLookup(Stage.ANNULLED, view)
+        return _available(view, result, view.box.casting_votes)
 
-        A restarted node counts again. Meanwhile it raises NotCommitted, so that the client retries:
-        another node may have given the result already. The count goes on.
+    async def _count_locally(self, name: str, timeout_s: float) -> bytes | None:
+        """Return this node's own count of a counted election, or None if it is annulled.
+
+        A restarted node has to count again. If that outlasts the timeout, the count goes on, and
+        this raises NotCommitted so that the client retries. It does not report COUNTING, because
+        another node may have given the client the result already.
         """
         try:
             async with asyncio.timeout(max(0.0, timeout_s)):
@@ -588,53 +690,73 @@ class ResultQueries:
     ) -> ElectionView | None:
         """Return an election, waiting briefly for a close or count that is due.
 
-        A closed election changes only by an officer's action, which needs a majority. So without
-        one it is read from the local state. Any other raises NotCommitted.
+        A closed election changes only by an officer's action, which needs a majority. So if the
+        cluster has no majority, an election that is over is read from the local state. For any
+        other election this raises NotCommitted.
         """
+
+        def query(state: Elections) -> ElectionView | None:
+            return find(state, name, reader)
+
         started = monotonic()
         try:
-            view = await self._replica.read_latest(lambda s: find(s, name, reader), timeout_s / 2)
+            view = await self._replica.read_latest(query, timeout_s / 2)
         except NotCommitted:
-            view = await self._replica.read(lambda state: find(state, name, reader))
+            view = await self._replica.read(query)
             if view is None or not view.is_over:
                 raise
+
         left_s = timeout_s - (monotonic() - started)
         with suppress(TimeoutError):
             async with asyncio.timeout(min(CLOSE_WAIT_S, left_s)):
-                while view is not None and self._is_due(view):
-                    with suppress(TimeoutError):
-                        async with asyncio.timeout(POLL_S):
-                            await self._replica.wait_for_change()
-                    view = await self._replica.read(lambda state: find(state, name, reader))
+                while view is not None and self._is_change_due(view):
+                    await self._wait_briefly_for_change()
+                    view = await self._replica.read(query)
         return view
 
-    def _is_due(self, view: ElectionView) -> bool:
-        if not view.is_over:
-            return self._clock_us() >= (view.deadline_us if view.closed else view.end_us)
-        return bool(view.box.definition) and not (view.box.counted or view.annulled_because)
+    async def _wait_briefly_for_change(self) -> None:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(POLL_S):
+                await self._replica.wait_for_change()
+
+    def _is_change_due(self, view: ElectionView) -> bool:
+        """Return whether an election is about to be closed or counted."""
+        if not view.closed:
+            return self._clock_us() >= view.end_us
+        if view.awaits_paper:
+            return self._clock_us() >= view.deadline_us
+        if view.box.counted or view.annulled_because:
+            return False
+        return bool(view.box.definition)
 
 
-def _simple_result(view: ElectionView) -> bytes:
+def _course_result(view: ElectionView) -> bytes:
     """Return the result of a course election in the format of all results."""
-    profile = {bytes((choice,)): count for choice, count in enumerate(view.box.counts)}
+    # A profile counts equal answers. The packed answer to a single choice is its index as one byte.
+    profile = {bytes([index]): count for index, count in enumerate(view.box.counts)}
     definition = view.as_definition()
     if not definition:
         return b""
     return result_of(definition, view.terms, [profile], CountFacts(view.voted, Headcount(), {}))
 
 
-def _available(view: ElectionView, result: bytes, casting: Mapping[str, bool]) -> ResultLookup:
-    return ResultLookup(Stage.AVAILABLE, view, _counts(view, result), result, casting_votes=casting)
+def _available(
+    view: ElectionView, result: bytes, casting_votes: Mapping[str, bool]
+) -> ResultLookup:
+    return ResultLookup(
+        Stage.AVAILABLE, view, _counts_per_choice(view, result), result, casting_votes=casting_votes
+    )
 
 
-def _election_hash(fields: Mapping[str, object]) -> bytes:
+def _read_election_hash(fields: Mapping[str, object]) -> bytes:
+    """Return the hash in an action's field `election`, or b"" if it has none."""
     try:
         return from_base64(fields.get("election"))
     except ValueError:
         return b""
 
 
-def _counts(view: ElectionView, result: bytes) -> Sequence[int]:
+def _counts_per_choice(view: ElectionView, result: bytes) -> Sequence[int]:
     """Return the votes per choice if the election has a single choosing question."""
     questions = view.terms.questions
     if len(questions) != 1 or questions[0].kind != "choosing":
@@ -642,8 +764,9 @@ def _counts(view: ElectionView, result: bytes) -> Sequence[int]:
     return cast("list[int]", json.loads(result)["questions"][0]["counts"])
 
 
-MIN_BALLOTS = 20
-_SPOILT = SPOILT_PACKED.decode("latin-1")
+MIN_BALLOTS = 20  # for exporting answers (rule 3)
+ANSWER_OVERHEAD_BYTES = 10  # in a page: an answer's count, and protobuf's framing
+_SPOILT = SPOILT_PACKED.decode("latin-1")  # a profile's keys are packed answers as Latin-1 text
 
 
 class AnswerPage(NamedTuple):
@@ -653,9 +776,10 @@ class AnswerPage(NamedTuple):
     next_start: int
 
 
-class _Question(NamedTuple):
+class _QuestionAnswers(NamedTuple):
     question: Question
     profile: SortedView[int]
+    """The count of each distinct answer."""
 
 
 async def list_answers(  # noqa: PLR0913, PLR0917 - a question and a page
@@ -668,18 +792,27 @@ async def list_answers(  # noqa: PLR0913, PLR0917 - a question and a page
     reader: Reader = ANYBODY,
 ) -> AnswerPage:
     """Return a page of the answers to a question. Raises Refusal and NotCommitted."""
-    found = await replica.read_latest(
+    exported = await replica.read_latest(
         lambda state: find_answers(reader.election(state, name), question_id), timeout_s
     )
-    if isinstance(found, Refusal):
-        raise found
-    answers = (
-        (to_json(unpack(found.question, packed.encode("latin-1"))), weight)
-        for packed, weight in islice(found.profile.in_order(), start, start + size)
-    )
-    entries = fit_page(answers, limits.MAX_PAGE_BYTES, lambda entry: len(entry[0]) + 10)
+    if isinstance(exported, Refusal):
+        raise exported
+    question, profile = exported
+
+    def to_entry(packed: str, count: int) -> tuple[bytes, int]:
+        answer = unpack(question, packed.encode("latin-1"))
+        return to_json(answer), count
+
+    def size_of(entry: tuple[bytes, int]) -> int:
+        answer_json, _ = entry
+        return len(answer_json) + ANSWER_OVERHEAD_BYTES
+
+    requested = islice(profile.in_order(), start, start + size)
+    all_entries = (to_entry(packed, count) for packed, count in requested)
+    entries = fit_page(all_entries, limits.MAX_PAGE_BYTES, size_of)
     end = start + len(entries)
-    return AnswerPage(entries, end if end < len(found.profile) else 0)
+    next_start = end if end < len(profile) else 0
+    return AnswerPage(entries, next_start)
 
 
 T = TypeVar("T")
@@ -688,15 +821,16 @@ T = TypeVar("T")
 def fit_page(items: Iterable[T], max_bytes: int, size_of: Callable[[T], int]) -> list[T]:
     """Return the first items that fit into a page. An oversized one gets a page of its own."""
     page = list[T]()
+    free_bytes = max_bytes
     for item in items:
-        max_bytes -= size_of(item)
-        if page and max_bytes < 0:
+        free_bytes -= size_of(item)
+        if page and free_bytes < 0:
             break
         page.append(item)
     return page
 
 
-def find_answers(election: Election | None, question_id: str) -> _Question | Refusal:
+def find_answers(election: Election | None, question_id: str) -> _QuestionAnswers | Refusal:
     """Return a question with its answers, or the refusal to export them."""
     if not holds(election, ContestBox):
         return not_found("election of that name with a definition")
@@ -704,20 +838,24 @@ def find_answers(election: Election | None, question_id: str) -> _Question | Ref
         return election_deleted()
     contest = election.box
     if not contest.published or election.annulled_because:
-        return _refused("there are no published results of this election")
+        return _export_refusal("there are no published results of this election")
     if election.voted.voters < MIN_BALLOTS:
-        return _refused(
+        return _export_refusal(
             f"there are fewer than {MIN_BALLOTS} ballots, so voters could be identified"
         )
+
     for question, profile in zip(contest.terms.questions, contest.profiles, strict=False):
-        if question.id == question_id:
-            if not (contest.terms.export or (question.kind == "choosing" and question.max == 1)):
-                return _refused("this election's definition does not allow exporting ballots")
-            answers = profile.copy()
-            answers.delete_all([_SPOILT] if _SPOILT in answers else [])
-            return _Question(question, answers)
+        if question.id != question_id:
+            continue
+        is_single_choice = question.kind == "choosing" and question.max == 1
+        if not is_single_choice and not contest.terms.export:  # rule 2
+            return _export_refusal("this election's definition does not allow exporting ballots")
+        answers = profile.copy()
+        if _SPOILT in answers:
+            answers.delete_all([_SPOILT])
+        return _QuestionAnswers(question, answers)
     return invalid_field("question_id", "is that of no question of this election")
 
 
-def _refused(why: str) -> Refusal:
+def _export_refusal(why: str) -> Refusal:
     return Refusal(grpc.StatusCode.PERMISSION_DENIED, why)

@@ -1,4 +1,8 @@
-"""The relay of trustees' files: parses what arrives, and keeps tokens out of the Raft log."""
+"""Relays, through which an officer and the trustees exchange files while they set up an election.
+
+Each trustee has a link with a secret token. Only the token's hash is written to the Raft log. Files
+are parsed here, before they are proposed.
+"""
 
 from collections.abc import Callable
 
@@ -24,7 +28,7 @@ class RelayApplication:
 
     async def put(self, command: pb.PutRelay, timeout_s: float) -> None:
         """Create, change or delete a relay."""
-        if command.links:
+        if command.links:  # a command without links deletes the relay
             _check_officers_files(command)
         outcome = await self._propose(pb.Command(put_relay=command), timeout_s)
         if outcome is Outcome.TOO_MANY_DRAFTS:
@@ -38,12 +42,14 @@ class RelayApplication:
     async def get(self, token: str, timeout_s: float) -> tuple[Relay, int]:
         """Return a token's relay, and the number of its trustee."""
         link = link_hash(token)
-        found = await self._replica.read_latest(lambda state: state.relays.find(link), timeout_s)
-        if found is None:
+        relay_and_trustee = await self._replica.read_latest(
+            lambda state: state.relays.find(link), timeout_s
+        )
+        if relay_and_trustee is None:
             raise _unknown_link()
-        return found
+        return relay_and_trustee
 
-    async def read_token(self, relay: Relay) -> bytes:
+    async def get_read_token(self, relay: Relay) -> bytes:
         """Return the read token of a relay's election or meeting, or b"" if there is none yet."""
         return await self._replica.read(lambda state: relayed_read_token(state, relay.election_id))
 
@@ -55,13 +61,15 @@ class RelayApplication:
             name = relayed_name(content, trustee, Draft.read(relay.draft), definition)
         except ValueError as error:
             raise invalid(f"the file is refused: {error}") from None
+
         if is_conflict(relay, trustee, name, content):
             return False
         if relay.files.get((trustee, name)) == content:
-            return True
+            return True  # a repeated upload
+
         command = pb.PutRelayFile(link=link_hash(token), name=name, content=content)
         outcome = await self._propose(pb.Command(put_relay_file=command), timeout_s)
-        if outcome is Outcome.INVALID_TOKEN:
+        if outcome is Outcome.INVALID_TOKEN:  # the link was replaced in the meantime
             raise _unknown_link()
         return outcome is Outcome.ACCEPTED
 
@@ -77,16 +85,17 @@ class RelayApplication:
 
 
 def _check_officers_files(command: pb.PutRelay) -> None:
+    """Raise Refusal unless the officer's files can be parsed, and belong to this relay."""
     try:
         draft = Draft.read(command.draft)
-        ids = {command.election_id, draft.election_id}
+        election_ids = {command.election_id, draft.election_id}
         if command.definition:
-            ids.add(Definition.read(command.definition).election_id)
+            election_ids.add(Definition.read(command.definition).election_id)
         if command.accepts:
             AllAccepted.read(command.accepts)
     except ValueError as error:
         raise invalid(f"the draft, the definition or the acceptances: {error}") from None
-    if len(ids) > 1 or len(command.links) != len(draft.trustees):
+    if len(election_ids) > 1 or len(command.links) != len(draft.trustees):
         raise invalid("the files must be of this election, with one link for each trustee")
 
 

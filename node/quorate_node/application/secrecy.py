@@ -1,9 +1,15 @@
-"""Warns officers of what a secret vote would withhold or reveal: when it is saved, and ended."""
+"""Warnings for officers about what a secret vote would reveal, or leave uncounted.
+
+Ballots are anonymous only among those of the same weight. A weight with few ballots either exposes
+its voters, or its ballots are withheld from the count. Officers are warned when they save a
+meeting's vote, and before they end a sealed election.
+"""
 
 import asyncio
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import NamedTuple
 
 from quorate_common.messages import Message
 from quorate_record import anonymity
@@ -18,79 +24,116 @@ from quorate_replication.state.meetings.meeting import Stage
 from quorate_replication.state.paper import Mark
 from quorate_replication.state.roll.voters import unpack
 
-_Ballots = tuple[Definition, Mapping[int, Mark], SortedView[bytes], SortedView[bytes]]
+
+class _FrozenBallots(NamedTuple):
+    """The ballots of a sealed election, in a form that another thread may read."""
+
+    terms: Definition
+    marks: Mapping[int, Mark]
+    """The voters who are marked for a paper ballot, by number."""
+    participation: SortedView[bytes]
+    roll: SortedView[bytes]
 
 
 async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[Message]:
-    """Return the warning about the weights of a meeting's secret vote that has not opened.
+    """Return the warning about the weights of a secret vote, before it opens in meeting `name`.
 
-    It counts those who take part now or, until enough of them do, all members.
+    It counts the members who take part now or, until enough of them do, all members.
     """
 
     def query(state: Elections) -> Message | None:
         meeting = state.meetings.get(name)
         if meeting is None:
             return None
-        asked = draft.definition(meeting.terms, 0)
-        questions = [replace(q, weighted=asked.is_weighted(q)) for q in asked.questions]
+        definition = draft.definition(meeting.terms, 0)
+        questions = [
+            replace(question, weighted=definition.is_weighted(question))
+            for question in definition.questions
+        ]
         if not needs_weights(questions):  # a quorum of those present needs no ballot's weight
             return None
-        people = anonymity.people_by_weight(entitled_set(state, meeting, draft.excluded))
-        if meeting.stage is not Stage.OPEN or sum(people.values()) < MIN_BALLOTS:
-            excluded = map(state.roll_of(meeting.electorate_id).voters.voter, draft.excluded)
-            members = Counter(state.roll.groups.weights(meeting.terms.groups))
-            people = members - Counter(each.weight for each in excluded if each)
+
+        entitled = entitled_set(state, meeting, draft.excluded)
+        people_by_weight = anonymity.people_by_weight(entitled)
+        if meeting.stage is not Stage.OPEN or sum(people_by_weight.values()) < MIN_BALLOTS:
+            voters = state.roll_of(meeting.electorate_id).voters
+            excluded = [voters.voter(number) for number in draft.excluded]
+            excluded_by_weight = Counter(voter.weight for voter in excluded if voter is not None)
+            members_by_weight = Counter(state.roll.groups.weights(meeting.terms.groups))
+            people_by_weight = members_by_weight - excluded_by_weight
+
         min_class = 1 if draft.count_every_ballot else MIN_BALLOTS
-        return anonymity.secret_weights_warning(people, meeting.terms.weight_unit, min_class)
+        weight_unit = meeting.terms.weight_unit
+        return anonymity.secret_weights_warning(people_by_weight, weight_unit, min_class)
 
-    return [warning] if draft.secret and (warning := await replica.read(query)) else []
+    if not draft.secret:
+        return []
+    warning = await replica.read(query)
+    return [warning] if warning else []
 
 
-async def closing_warnings(replica: Replica, e: bytes, *, is_open: bool) -> list[Message]:
-    """Return the warnings about a sealed election's ballots and marks for paper."""
+async def closing_warnings(
+    replica: Replica, election_hash: bytes, *, is_open: bool
+) -> list[Message]:
+    """Return the warnings about ending a sealed election with the ballots that it has now.
 
-    def query(state: Elections) -> _Ballots | None:
-        if (election := state.sealed(e)) is None:
+    `is_open` says whether it still takes ballots online.
+    """
+
+    def query(state: Elections) -> _FrozenBallots | None:
+        election = state.sealed(election_hash)
+        if election is None:
             return None
         terms = election.box.terms
-        ballots = election.participation
-        is_large = len(ballots) - len(election.marks) >= anonymity.enough_online(terms)
-        if len(terms.classes) == 1 and is_large and not terms.meeting:
-            return None  # no need to read them all
+        participation = election.participation
+        online_ballots = len(participation) - len(election.marks)
+        has_enough_online = online_ballots >= anonymity.enough_online(terms)
+        if len(terms.classes) == 1 and has_enough_online and not terms.meeting:
+            return None  # there is nothing to warn of, so the ballots need not be read
         roll = state.roll_of(election.electorate_id).roll
-        return terms, dict(election.marks), ballots.freeze(), roll.freeze()
+        return _FrozenBallots(terms, dict(election.marks), participation.freeze(), roll.freeze())
 
-    if (found := await replica.read(query)) is None:
+    ballots = await replica.read(query)
+    if ballots is None:
         return []
-    terms = found[0]
-    sets = await asyncio.to_thread(_count, *found)
-    by_post = is_open and bool(terms.paper_s) and not terms.meeting
-    return _withheld(terms, sets) + anonymity.online_warnings(
-        terms, sets, papers_may_follow=by_post
+    terms = ballots.terms
+    sets_by_weight = await asyncio.to_thread(_find_anonymity_sets, ballots)
+    papers_may_follow = is_open and bool(terms.paper_s) and not terms.meeting
+    warnings = _withholding_warnings(terms, sets_by_weight)
+    warnings += anonymity.online_warnings(
+        terms, sets_by_weight, papers_may_follow=papers_may_follow
     )
+    return warnings
 
 
-def _count(
-    terms: Definition, marks: Mapping[int, Mark], cast: SortedView[bytes], roll: SortedView[bytes]
-) -> dict[int, AnonymitySet]:
-    ballots = [Ballot(number, it.weight, on_paper=True) for number, it in marks.items()]
-    ballots += (
-        Ballot(voter.number, terms.ballot_weight(voter.number, voter.weight))
-        for voter in (unpack(roll[name]) for name in cast)
-        if voter.number not in marks
-    )
-    for view in (cast, roll):
-        deque(view.dismantle(), maxlen=0)
-    return anonymity.anonymity_sets(ballots, terms.meeting.entitled if terms.meeting else None)
+def _find_anonymity_sets(frozen: _FrozenBallots) -> dict[int, AnonymitySet]:
+    """Group the paper and online ballots by weight, and release the frozen views."""
+    terms = frozen.terms
+    ballots = [Ballot(number, mark.weight, on_paper=True) for number, mark in frozen.marks.items()]
+    for name in frozen.participation:
+        voter = unpack(frozen.roll[name])
+        if voter.number not in frozen.marks:
+            ballots.append(Ballot(voter.number, terms.ballot_weight(voter.number, voter.weight)))
+
+    for view in (frozen.participation, frozen.roll):
+        for _ in view.dismantle():
+            pass  # freed in steps: all at once would block every thread
+
+    entitled = terms.meeting.entitled if terms.meeting else None
+    return anonymity.anonymity_sets(ballots, entitled)
 
 
-def _withheld(terms: Definition, sets: Mapping[int, AnonymitySet]) -> list[Message]:
-    withheld = terms.withheld({weight: it.ballots for weight, it in sets.items()})
-    if not withheld or len(terms.classes) == 1:
+def _withholding_warnings(
+    terms: Definition, sets_by_weight: Mapping[int, AnonymitySet]
+) -> list[Message]:
+    """Return a warning if some weights have too few ballots to be counted."""
+    ballots_by_weight = {weight: group.ballots for weight, group in sets_by_weight.items()}
+    withheld_weights = terms.withheld(ballots_by_weight)
+    if not withheld_weights or len(terms.classes) == 1:
         return []
-    count = sum(sets[weight].ballots for weight in withheld)
+    count = sum(ballots_by_weight[weight] for weight in withheld_weights)
     least = terms.min_cast
-    weights = anonymity.list_weights(withheld, terms.weight_unit)
+    weights = anonymity.list_weights(withheld_weights, terms.weight_unit)
     text = (
         f"fewer than {least} ballots have the weight {weights}. If voting ends now, these ballots "
         f"({count}) are withheld and not counted, and there may be no decision"

@@ -22,8 +22,8 @@ from quorate_replication.state.commands.electorates import can_change, check_bat
 from quorate_replication.state.commands.sealed import freeze_row
 from quorate_replication.state.roll.voters import Voter
 
-MAX_PAGE_BYTES = 250 << 10
-"""A single row may be nearly this long."""
+MAX_PAGE_BYTES = 250 * 1024
+"""The limit for a page of the roll's log. A single row may be nearly this long."""
 
 
 class RollHead(NamedTuple):
@@ -38,15 +38,16 @@ class RollHead(NamedTuple):
 
 
 class BatchResult(NamedTuple):
-    """A batch's outcome. A rejection may have the position of its cause, from 1, and a reason."""
+    """The outcome of a registrar's batch of changes."""
 
     outcome: Outcome
     position: int = 0
+    """The position of the change that caused a rejection, from 1; 0 if no single one did."""
     reason: str = ""
 
 
 class SignedRollApplication:
-    """Carries out requests about the signed roll, or about the `electorate` with an id.
+    """Carries out requests about the signed roll, or about the electorate with the id `electorate`.
 
     `check_clock` raises NotCommitted if this machine's clock, `clock_us`, cannot be trusted.
     """
@@ -63,23 +64,31 @@ class SignedRollApplication:
         self._clock_us = clock_us
         self._check_clock = check_clock
         self._cluster = bytes.fromhex(tokens.cluster_id)
-        self._first_cluster = b""  # cached: once the roll has an id, it never changes
+        self._first_cluster = b""
+        """The cluster id in the roll's log. It is cached, since it never changes once it is set."""
 
     async def signing_cluster_id(self) -> bytes:
-        """Return the cluster id that officers sign for. The roll's first id survives a recovery."""
+        """Return the cluster id that officers sign for.
+
+        A recovery gives the cluster a new id, but the roll keeps the one that it was begun with.
+        """
         if not self._first_cluster:
             self._first_cluster = await self._replica.read(lambda state: state.signed.log.cluster)
         return self._first_cluster or self._cluster
 
-    async def head(self, timeout_s: float, electorate: bytes = b"") -> RollHead:
+    async def get_head(self, timeout_s: float, electorate: bytes = b"") -> RollHead:
         """Return the head of the roll's log. Raises NotCommitted."""
 
         def query(state: Elections) -> RollHead:
-            signed = state.roll_of(electorate)
-            cluster = state.signed.log.cluster or self._cluster
-            log = signed.log
+            signed_roll = state.roll_of(electorate)
+            log = signed_roll.log
             return RollHead(
-                cluster, log.seq, log.before, len(log.rows), log.root, signed.roll.checksum
+                cluster=state.signed.log.cluster or self._cluster,
+                seq=log.seq,
+                before=log.before,
+                rows=len(log.rows),
+                root=log.root,
+                checksum=signed_roll.roll.checksum,
             )
 
         return await self._replica.read_latest(query, timeout_s)
@@ -95,14 +104,17 @@ class SignedRollApplication:
         await enter_signer(self._replica, signer, timeout_s)
         if batch.cluster != await self.signing_cluster_id():
             return BatchResult(Outcome.CLUSTER_DIFFERS)
+
         command = pb.Command(put_roll_batch=batch, by=signer.by, officer=officer)
         outcome = await self._replica.propose(command, timeout_s)
         if outcome is Outcome.ACCEPTED:
             return BatchResult(outcome)
+
+        # The log gives only the outcome. Check the batch again to learn which change failed.
         now_us = self._clock_us()
         verdict = await self._replica.read(lambda state: check_batch(state, batch, now_us))
-        reason = "" if batch.electorate else await self._why_frozen(outcome)
-        if verdict.outcome is not outcome:  # the state has moved on
+        reason = "" if batch.electorate else await self._explain_freeze(outcome)
+        if verdict.outcome is not outcome:  # the state has moved on, so the position may be wrong
             return BatchResult(outcome, 0, reason)
         return BatchResult(outcome, verdict.position, verdict.reason or reason)
 
@@ -139,42 +151,47 @@ class SignedRollApplication:
             return verdict
         return await self._replica.propose(pb.Command(replace_keys=command), timeout_s)
 
-    async def _why_frozen(self, outcome: Outcome) -> str:
-        """Return for which elections the roll is frozen and until when, or ""."""
+    async def _explain_freeze(self, outcome: Outcome) -> str:
+        """Return for which elections the roll is frozen and until when; "" for other outcomes."""
         if outcome not in (Outcome.ROLL_FROZEN, Outcome.HAS_CAST):
             return ""
         return await self._replica.read(_describe_freezes)
 
-    async def freezes(self, timeout_s: float) -> list[RollFreeze]:
+    async def list_freezes(self, timeout_s: float) -> list[RollFreeze]:
         """Return the freezes of the roll, oldest first."""
         return await self._replica.read_latest(
-            lambda state: [_freeze(state, each) for each, _ in state.freezes], timeout_s
+            lambda state: [_freeze_message(state, election_id) for election_id, _ in state.freezes],
+            timeout_s,
         )
 
-    async def electorates(self, timeout_s: float) -> list[ElectorateSummary]:
+    async def list_electorates(self, timeout_s: float) -> list[ElectorateSummary]:
         """Return the electorates that can still change, oldest first."""
 
         def query(state: Elections) -> list[ElectorateSummary]:
             return [
                 ElectorateSummary(
-                    id=each.id, name=each.name, is_meeting=each.is_meeting, entries=each.size.voters
+                    id=electorate.id,
+                    name=electorate.name,
+                    is_meeting=electorate.is_meeting,
+                    entries=electorate.size.voters,
                 )
-                for each in state.electorates
-                if can_change(state, each)
+                for electorate in state.electorates
+                if can_change(state, electorate)
             ]
 
         return await self._replica.read_latest(query, timeout_s)
 
-    async def rows(
+    async def list_rows(
         self, after: int, timeout_s: float, electorate: bytes = b""
     ) -> tuple[list[bytes], int]:
-        """Return a page of the log, and the start of the next page or 0."""
+        """Return a page of the roll's log, and the start of the next page or 0."""
 
         def query(state: Elections) -> tuple[list[bytes], int]:
-            log = state.roll_of(electorate).log.rows
-            rows = fit_page(log[after : after + limits.MAX_SCANNED], MAX_PAGE_BYTES, len)
+            all_rows = state.roll_of(electorate).log.rows
+            rows = fit_page(all_rows[after : after + limits.MAX_SCANNED], MAX_PAGE_BYTES, len)
             end = after + len(rows)
-            return rows, end if end < len(log) else 0
+            next_start = end if end < len(all_rows) else 0
+            return rows, next_start
 
         return await self._replica.read_latest(query, timeout_s)
 
@@ -184,11 +201,11 @@ class SignedRollApplication:
         """Return what erasing a person would do. Raises NotCommitted."""
         return await plan_erasure(self._replica, request, self._clock_us(), timeout_s)
 
-    async def entry(self, token: bytes, timeout_s: float, name: str = "") -> Voter | None:
+    async def get_entry(self, token: bytes, timeout_s: float, name: str = "") -> Voter | None:
         """Return the voter that a token belongs to. Raises Refusal and NotCommitted.
 
-        If the election or meeting of that `name` has an electorate, a login to the roll gets its
-        entry in that, or None.
+        If the election or meeting called `name` has an electorate, a login to the roll gets the
+        voter's entry in that electorate instead, or None if it cannot act for one.
         """
         self._check_clock()
         bearer = self._tokens.bearer(token, self._clock_us())
@@ -196,20 +213,24 @@ class SignedRollApplication:
             raise invalid_token()
 
         def query(state: Elections) -> Voter | None:
-            if (voter := state.login(bearer.message)) is None:
+            voter = state.login(bearer.message)
+            if voter is None:
                 raise invalid_token()
-            owner = (
+            if bearer.electorate:
+                return voter  # this is an electorate's entry already
+            election_or_meeting = (
                 state.elections.get(name)
                 or state.meetings.get(name)
                 or state.meetings.of_vote(name)
             )
-            if bearer.electorate or owner is None or is_hidden_from(state, name, bearer):
+            if election_or_meeting is None or is_hidden_from(state, name, bearer):
                 return voter
-            return state.entry_for(owner.electorate_id, bearer.message)
+            return state.entry_for(election_or_meeting.electorate_id, bearer.message)
 
         return await self._replica.read_latest(query, timeout_s)
 
     def _check_writable(self) -> None:
+        """Raise NotCommitted unless a change of the signed roll can be proposed."""
         self._check_clock()  # every proposal carries a clock reading
         if self._replica.status.configuration.format < DataFormat.V4:
             raise NotCommitted(
@@ -228,7 +249,8 @@ async def enter_signer(replica: Replica, signer: OfficerKey, timeout_s: float) -
 
 def check_officer_name(replica: Replica, officer: str) -> None:
     """Raise Refusal or NotCommitted if the audit log cannot take the name of this officer."""
-    if (size := len(officer.encode())) > MAX_OFFICER_BYTES:
+    size = len(officer.encode())
+    if size > MAX_OFFICER_BYTES:
         raise invalid_field("officer", f"has {size} bytes, {MAX_OFFICER_BYTES} are allowed")
     if officer and replica.status.configuration.format < DataFormat.V5:
         raise NotCommitted(
@@ -238,39 +260,49 @@ def check_officer_name(replica: Replica, officer: str) -> None:
 
 
 def _describe_freezes(state: Elections) -> str:
-    waits: list[str] = []
+    """Return a phrase for each freeze of the roll, which says when it ends."""
+    phrases: list[str] = []
     for election_id, freeze in state.freezes:
         election = state.by_id(election_id)
         if election is None:
-            waits.append(_describe_setup(state, election_id))
+            phrases.append(_describe_setup(state, election_id))
             continue
-        waits.append(f"until the end of {election.name}, {format_time(election.end_us)}")
+        phrases.append(f"until the end of {election.name}, {format_time(election.end_us)}")
         if freeze.reissued >= election.box.terms.reissues:
-            waits.append(f"it has reached its limit of replaced codes ({freeze.reissued})")
-    return "; ".join(waits)
+            phrases.append(f"it has reached its limit of replaced codes ({freeze.reissued})")
+    return "; ".join(phrases)
 
 
 def _describe_setup(state: Elections, election_id: bytes) -> str:
-    if (planned := _planned(state, election_id)) is None:
+    """Return when the freeze ends for an election that is still being set up."""
+    planned = _find_relayed_definition(state, election_id)
+    if planned is None:
         end = "an election that is not announced yet (see `ends` in its file)"
     else:
         end = f"{planned.title}, {format_time(planned.ends_us)}"
     return f"until the end of {end}, unless officers unfreeze it before the announcement"
 
 
-def _planned(state: Elections, election_id: bytes) -> Definition | None:
-    """Before the announcement, the nodes know a definition only if they relay it."""
+def _find_relayed_definition(state: Elections, election_id: bytes) -> Definition | None:
+    """Return the definition of an election that is not announced, if a relay has it.
+
+    The nodes have no other way to know a definition before the announcement.
+    """
     relay = state.relays.get(election_id)
+    if relay is None:
+        return None
     try:
-        return Definition.read(b"" if relay is None else relay.definition)
-    except ValueError:
+        return Definition.read(relay.definition)
+    except ValueError:  # the relay has no definition yet
         return None
 
 
-def _freeze(state: Elections, election_id: bytes) -> RollFreeze:
-    if (election := state.by_id(election_id)) is not None:
+def _freeze_message(state: Elections, election_id: bytes) -> RollFreeze:
+    """Return the freeze for an election as the API shows it."""
+    election = state.by_id(election_id)
+    if election is not None:
         return RollFreeze(election_id=election_id, name=election.name, announced=True)
-    planned = _planned(state, election_id)
+    planned = _find_relayed_definition(state, election_id)
     row = freeze_row(state, to_base64(election_id))
     return RollFreeze(
         election_id=election_id,

@@ -7,8 +7,8 @@ a repeated request gets its first answer, and any registered voter can get a new
 Likely mistakes in a definition are accepted with a warning.
 
 An oversized field is replaced by a short one that the state machine rejects for the same reason, so
-it is not written to every disk. The same goes for an invalid key: the state machine checks only its
-length, because old log entries must keep their outcome.
+it is not written to every disk. An invalid key is replaced too. The state machine itself checks
+only a key's length, because old log entries must keep their outcome.
 """
 
 import asyncio
@@ -37,14 +37,16 @@ MAX_NEIGHBOURS = 8  # names examined per prefix, to keep the search fast
 def find_confusables(name: str, names: SortedView[Any]) -> Iterator[str]:
     """Yield other names that look the same and share a prefix with `name`.
 
-    An existing name with an invisible joiner inside is missed. New names cannot have one without a
-    reason.
+    An existing name with an invisible joiner inside is missed. New names may contain a joiner only
+    next to a character that is not ASCII.
     """
-    for form in ("NFC", "NFD"):
-        spelt = unicodedata.normalize(form, visual_form(name))
-        for prefix in (spelt, f" {spelt}"):
+    appearance = visual_form(name)
+    # An existing name may be stored in either normal form, or begin with a space.
+    for normal_form in ("NFC", "NFD"):
+        spelling = unicodedata.normalize(normal_form, appearance)
+        for prefix in (spelling, f" {spelling}"):
             for other in names.with_prefix(prefix, MAX_NEIGHBOURS):
-                if other != name and visual_form(other) == visual_form(name):
+                if other != name and visual_form(other) == appearance:
                     yield other
 
 
@@ -55,6 +57,16 @@ class NewVoter(NamedTuple):
     group: str
     public_key: bytes
     same_key: bool
+
+
+class _RollLookup(NamedTuple):
+    """What the roll has that may clash with a new voter."""
+
+    registered: Voter | None = None
+    """The voter who has this name already."""
+    confusable_name: str | None = None
+    frozen_roll: SortedView[bytes] | None = None
+    """Set if another voter may have the same key, so that the roll must be searched."""
 
 
 class ConfusableChecker:
@@ -79,21 +91,23 @@ class ConfusableChecker:
         for group in groups[: limits.MAX_GROUPS]:
             _check_text("group", group)
         if sample_members.GROUP in groups and not sample_members.is_practice(groups):
-            raise _refused(
+            raise _refusal(
                 "groups",
                 f"sample members cannot vote with real ones; leave out {sample_members.GROUP!r}",
             )
         _check_choices(choices[: limits.MAX_CHOICES])
 
-        def query(state: Elections) -> str | None:
+        def find_confusable_name(state: Elections) -> str | None:
             if reader.election(state, name) is not None:
-                return None
-            twins = find_confusables(name, state.elections)
-            return next((each for each in twins if reader.may_read(state, each)), None)
+                return None  # an existing name is never refused
+            for other_name in find_confusables(name, state.elections):
+                if reader.may_read(state, other_name):
+                    return other_name
+            return None
 
-        other = await self._replica.read_latest(query, timeout_s)
+        other = await self._replica.read_latest(find_confusable_name, timeout_s)
         if other is not None:
-            raise _refused("name", f"the name looks the same as that of the election {other!a}")
+            raise _refusal("name", f"the name looks the same as that of the election {other!a}")
 
     async def check_definition(self, name: str, definition: Definition, timeout_s: float) -> None:
         """Refuse a ballot of several questions that people would misread."""
@@ -102,46 +116,58 @@ class ConfusableChecker:
             _check_choices(question.choices)
         await self.check_election(name, definition.groups, (), timeout_s)
 
-    async def check_voter(self, new: NewVoter, timeout_s: float) -> None:
+    async def check_voter(self, voter: NewVoter, timeout_s: float) -> None:
         """Refuse a voter whose name is confusable, or whose key belongs to another voter."""
+        registered, other_name, frozen_roll = await self._replica.read_latest(
+            lambda state: _look_up_voter(state, voter), timeout_s
+        )
+        if registered is None:
+            _check_text("name", voter.name)
+        if registered is None or registered.group != voter.group:
+            _check_text("group", voter.group)
+        if other_name is not None:
+            raise _refusal("name", f"the name looks the same as that of the voter {other_name!a}")
+        if frozen_roll is None:
+            return
 
-        def query(state: Elections) -> tuple[Voter | None, str | None, SortedView[bytes] | None]:
-            present = state.roll.get(new.name)
-            if present is not None and present.public_key == new.public_key:
-                return present, None, None
-            known = not new.same_key and state.roll.may_have_key(new.public_key)
-            roll = state.roll.freeze() if known else None
-            if present is not None:
-                return present, None, roll
-            twins = (
-                each
-                for each in find_confusables(new.name, state.roll.names)
-                if state.roll.get(each)
+        # This is rare unless the key is a duplicate, so a full scan is acceptable.
+        owner = await asyncio.to_thread(_find_key_owner, frozen_roll, voter.public_key, voter.name)
+        if owner is not None:
+            raise _refusal(
+                "public_key",
+                f"that is the key of the voter {owner!a}, who could then vote twice; "
+                "set same_key (--same-key) if this is intended",
             )
-            return None, next(twins, None), roll
-
-        present, other, roll = await self._replica.read_latest(query, timeout_s)
-        if present is None:
-            _check_text("name", new.name)
-        if present is None or present.group != new.group:
-            _check_text("group", new.group)
-        if other is not None:
-            raise _refused("name", f"the name looks the same as that of the voter {other!a}")
-        if roll is not None:  # rare unless the key is a duplicate, so a full scan is acceptable
-            owner = await asyncio.to_thread(_owner_of, roll, new.public_key, new.name)
-            if owner is not None:
-                raise _refused(
-                    "public_key",
-                    f"that is the key of the voter {owner!a}, who could then vote twice; "
-                    "set same_key (--same-key) if this is intended",
-                )
 
 
-def _owner_of(roll: SortedView[bytes], public_key: bytes, besides: str) -> str | None:
-    """Return another registered voter with this key, and release the frozen roll."""
-    found = (unpack(packed) for _, packed in roll.in_order() if public_key in packed)
-    owners = (v.name for v in found if v.registered and v.public_key == public_key)
-    owner = next((name for name in owners if name != besides), None)
+def _look_up_voter(state: Elections, voter: NewVoter) -> _RollLookup:
+    roll = state.roll
+    registered = roll.get(voter.name)
+    if registered is not None and registered.public_key == voter.public_key:
+        return _RollLookup(registered)
+
+    key_may_be_taken = not voter.same_key and roll.may_have_key(voter.public_key)
+    frozen_roll = roll.freeze() if key_may_be_taken else None
+    if registered is not None:
+        return _RollLookup(registered, frozen_roll=frozen_roll)
+
+    for other_name in find_confusables(voter.name, roll.names):
+        if roll.get(other_name) is not None:  # `names` also has those who were removed
+            return _RollLookup(confusable_name=other_name, frozen_roll=frozen_roll)
+    return _RollLookup(frozen_roll=frozen_roll)
+
+
+def _find_key_owner(roll: SortedView[bytes], public_key: bytes, except_name: str) -> str | None:
+    """Return the name of another registered voter with this key, and release the frozen roll."""
+    owner = None
+    for _, packed in roll.in_order():
+        if public_key not in packed:
+            continue  # spares unpacking most entries
+        voter = unpack(packed)
+        if voter.registered and voter.public_key == public_key and voter.name != except_name:
+            owner = voter.name
+            break
+
     for _ in roll.dismantle():
         pass  # freed in steps: all at once would block every thread
     return owner
@@ -150,21 +176,23 @@ def _owner_of(roll: SortedView[bytes], public_key: bytes, besides: str) -> str |
 def _check_choices(choices: Sequence[str]) -> None:
     for choice in choices:
         _check_text("choice", choice)
-    if twins := find_confusable_pair(choices):
-        raise _refused("choices", f"the choices {twins[0]!a} and {twins[1]!a} look the same")
+    if pair := find_confusable_pair(choices):
+        first, second = pair
+        raise _refusal("choices", f"the choices {first!a} and {second!a} look the same")
 
 
-def _check_text(what: str, text: str) -> None:
+def _check_text(field: str, text: str) -> None:
+    """Refuse a text that people could not read reliably."""
     if problem := legibility_error(text):
-        raise _refused(what, f"the {what} {text!a} {problem}")
+        raise _refusal(field, f"the {field} {text!a} {problem}")
 
 
-def _refused(field: str, why: str) -> Refusal:
+def _refusal(field: str, why: str) -> Refusal:
     return Refusal(grpc.StatusCode.INVALID_ARGUMENT, why, violations=(FieldViolation(field, why),))
 
 
 _HOMOGLYPHS = "АВЕЅІЈКМНОРСТУХаеѕіјорсухԁһԛԝΑΒΕΖΗΙΚΜΝΟΡΤΥΧονι"  # noqa: RUF001 - confusable on purpose
-_LATIN = str.maketrans(_HOMOGLYPHS, "ABESIJKMHOPCTYXaesijopcyxdhqwABEZHIKMNOPTYXovi")
+_TO_LATIN = str.maketrans(_HOMOGLYPHS, "ABESIJKMHOPCTYXaesijopcyxdhqwABEZHIKMNOPTYXovi")
 """Maps Cyrillic and Greek letters to the Latin ones they resemble."""
 
 
@@ -173,11 +201,12 @@ def find_warnings(
 ) -> Iterator[Message]:
     """Yield warnings about likely mistakes in a definition.
 
-    `groups` have a voter on the roll. `weights` has the number of eligible voters with each weight.
+    `groups` are those with a voter on the roll. `weights` has the number of eligible voters with
+    each weight.
     """
-    yield from _empty_group_warnings(
-        [group for group in definition.groups if group not in groups], groups
-    )
+    empty_groups = [group for group in definition.groups if group not in groups]
+    yield from _empty_group_warnings(empty_groups, groups)
+
     for number, question in enumerate(definition.questions, 1):
         if len(question.choices) == 1 and not question.counting_method.yes_or_no:
             yield Message(
@@ -185,9 +214,9 @@ def find_warnings(
                 code="one-choice",
                 number=number,
             )
-        known: dict[str, str] = {}
+        choices_by_key: dict[str, str] = {}
         for choice in question.choices:
-            other = known.setdefault(_skeleton(choice), choice)
+            other = choices_by_key.setdefault(_similarity_key(choice), choice)
             if other != choice:
                 yield Message(
                     f"the choices {other!a} and {choice!a} are nearly the same",
@@ -195,27 +224,37 @@ def find_warnings(
                     one=ascii(other),
                     other=ascii(choice),
                 )
-    hides_votes = definition.uses_weights and not definition.roll_call
-    if hides_votes and (warning := ordinary_weights_warning(weights, definition.weight_unit)):
-        yield warning
+
+    # A roll call shows every vote anyway, so weights can give nothing away there.
+    if definition.uses_weights and not definition.roll_call:
+        warning = ordinary_weights_warning(weights, definition.weight_unit)
+        if warning:
+            yield warning
 
 
-def _empty_group_warnings(missing: Collection[str], groups: Collection[str]) -> Iterator[Message]:
-    there = {_skeleton(group): group for group in sorted(groups, reverse=True)} if missing else {}
-    for group in missing:
+def _empty_group_warnings(
+    empty_groups: Collection[str], groups: Collection[str]
+) -> Iterator[Message]:
+    """Yield a warning for each group without voters. It names a similar group, if there is one."""
+    if not empty_groups:
+        return
+    # In reverse order, so that the first of several similar groups is the one that stays.
+    groups_by_key = {_similarity_key(group): group for group in sorted(groups, reverse=True)}
+    for group in empty_groups:
         text = f"nobody on the roll is in the group {group}"
-        if near := there.get(_skeleton(group)):
+        if similar := groups_by_key.get(_similarity_key(group)):
             yield Message(
-                f"{text}; there is {near}", code="group-misspelled", group=group, near=near
+                f"{text}; there is {similar}", code="group-misspelled", group=group, near=similar
             )
         else:
             yield Message(text, code="group-empty", group=group)
 
 
-def _skeleton(text: str) -> str:
+def _similarity_key(text: str) -> str:
     """Return a key that ignores case, accents, spaces and look-alike letters."""
-    bare = unicodedata.normalize("NFKD", visual_form(text).translate(_LATIN))
-    return "".join(c for c in bare if not unicodedata.combining(c) and c != " ").casefold() or text
+    decomposed = unicodedata.normalize("NFKD", visual_form(text).translate(_TO_LATIN))
+    letters = [char for char in decomposed if not unicodedata.combining(char) and char != " "]
+    return "".join(letters).casefold() or text
 
 
 def name(text: str) -> str:

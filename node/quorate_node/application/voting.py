@@ -1,6 +1,7 @@
 """Voters' operations: creating elections, casting ballots and reading.
 
-The native API and the course API both translate to and from `Application`.
+The native API and the course API both translate to and from `Application`. It checks tokens and
+clocks, turns requests into commands for the replicated state machine, and runs queries.
 """
 
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
@@ -13,7 +14,7 @@ from quorate_common.messages import Message
 from quorate_counting.questions import Question
 from quorate_node.application import feed, queries, validation
 from quorate_node.application.admin import AdminApplication, reports_outcome
-from quorate_node.application.erasure import erased_among
+from quorate_node.application.erasure import find_erased
 from quorate_node.application.meetings import MeetingApplication
 from quorate_node.application.office_store import StoreApplication
 from quorate_node.application.queries import (
@@ -30,7 +31,7 @@ from quorate_node.application.signed_roll import SignedRollApplication
 from quorate_node.auth import audience
 from quorate_node.auth.audience import INSIDER, Applicant, Reader
 from quorate_node.auth.login import Authenticator
-from quorate_node.auth.tokens import Bearer, TokenIssuer
+from quorate_node.auth.tokens import EXPIRED, Bearer, TokenIssuer
 from quorate_node.cluster.node_clock import NodeClock
 from quorate_node.errors import Refusal, invalid_token
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
@@ -61,12 +62,14 @@ class Ballot(NamedTuple):
     choice: str
     vote: bytes = b""
     card: int = 0
+    """The number of a proxy's voting card; 0 for the voter's own ballot."""
 
 
 class BallotForm(NamedTuple):
-    """An election's questions; empty if there is no such election."""
+    """The facts about an election that are needed to check a vote before it is proposed."""
 
     questions: Sequence[Question]
+    """Empty if there is no such election."""
     is_sealed: bool
 
     def vote_problem(self, vote: bytes) -> str:
@@ -88,18 +91,24 @@ class BallotForm(NamedTuple):
         """
         if self.is_sealed:
             return "", vote[:1]
-        return choice, vote[:1] if vote and self.vote_problem(vote) else vote
+        if vote and self.vote_problem(vote):
+            return choice, vote[:1]
+        return choice, vote
 
     def command(self, ballot: Ballot, bearer: Bearer) -> Command:
         """Return the command for a ballot. It is filled in place, which halves the cost."""
+        choice, vote = self.truncate(ballot.choice, ballot.vote)
         command = Command()
         cast = command.cast_ballot
-        choice, cast.vote = self.truncate(ballot.choice, ballot.vote)
+        cast.vote = vote
         cast.request_id = ballot.request_id
         cast.card = ballot.card
-        cast.election_name, cast.choice = validation.name(ballot.election), validation.name(choice)
+        cast.election_name = validation.name(ballot.election)
+        cast.choice = validation.name(choice)
         sender = cast.bearer
-        sender.voter_name, sender.key_version, sender.electorate = bearer
+        sender.voter_name = bearer.voter_name
+        sender.key_version = bearer.key_version
+        sender.electorate = bearer.electorate
         return command
 
 
@@ -115,27 +124,29 @@ class BallotFormCache:
 
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
-        self._listing: object = None
-        self._known: dict[str, BallotForm] = {}
+        self._listing_version: object = None
+        self._forms_by_name: dict[str, BallotForm] = {}
 
     async def get(self, name: str) -> BallotForm:
         """Return the form of the named election from the local state."""
-        if (
-            self._listing is not self._replica.status.cache_token
-            or len(self._known) >= MAX_CACHED_FORMS
-        ):
-            self._known, self._listing = {}, self._replica.status.cache_token
-        form = self._known.get(name)
+        listing_version = self._replica.status.cache_token
+        is_outdated = self._listing_version is not listing_version
+        if is_outdated or len(self._forms_by_name) >= MAX_CACHED_FORMS:
+            self._forms_by_name = {}
+            self._listing_version = listing_version
+
+        form = self._forms_by_name.get(name)
         if form is None:
-            form, listing = await self._replica.read(
-                lambda state: (_form_of(state, name), state.listing_version)
+            form, version_at_read = await self._replica.read(
+                lambda state: (_read_form(state, name), state.listing_version)
             )
-            if listing is self._listing and form is not NO_ELECTION:
-                self._known[name] = form
+            # The state may have moved on during the read, and an unknown name may be created soon.
+            if version_at_read is self._listing_version and form is not NO_ELECTION:
+                self._forms_by_name[name] = form
         return form
 
 
-def _form_of(state: Elections, name: str) -> BallotForm:
+def _read_form(state: Elections, name: str) -> BallotForm:
     election = state.elections.get(name)
     if election is None:
         return NO_ELECTION
@@ -145,35 +156,46 @@ def _form_of(state: Elections, name: str) -> BallotForm:
 def _outcome_if_erased(ballot: Ballot, state: Elections) -> Outcome:
     """Answer the ballot of an erased voter. A repeated request still gets its first answer."""
     election = state.elections.get(ballot.election)
-    if election is not None and election.deletion is not None:
+    if election is None:
+        return Outcome.INVALID_TOKEN
+    if election.deletion is not None:
         return Outcome.ELECTION_DELETED
-    is_counted = election is not None and has_erased_ballot(state, election, ballot.request_id)
-    return Outcome.ACCEPTED if is_counted else Outcome.INVALID_TOKEN
+    if has_erased_ballot(state, election, ballot.request_id):
+        return Outcome.ACCEPTED
+    return Outcome.INVALID_TOKEN
 
 
-def _to_be_judged(
+def _elections_of_new_ballots(
     ballots: Sequence[Ballot], bearers: Sequence[Bearer | None], state: Elections
 ) -> Iterator[Election]:
-    """Yield the election of each ballot whose answer may depend on the time: no repeat's does."""
+    """Yield the election of each ballot whose outcome may depend on the time.
+
+    A repeated ballot is left out, because it gets its first outcome at any time.
+    """
     for ballot, bearer in zip(ballots, bearers, strict=True):
         election = state.elections.get(ballot.election)
         if election is None or bearer is None:
             continue
-        voter = card_name(ballot.card) if ballot.card else bearer.message.voter_name
-        if not election.has_counted(voter, ballot.request_id):
+        voter_name = card_name(ballot.card) if ballot.card else bearer.voter_name
+        if not election.has_counted(voter_name, ballot.request_id):
             yield election
 
 
-def _as_seen(
-    cast: Sequence[tuple[Ballot, Bearer | None, Outcome]], state: Elections
+def _disguise_rejections(
+    ballots: Sequence[Ballot],
+    bearers: Sequence[Bearer | None],
+    outcomes: Sequence[Outcome],
+    state: Elections,
 ) -> list[Outcome]:
-    """Return the outcomes of ballots without what they would reveal of hidden elections."""
-    return [
-        outcome
-        if outcome is Outcome.ACCEPTED or bearer is None
-        else audience.disguise(state, ballot.election, bearer, outcome, Outcome.ELECTION_NOT_FOUND)
-        for ballot, bearer, outcome in cast
-    ]
+    """Return the outcomes of ballots, changed so that none reveals a hidden election."""
+    shown = list[Outcome]()
+    for ballot, bearer, outcome in zip(ballots, bearers, outcomes, strict=True):
+        if outcome is Outcome.ACCEPTED or bearer is None:
+            shown.append(outcome)
+        else:
+            unknown = Outcome.ELECTION_NOT_FOUND
+            shown.append(audience.disguise(state, ballot.election, bearer, outcome, unknown))
+    return shown
 
 
 MINUTE_US = 60_000_000
@@ -203,19 +225,24 @@ class Application(AdminApplication):
 
     # ------------------------------------------------------------------ authentication
 
-    def bearer(self, token: bytes) -> Bearer:
-        """Return whom a token names. It may have ended. Raises Refusal and NotCommitted."""
+    def verify_token(self, token: bytes) -> Bearer:
+        """Return the voter that a token names, even if it has expired.
+
+        Raises Refusal if this cluster did not issue it, and NotCommitted.
+        """
         self._check_clock()
-        if (bearer := self._tokens.bearer(token, self._clock_us())) is None:
+        bearer = self._tokens.bearer(token, self._clock_us())
+        if bearer is None:
             raise invalid_token()
         return bearer
 
-    async def _writer(self, token: bytes, timeout_s: float) -> Bearer | None:
-        """Return a token's bearer, if a command may name them."""
+    async def _find_writer(self, token: bytes, timeout_s: float) -> Bearer | None:
+        """Return a token's bearer, or None if the token is invalid or the voter was erased."""
         self._check_clock()
         bearer = self._tokens.bearer(token, self._clock_us())
-        is_gone = bearer is None or await erased_among(self._replica, [bearer], timeout_s)
-        return None if is_gone else bearer
+        if bearer is None or await find_erased(self._replica, [bearer], timeout_s):
+            return None
+        return bearer
 
     # ------------------------------------------------------------------ writing
 
@@ -232,8 +259,10 @@ class Application(AdminApplication):
 
         With `check_confusables`, names that people would misread are refused.
         """
-        if (bearer := await self._writer(token, timeout_s)) is None:
+        bearer = await self._find_writer(token, timeout_s)
+        if bearer is None:
             return Outcome.INVALID_TOKEN
+
         groups = dict.fromkeys(command.groups)  # drop duplicates
         if check_confusables:
             await self._confusables.check_election(
@@ -269,8 +298,10 @@ class Application(AdminApplication):
     @reports_outcome
     async def extend(self, token: bytes, command: pb.ExtendElection, timeout_s: float) -> Outcome:
         """Extend an election on behalf of a token's bearer. Raises ClusterError."""
-        if (bearer := await self._writer(token, timeout_s)) is None:
+        bearer = await self._find_writer(token, timeout_s)
+        if bearer is None:
             return Outcome.INVALID_TOKEN
+
         cleaned = pb.ExtendElection(
             request_id=command.request_id,
             bearer=bearer.message,
@@ -290,38 +321,54 @@ class Application(AdminApplication):
         """Cast a batch of ballots. A ClusterError applies to all of them."""
         self._check_clock()
         now_us = self._clock_us()
-        forms = dict[str, BallotForm]()
-        commands = list[pb.Command | Outcome]()
         bearers = [self._tokens.bearer(ballot.token, now_us) for ballot in ballots]
-        await self.clock_checks.check_ballots(partial(_to_be_judged, ballots, bearers), timeout_s)
-        erased = await erased_among(self._replica, list(filter(None, bearers)), timeout_s)
+        find_elections = partial(_elections_of_new_ballots, ballots, bearers)
+        await self.clock_checks.check_ballots(find_elections, timeout_s)
+        known_bearers = list(filter(None, bearers))
+        erased = await find_erased(self._replica, known_bearers, timeout_s)
+
+        # Each ballot becomes a command, unless its outcome is known without the log.
+        prepared = list[pb.Command | Outcome]()
+        forms = dict[str, BallotForm]()
         for ballot, bearer in zip(ballots, bearers, strict=True):
             if bearer is None:
-                commands.append(Outcome.INVALID_TOKEN)
+                prepared.append(Outcome.INVALID_TOKEN)
             elif bearer in erased:
-                commands.append(await self._replica.read(partial(_outcome_if_erased, ballot)))
+                prepared.append(await self._replica.read(partial(_outcome_if_erased, ballot)))
             else:
                 if ballot.election not in forms:
                     forms[ballot.election] = await self._forms.get(ballot.election)
-                commands.append(forms[ballot.election].command(ballot, bearer))
-        good = [command for command in commands if not isinstance(command, Outcome)]
-        settled = iter(await self._replica.propose_all(good, timeout_s) if good else ())
-        outcomes = [each if isinstance(each, Outcome) else next(settled) for each in commands]
-        for outcome in outcomes:
+                prepared.append(forms[ballot.election].command(ballot, bearer))
+
+        # Propose the commands together, and put each one's outcome in its place.
+        commands = [item for item in prepared if not isinstance(item, Outcome)]
+        applied = await self._replica.propose_all(commands, timeout_s) if commands else ()
+        applied_outcomes = iter(applied)
+        outcomes = list[Outcome]()
+        for item in prepared:
+            outcome = item if isinstance(item, Outcome) else next(applied_outcomes)
+            outcomes.append(outcome)
             self.on_outcome(outcome)
+
         if all(outcome is Outcome.ACCEPTED for outcome in outcomes):
             return outcomes
-        cast = list(zip(ballots, bearers, outcomes, strict=True))
         try:
-            return await self._replica.read(partial(_as_seen, cast))
+            disguise = partial(_disguise_rejections, ballots, bearers, outcomes)
+            return await self._replica.read(disguise)
         except NotCommitted as error:  # the node is stopping, and the ballots are in the log
             raise OutcomeUnknown(f"the ballots were cast, but {error}") from error
 
     async def rejection_after_deletion(self, ballot: Ballot) -> Outcome:
-        """Return what a new ballot, which got ELECTION_DELETED, would have got before."""
-        bearer = (self._tokens.bearer(ballot.token, self._clock_us()) or Bearer("", 0)).message
+        """Return the rejection that a new ballot would have got before its election's deletion.
+
+        The course API needs it, because it has no code for ELECTION_DELETED.
+        """
+        bearer = self._tokens.bearer(ballot.token, self._clock_us())
+        if bearer is None:
+            bearer = Bearer("", EXPIRED)  # matches no voter
+        sender = bearer.message
         return await self._replica.read(
-            lambda state: rejection_after_deletion(state, ballot.election, bearer)
+            lambda state: rejection_after_deletion(state, ballot.election, sender)
         )
 
     @reports_outcome
@@ -330,49 +377,58 @@ class Application(AdminApplication):
         self._check_clock()
         if not self._supports_actions():
             raise NotCommitted("ballots can be sealed once every node runs this version")
-        if not self._replica.peek(lambda state: precheck_ballot(state, command) is None):
+
+        # Casting needs no login, so a ballot that cannot succeed must stay out of the log. The
+        # local state only gives a hint: this node may lag, so a linearizable read decides.
+        looks_new = self._replica.peek(lambda state: precheck_ballot(state, command) is None)
+        if not looks_new:
             outcome = await self._replica.read_latest(
-                lambda s: precheck_ballot(s, command), timeout_s
+                lambda state: precheck_ballot(state, command), timeout_s
             )
             if outcome is not None:
                 return outcome
-        await self.clock_checks.check_ballots(
-            lambda state: filter(None, [state.sealed(command.election)]), timeout_s
-        )
+
+        def find_election(state: Elections) -> list[Election]:
+            election = state.sealed(command.election)
+            return [] if election is None else [election]
+
+        await self.clock_checks.check_ballots(find_election, timeout_s)
         return await self._replica.propose(pb.Command(cast_sealed=command), timeout_s)
 
     # ------------------------------------------------------------------ reading
 
-    async def election(self, name: str, timeout_s: float, reader: Reader) -> ElectionView | None:
+    async def get_election(
+        self, name: str, timeout_s: float, reader: Reader
+    ) -> ElectionView | None:
         """Return an election by a linearizable read. Raises NotCommitted."""
         return await self._replica.read_latest(
             lambda state: queries.find(state, name, reader), timeout_s
         )
 
-    async def closing_warnings(self, e: bytes, *, is_open: bool) -> list[Message]:
-        """Return what officers should know before a sealed election ends."""
-        return await closing_warnings(self._replica, e, is_open=is_open)
+    async def closing_warnings(self, election_hash: bytes, *, is_open: bool) -> list[Message]:
+        """Return the warnings that officers should see before they end a sealed election."""
+        return await closing_warnings(self._replica, election_hash, is_open=is_open)
 
-    async def local_election(self, name: str, reader: Reader) -> ElectionView | None:
+    async def get_local_election(self, name: str, reader: Reader) -> ElectionView | None:
         """Return an election from the local state, which may be stale."""
         return await self._replica.read(lambda state: queries.find(state, name, reader))
 
-    async def answers(  # noqa: PLR0913, PLR0917 - a question and a page
+    async def list_answers(  # noqa: PLR0913, PLR0917 - a question and a page
         self, name: str, question_id: str, start: int, size: int, timeout_s: float, reader: Reader
     ) -> AnswerPage:
         """Return a page of exported answers. Raises Refusal and NotCommitted."""
         return await list_answers(self._replica, name, question_id, start, size, timeout_s, reader)
 
-    async def vote_problem(self, name: str, vote: bytes) -> str:
+    async def find_vote_problem(self, name: str, vote: bytes) -> str:
         """Return why a vote is invalid, or "". The message reveals no choice."""
         return (await self._forms.get(name)).vote_problem(vote)
 
-    async def change(self) -> None:
+    async def wait_for_change(self) -> None:
         """Wait until the state changes."""
         await self._replica.wait_for_change()
 
-    def changes(self) -> AsyncIterator[feed.Changes]:
-        """Yield what may have changed; see `feed.py`."""
+    def watch_changes(self) -> AsyncIterator[feed.Changes]:
+        """Yield a report whenever elections may have changed; see `feed.py`."""
         return feed.changes(self._replica)
 
     def now_us(self) -> int:
@@ -383,7 +439,7 @@ class Application(AdminApplication):
         """
         return self._clock_us()
 
-    async def elections(
+    async def list_elections(
         self, after: str, size: int, timeout_s: float, reader: Reader
     ) -> Page[ElectionView]:
         """Return a page of elections by name. Raises NotCommitted."""
@@ -391,80 +447,86 @@ class Application(AdminApplication):
             lambda state: queries.list_elections(state, after, size, reader), timeout_s
         )
 
-    async def elections_of(
+    async def list_my_elections(
         self, token: bytes, after: str, size: int, timeout_s: float
     ) -> Page[queries.VotersElection]:
         """Return a page of a voter's elections, each with whether they voted. Raises Refusal."""
-        bearer = self.bearer(token)
+        bearer = self.verify_token(token)
         return await self._replica.read_latest(
             lambda state: queries.list_mine(state, bearer, after, size), timeout_s
         )
 
-    async def read_token(self, name: str, e: bytes, by: Applicant, timeout_s: float) -> bytes:
-        """Return the read token of something by name or by hash. Raises Refusal."""
+    async def get_read_token(
+        self, name: str, election_hash: bytes, applicant: Applicant, timeout_s: float
+    ) -> bytes:
+        """Return the read token of an election or meeting, by name or hash. Raises Refusal."""
         return await self._replica.read_latest(
-            lambda state: audience.read_token_for(state, name, e, by), timeout_s
+            lambda state: audience.read_token_for(state, name, election_hash, applicant), timeout_s
         )
 
-    async def creators(self, timeout_s: float) -> Creators:
+    async def get_creators(self, timeout_s: float) -> Creators:
         """Return which groups may create elections."""
         return await self._replica.read_latest(lambda state: state.creators, timeout_s)
 
-    async def retention_s(self, timeout_s: float) -> int:
+    async def get_retention_s(self, timeout_s: float) -> int:
         """Return the retention period; 0 if there is none."""
         return await self._replica.read_latest(lambda state: state.retention_s, timeout_s)
 
-    async def why_annulled(self, name: str) -> str:
+    async def get_annulment_reason(self, name: str) -> str:
         """Return the reason for an annulment that this node has already applied."""
-        view = await self.local_election(name, INSIDER)
+        view = await self.get_local_election(name, INSIDER)
         return "" if view is None else view.annulled_because
 
-    async def why_sealed_annulled(self, e: bytes, key: bytes, timeout_s: float) -> str | None:
+    async def get_sealed_annulment_reason(
+        self, election_hash: bytes, key: bytes, timeout_s: float
+    ) -> str | None:
         """Return why a sealed election is annulled, or "" if it is not.
 
         Returns None if it is unknown, or hidden from the voter with the ballot key `key`.
         """
 
         def query(state: Elections) -> str | None:
-            election = state.sealed(e)
+            election = state.sealed(election_hash)
             if election is None or audience.is_hidden_from_key(state, election, key):
                 return None
             return election.annulled_because
 
-        found = await self._replica.read(query)
-        if found is None:  # this node may lag
-            found = await self._replica.read_latest(query, timeout_s)
-        return found
+        reason = await self._replica.read(query)
+        if reason is None:  # this node may lag
+            reason = await self._replica.read_latest(query, timeout_s)
+        return reason
 
-    async def voters(self, which: VoterSelection, timeout_s: float) -> Page[Voter]:
-        """Return some voters by name. Raises NotCommitted."""
+    async def list_voters(self, selection: VoterSelection, timeout_s: float) -> Page[Voter]:
+        """Return a page of the selected voters, ordered by name. Raises NotCommitted."""
         return await self._replica.read_latest(
-            lambda state: queries.list_voters(state, which), timeout_s
+            lambda state: queries.list_voters(state, selection), timeout_s
         )
 
-    async def participants(
-        self, name: str, which: VoterSelection, timeout_s: float
+    async def list_participants(
+        self, name: str, selection: VoterSelection, timeout_s: float
     ) -> Page[Voter] | None:
-        """Like `voters`, but only those who have voted. None if officers may not see that."""
+        """Like `list_voters`, but only those who have voted. None if officers may not see that."""
         return await self._replica.read_latest(
-            lambda state: queries.list_participants(state, name, which), timeout_s
+            lambda state: queries.list_participants(state, name, selection), timeout_s
         )
 
-    async def excluded(self, name: str, which: VoterSelection, timeout_s: float) -> Page[Voter]:
-        """Like `voters`, but only those whom an election refuses despite their group."""
+    async def list_excluded(
+        self, name: str, selection: VoterSelection, timeout_s: float
+    ) -> Page[Voter]:
+        """Like `list_voters`, but only those whom an election refuses despite their group."""
         return await self._replica.read_latest(
-            lambda state: queries.list_excluded(state, name, which), timeout_s
+            lambda state: queries.list_excluded(state, name, selection), timeout_s
         )
 
-    async def disputes(self, electorate: bytes) -> Mapping[int, Sequence[str]]:
-        """Return, by number, the elections in which an entry's ballot is disputed."""
-        return await self._replica.read(lambda state: queries.disputes_in(state, electorate))
+    async def list_disputes(self, electorate: bytes) -> Mapping[int, Sequence[str]]:
+        """Return the elections in which an entry's ballot is disputed, by the entry's number."""
+        return await self._replica.read(lambda state: queries.list_disputes(state, electorate))
 
-    async def voter(self, name: str, timeout_s: float) -> Voter | None:
+    async def get_voter(self, name: str, timeout_s: float) -> Voter | None:
         """Return the registered voter with this name, or None. Raises NotCommitted."""
         return await self._replica.read_latest(lambda state: state.roll.get(name), timeout_s)
 
-    async def ballot(
+    async def get_ballot(
         self, election: str, voter: str, ballot_id: bytes, timeout_s: float, reader: Reader
     ) -> BallotView | None:
         """Return a ballot's status, or None if there is no such election. Raises NotCommitted."""
@@ -473,7 +535,7 @@ class Application(AdminApplication):
             lambda state: queries.find_ballot(state, election, voter, ballot_id, reader), timeout_s
         )
 
-    def receipt_us(self) -> int:
+    def receipt_time_us(self) -> int:
         """Return the time for a receipt, in microseconds since 1970 UTC.
 
         It is rounded down to the minute, so that receipts do not reveal the order of casting. The

@@ -32,8 +32,9 @@ from quorate_replication.state.ballot_box.contest import parse_definition
 
 MAX_HELD_LISTED = 200
 MAX_MARKS_LISTED = 800  # one takes up to 75 bytes, and a page has 64 KiB
-_ACT = outcome_table(pb.ActOutcome, ACCEPTED="DONE", REQUEST_ID_REUSED="ID_TAKEN")
-_BY_THE_CLOCK = (Outcome.END_TIME_PASSED, Outcome.END_TIME_INVALID, Outcome.ELECTION_CLOSED)
+_ACT_OUTCOMES = outcome_table(pb.ActOutcome, ACCEPTED="DONE", REQUEST_ID_REUSED="ID_TAKEN")
+# The rejections that a cluster clock which is ahead can cause.
+_CLOCK_REJECTIONS = (Outcome.END_TIME_PASSED, Outcome.END_TIME_INVALID, Outcome.ELECTION_CLOSED)
 
 
 class OfficeService(office_pb2_grpc.OfficeServiceServicer):
@@ -49,6 +50,7 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
 
     @unary_rpc
     async def Act(self, request: pb.ActRequest, context: Context) -> pb.ActResponse:
+        """Verify an officer's signed action, and carry it out."""
         self._officers.check(context, REGISTRAR)
         if len(request.id) != ID_BYTES:
             raise invalid_field("id", f"must have {ID_BYTES} bytes, not {len(request.id)}")
@@ -63,35 +65,42 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
             officer=request.officer,
             read_token=request.read_token,
         )
+
         signer = self._officers.signer(context)
         if signer is None:
             act.signature = b""  # lab mode has no certificate to verify it with
         else:
-            signer = await self._application.former_signer(act) or signer
-            check_signature(act, signer, await self._application.signed_roll.signing_cluster_id())
+            former_signer = await self._application.find_former_signer(act)
+            if former_signer is not None:
+                signer = former_signer
+            cluster_id = await self._application.signed_roll.signing_cluster_id()
+            check_signature(act, signer, cluster_id)
+
+        # The action may name files that were uploaded before it: attachments, or a record.
         await self._attachments.require(act, call_timeout(context))
         await self._adopter.complete(act)
+
         outcome = await self._application.act(act, signer, call_timeout(context))
         if outcome in (Outcome.MALFORMED, Outcome.ROLL_DIFFERS):
-            await self._application.check_announcer(act)
-        if outcome not in _ACT:
+            await self._application.check_old_client(act)
+        if outcome not in _ACT_OUTCOMES:
             check_well_formed(outcome)
         return await self._reply_to(act, outcome)
 
     async def _reply_to(self, act: commands.Act, outcome: Outcome) -> pb.ActResponse:
         """Return an action's outcome, with its warnings or the reason for its rejection."""
-        reply = pb.ActResponse(outcome=_ACT[outcome])
+        reply = pb.ActResponse(outcome=_ACT_OUTCOMES[outcome])
         if outcome is Outcome.ACCEPTED:
-            add_warnings(reply, await self._application.warnings(act))
+            add_warnings(reply, await self._application.action_warnings(act))
         if outcome in (Outcome.ANNULLED, Outcome.ELECTION_ANNULLED):
             reply.annulled_because = await self._application.why_annulled_by(act)
         if outcome is Outcome.ACT_REFUSED:
-            reply.refused_because = await self._application.why_refused(act)
-        if outcome in _BY_THE_CLOCK and self._application.clock_checks.cluster_is_ahead():
+            reply.refused_because = await self._application.explain_refusal(act)
+        if outcome in _CLOCK_REJECTIONS and self._application.clock_checks.cluster_is_ahead():
             reply.cluster_clock_ahead = True
             reply.refused_because = CLUSTER_CLOCK_AHEAD
         if outcome is Outcome.VOTE_INVALID:
-            reply.refused_because = await self._application.why_invalid(act)
+            reply.refused_because = await self._application.explain_invalid_vote(act)
         return reply
 
     @unary_rpc
@@ -100,13 +109,13 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
     ) -> pb.ListActionsResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
         size, start = check_offset(request.page_size, request.page_token)
-        found = await self._application.actions(start, size, call_timeout(context))
+        page = await self._application.list_actions(start, size, call_timeout(context))
         return pb.ListActionsResponse(
-            rows=found.rows,
-            certificates=found.certificates,
-            next_page_token=page_token(found.next_start),
-            count=found.total,
-            root=found.root,
+            rows=page.rows,
+            certificates=page.certificates,
+            next_page_token=page_token(page.next_start),
+            count=page.total,
+            root=page.root,
         )
 
     @unary_rpc
@@ -115,19 +124,19 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
     ) -> pb.ListDraftsResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
         size, after = check_page(request.page_size, request.page_token)
-        page = await self._application.drafts(after, size, call_timeout(context))
-        drafts = [_draft(name, definition) for name, definition in page.records]
+        page = await self._application.list_drafts(after, size, call_timeout(context))
+        drafts = [_draft_message(name, definition) for name, definition in page.records]
         for draft in drafts:
-            draft.ClearField("definition")
+            draft.ClearField("definition")  # too large for a list; GetDraft has it
         return pb.ListDraftsResponse(drafts=drafts, next_page_token=page.next_after)
 
     @unary_rpc
     async def GetDraft(self, request: pb.GetDraftRequest, context: Context) -> pb.GetDraftResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
-        definition = await self._application.draft(request.name, call_timeout(context))
+        definition = await self._application.get_draft(request.name, call_timeout(context))
         if definition is None:
             raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no draft of that name")
-        draft = _draft(request.name, definition)
+        draft = _draft_message(request.name, definition)
         add_warnings(draft, await self._application.draft_warnings(parse_definition(definition)))
         return pb.GetDraftResponse(draft=draft)
 
@@ -136,7 +145,7 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         self, request: pb.ListFreezesRequest, context: Context
     ) -> pb.ListFreezesResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
-        freezes = await self._application.signed_roll.freezes(call_timeout(context))
+        freezes = await self._application.signed_roll.list_freezes(call_timeout(context))
         return pb.ListFreezesResponse(freezes=freezes)
 
     @unary_rpc
@@ -144,7 +153,7 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         self, request: pb.ListHeldElectionsRequest, context: Context
     ) -> pb.ListHeldElectionsResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
-        names = await self._application.held_elections(call_timeout(context))
+        names = await self._application.list_held_elections(call_timeout(context))
         return pb.ListHeldElectionsResponse(names=names[:MAX_HELD_LISTED])
 
     @unary_rpc
@@ -152,8 +161,11 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         self, request: pb.ListRestoresRequest, context: Context
     ) -> pb.ListRestoresResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
-        restores = await self._application.restores(call_timeout(context))
-        listed = (pb.ListedRestore(data_us=each.to_us, restore_us=each.at_us) for each in restores)
+        restores = await self._application.list_restores(call_timeout(context))
+        listed = [
+            pb.ListedRestore(data_us=restore.to_us, restore_us=restore.at_us)
+            for restore in restores
+        ]
         return pb.ListRestoresResponse(restores=listed)
 
     @unary_rpc
@@ -162,26 +174,32 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
     ) -> pb.ListPaperMarksResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
         size, after = check_offset(request.page_size, request.page_token)
-        marks = await self._application.paper_marks(request.name, call_timeout(context))
+        marks = await self._application.get_paper_marks(request.name, call_timeout(context))
         if marks is None:
             raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no election of that name")
-        numbers = sorted(number for number in marks if number > after)
-        listed = numbers[: min(size, MAX_MARKS_LISTED)]
+
+        remaining_numbers = sorted(number for number in marks if number > after)
+        page_numbers = remaining_numbers[: min(size, MAX_MARKS_LISTED)]
+        has_more = len(page_numbers) < len(remaining_numbers)
+        next_after = page_numbers[-1] if has_more else 0
         return pb.ListPaperMarksResponse(
-            marks=(pb.PaperMark(number=number, **marks[number]._asdict()) for number in listed),
-            next_page_token=page_token(listed[-1] if len(listed) < len(numbers) else 0),
+            marks=[
+                pb.PaperMark(number=number, **marks[number]._asdict()) for number in page_numbers
+            ],
+            next_page_token=page_token(next_after),
         )
 
     @unary_rpc
     async def PutRecord(
         self, request_iterator: AsyncIterator[pb.PutRecordRequest], context: Context
     ) -> pb.PutRecordResponse:
+        """Store an election's record, which a later action can name to make up for a restore."""
         self._officers.check(context, REGISTRAR)
         await self._adopter.receive(part.data async for part in request_iterator)
         return pb.PutRecordResponse()
 
 
-def _draft(name: str, definition: bytes) -> pb.Draft:
+def _draft_message(name: str, definition: bytes) -> pb.Draft:
     return pb.Draft(
         name=name,
         title=parse_definition(definition).title,

@@ -21,7 +21,7 @@ from quorate_proto.signing.electorate import read_request_message
 from quorate_proto.v1 import auth_pb2 as pb
 from quorate_proto.v1 import auth_pb2_grpc
 
-_KEYS = outcome_table(pb.ReplaceMyKeysOutcome, ACCEPTED="REPLACED")
+_REPLACE_KEYS_OUTCOMES = outcome_table(pb.ReplaceMyKeysOutcome, ACCEPTED="REPLACED")
 CLIENT_TOO_OLD = (
     "this code is for one election or meeting, which needs Quorate 0.4 or newer; upgrade Quorate "
     "on this computer, or use the link in your invitation"
@@ -29,7 +29,7 @@ CLIENT_TOO_OLD = (
 
 
 class AuthService(auth_pb2_grpc.AuthServiceServicer):
-    """Challenges and tokens."""
+    """Logs voters in, and serves their entries, key changes and read tokens."""
 
     def __init__(self, application: Application, officers: OfficerAuthorizer) -> None:
         self._application = application
@@ -39,13 +39,17 @@ class AuthService(auth_pb2_grpc.AuthServiceServicer):
     async def GetChallenge(
         self, request: pb.GetChallengeRequest, context: Context
     ) -> pb.GetChallengeResponse:
+        """Return a challenge. A voter who sends a code's lookup key also learns their name."""
         logins = self._application.logins
-        typed = request.voter_name
+        typed_name = request.voter_name
         owner = None
         if request.code_lookup:
-            owner = await logins.find_by_code(request.code_lookup, typed, call_timeout(context))
+            owner = await logins.find_by_code(
+                request.code_lookup, typed_name, call_timeout(context)
+            )
         if owner is None:
-            return pb.GetChallengeResponse(challenge=logins.challenge(typed))
+            return pb.GetChallengeResponse(challenge=logins.challenge(typed_name))
+
         voter, electorate = owner
         if electorate and not request.knows_electorates:
             # Released clients show this code's text at once, and retry on FAILED_PRECONDITION.
@@ -77,13 +81,12 @@ class AuthService(auth_pb2_grpc.AuthServiceServicer):
     async def GetMyEntry(
         self, request: pb.GetMyEntryRequest, context: Context
     ) -> pb.GetMyEntryResponse:
-        voter = await self._application.signed_roll.entry(
+        voter = await self._application.signed_roll.get_entry(
             request.token, call_timeout(context), request.election
         )
+        cluster = await self._application.signed_roll.signing_cluster_id()
         if voter is None:
-            return pb.GetMyEntryResponse(
-                cluster=await self._application.signed_roll.signing_cluster_id()
-            )
+            return pb.GetMyEntryResponse(cluster=cluster)
         return pb.GetMyEntryResponse(
             group=voter.group,
             weight=voter.weight,
@@ -91,7 +94,7 @@ class AuthService(auth_pb2_grpc.AuthServiceServicer):
             key_pairs=voter.pairs,
             login_key=voter.public_key,
             ballot_key=voter.ballot_key,
-            cluster=await self._application.signed_roll.signing_cluster_id(),
+            cluster=cluster,
         )
 
     @unary_rpc
@@ -106,23 +109,27 @@ class AuthService(auth_pb2_grpc.AuthServiceServicer):
             signatures=request.signatures,
         )
         outcome = await self._application.signed_roll.replace_keys(command, call_timeout(context))
-        return pb.ReplaceMyKeysResponse(outcome=_KEYS[check_well_formed(outcome)])
+        return pb.ReplaceMyKeysResponse(outcome=_REPLACE_KEYS_OUTCOMES[check_well_formed(outcome)])
 
     @unary_rpc
     async def GetReadToken(
         self, request: pb.GetReadTokenRequest, context: Context
     ) -> pb.GetReadTokenResponse:
-        """Return a read token. A login or a key is judged alone, whoever relays it."""
+        """Return a read token.
+
+        If the request has a login or a key, only that counts. An officer's certificate on the
+        connection that relays it adds no rights.
+        """
         if request.token:
-            by = Applicant(bearer=self._application.bearer(request.token))
+            applicant = Applicant(bearer=self._application.verify_token(request.token))
         elif request.key:
             message = read_request_message(request.name, request.election)
             if not is_signed(request.key, message, request.signature):
                 raise invalid_field("signature", "is not that of this request by `key`")
-            by = Applicant(key=request.key)
+            applicant = Applicant(key=request.key)
         else:
-            by = Applicant(is_officer=self._officers.has_role(context, REGISTRAR, OPERATOR))
-        found = await self._application.read_token(
-            request.name, request.election, by, call_timeout(context)
+            applicant = Applicant(is_officer=self._officers.has_role(context, REGISTRAR, OPERATOR))
+        read_token = await self._application.get_read_token(
+            request.name, request.election, applicant, call_timeout(context)
         )
-        return pb.GetReadTokenResponse(read_token=found)
+        return pb.GetReadTokenResponse(read_token=read_token)

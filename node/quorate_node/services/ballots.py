@@ -4,7 +4,8 @@ Casting a sealed ballot needs no login:
 
 Rule 1: a caller without a validly signed ballot learns nothing about anybody's ballot.
 Rule 2: an invalid signature is refused here and never reaches the log.
-Rule 3: an election for members only is unknown to all but the keys that its electorate ever had.
+Rule 3: an election for members only appears unknown, except to a ballot key that is or was in its
+electorate.
 """
 
 import asyncio
@@ -33,7 +34,7 @@ from quorate_replication.state.ballot_box.sealed import AcceptedBallot
 
 Answers = TypeVar("Answers", pb.BatchCastBallotsResponse, pb.CastBallotsResponse)
 
-_CAST = outcome_table(pb.CastBallotOutcome, ACCEPTED="COUNTED")
+_CAST_OUTCOMES = outcome_table(pb.CastBallotOutcome, ACCEPTED="COUNTED")
 
 
 class BallotService(ballot_pb2_grpc.BallotServiceServicer):
@@ -48,11 +49,11 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
         self, request: pb.CastBallotRequest, context: Context
     ) -> pb.CastBallotResponse:
         """Cast a ballot. The call is idempotent by request id."""
-        ballot = _ballot(request)
+        ballot = _parse_ballot(request)
         answer = pb.CastBallotResponse()
         (outcome,) = await self._application.cast((ballot,), call_timeout(context))
-        _check_understood([request], [outcome])
-        await self._fill_in(answer, ballot, check_well_formed(outcome))
+        _check_deletion_understood([request], [outcome])
+        await self._fill_answer(answer, ballot, check_well_formed(outcome))
         return answer
 
     @unary_rpc
@@ -75,50 +76,55 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
         """Cast ballots in one log entry. An invalid ballot is refused in its own response."""
         check_count(requests)
         ballots = list[Ballot]()
-        slots = list[pb.CastBallotResponse]()
-        add = response.answers.add
+        answers = list[pb.CastBallotResponse]()  # those in `response` that belong to `ballots`
+        add_answer = response.answers.add
         for request in requests:
             try:
-                ballots.append(_ballot(request))
-                slots.append(add())
+                ballots.append(_parse_ballot(request))
+                answers.append(add_answer())
             except Refusal as error:
-                add(refused_because=str(error))
+                add_answer(refused_because=str(error))
+
         outcomes = await self._application.cast(ballots, call_timeout(context))
-        _check_understood(requests, outcomes)
+        _check_deletion_understood(requests, outcomes)
         try:
-            for answer, ballot, outcome in zip(slots, ballots, outcomes, strict=True):
-                await self._fill_in(answer, ballot, outcome)
+            for answer, ballot, outcome in zip(answers, ballots, outcomes, strict=True):
+                await self._fill_answer(answer, ballot, outcome)
         except NotCommitted as error:  # only a read failed: the ballots are in the log
             raise OutcomeUnknown(f"the ballots were cast, but {error}") from error
         return response
 
-    async def _fill_in(
+    async def _fill_answer(
         self, answer: pb.CastBallotResponse, ballot: Ballot, outcome: Outcome
     ) -> None:
-        if outcome not in _CAST:  # only in a batch; a single ballot was refused earlier
+        """Write a ballot's outcome into its answer, with a receipt or a reason."""
+        if outcome not in _CAST_OUTCOMES:  # only in a batch; a single ballot was refused earlier
             answer.refused_because = "the request is malformed"
             return
-        answer.outcome = _CAST[outcome]
+        answer.outcome = _CAST_OUTCOMES[outcome]
         if outcome is Outcome.ACCEPTED:
-            self._issue(answer.receipt, ballot.election, ballot.request_id)
+            self._fill_receipt(answer.receipt, ballot.election, ballot.request_id)
         elif outcome is Outcome.ELECTION_ANNULLED:
-            answer.annulled_because = await self._application.why_annulled(ballot.election)
+            answer.annulled_because = await self._application.get_annulment_reason(ballot.election)
         elif outcome is Outcome.ELECTION_DELETED:
-            answer.flaw = DELETED  # released clients record it beside the outcome's number
+            # Released clients do not know this outcome or the next, and record the text instead.
+            answer.flaw = DELETED
         elif outcome is Outcome.ON_PAPER:
-            answer.flaw = "an officer has marked this voter for a paper ballot"  # likewise
+            answer.flaw = "an officer has marked this voter for a paper ballot"
         elif outcome is Outcome.VOTE_INVALID:
-            answer.flaw = await self._application.vote_problem(ballot.election, ballot.vote)
+            answer.flaw = await self._application.find_vote_problem(ballot.election, ballot.vote)
 
     @unary_rpc
     async def CheckBallot(
         self, request: pb.CheckBallotRequest, context: Context
     ) -> pb.CheckBallotResponse:
+        """Return whether a ballot was counted, with a new receipt if it was."""
         ballot_id = check_request_id(request.ballot_id)
         reader = self._officers.reader(context, request.read_token)
-        view = await self._application.ballot(
+        view = await self._application.get_ballot(
             request.election_name, request.voter_name, ballot_id, call_timeout(context), reader
         )
+
         if view is None:
             outcome = pb.CHECK_BALLOT_OUTCOME_ELECTION_NOT_FOUND
             return pb.CheckBallotResponse(outcome=outcome)
@@ -131,7 +137,7 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
             return pb.CheckBallotResponse(outcome=outcome, annulled_because=view.annulled_because)
         if view.counted:
             answer = pb.CheckBallotResponse(outcome=pb.CHECK_BALLOT_OUTCOME_COUNTED)
-            self._issue(answer.receipt, request.election_name, ballot_id)
+            self._fill_receipt(answer.receipt, request.election_name, ballot_id)
             return answer
         if view.replaced:
             outcome = pb.CHECK_BALLOT_OUTCOME_REPLACED
@@ -141,21 +147,24 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
             outcome = pb.CHECK_BALLOT_OUTCOME_NOT_COUNTED_YET
         return pb.CheckBallotResponse(outcome=outcome)
 
-    def _issue(self, receipt: pb.Receipt, election: str, ballot_id: bytes) -> None:
+    def _fill_receipt(self, receipt: pb.Receipt, election: str, ballot_id: bytes) -> None:
         receipt.election_name = election
         receipt.ballot_id = ballot_id
-        receipt.cluster_time.seconds = self._application.receipt_us() // 1_000_000
+        receipt.cluster_time.seconds = self._application.receipt_time_us() // 1_000_000
 
 
-def _check_understood(
+def _check_deletion_understood(
     requests: Sequence[pb.CastBallotRequest], outcomes: Sequence[Outcome]
 ) -> None:
-    """Raise Refusal if every answer is ELECTION_DELETED, and the caller does not know that."""
+    """Raise Refusal if every outcome is ELECTION_DELETED, and the client is too old to know it.
+
+    Such a client would take the unknown outcome for "not counted".
+    """
     if set(outcomes) == {Outcome.ELECTION_DELETED} and not requests[0].knows_deletion:
         raise election_deleted()
 
 
-def _ballot(request: pb.CastBallotRequest) -> Ballot:
+def _parse_ballot(request: pb.CastBallotRequest) -> Ballot:
     """Convert a request. Raises Refusal if its request id is invalid."""
     request_id = check_request_id(request.request_id)
     return Ballot(
@@ -163,7 +172,7 @@ def _ballot(request: pb.CastBallotRequest) -> Ballot:
     )
 
 
-_CAST_SEALED = outcome_table(sealed_pb2.CastSealedBallotOutcome)
+_SEALED_OUTCOMES = outcome_table(sealed_pb2.CastSealedBallotOutcome)
 
 
 class SealedBallotService(sealed_pb2_grpc.SealedBallotServiceServicer):
@@ -184,8 +193,8 @@ class SealedBallotService(sealed_pb2_grpc.SealedBallotServiceServicer):
     async def BatchCastSealedBallots(
         self, request: sealed_pb2.BatchCastSealedBallotsRequest, context: Context
     ) -> sealed_pb2.BatchCastSealedBallotsResponse:
-        answered = await self._cast_all(request.ballots, context)
-        return sealed_pb2.BatchCastSealedBallotsResponse(answers=answered)
+        answers = await self._cast_all(request.ballots, context)
+        return sealed_pb2.BatchCastSealedBallotsResponse(answers=answers)
 
     @streaming_rpc
     async def CastSealedBallots(
@@ -193,73 +202,80 @@ class SealedBallotService(sealed_pb2_grpc.SealedBallotServiceServicer):
     ) -> AsyncIterator[sealed_pb2.CastSealedBallotsResponse]:
         """Cast a stream of ballots, in batches as they arrive."""
         async for request in request_iterator:
-            yield sealed_pb2.CastSealedBallotsResponse(
-                answers=await self._cast_all(request.ballots, context)
-            )
+            answers = await self._cast_all(request.ballots, context)
+            yield sealed_pb2.CastSealedBallotsResponse(answers=answers)
 
     async def _cast_all(
         self, requests: Sequence[sealed_pb2.CastSealedBallotRequest], context: Context
     ) -> list[sealed_pb2.CastSealedBallotResponse]:
+        """Cast ballots concurrently. An invalid ballot is refused in its own response."""
         check_count(requests)
-        time_s = call_timeout(context)
+        timeout_s = call_timeout(context)
 
         async def cast(
             request: sealed_pb2.CastSealedBallotRequest,
         ) -> sealed_pb2.CastSealedBallotResponse:
             try:
-                return await self._cast(request, time_s)
+                return await self._cast(request, timeout_s)
             except Refusal as error:
                 return sealed_pb2.CastSealedBallotResponse(refused_because=str(error))
 
-        answers = await asyncio.gather(*map(cast, requests), return_exceptions=True)
-        good = [
-            answer for answer in answers if isinstance(answer, sealed_pb2.CastSealedBallotResponse)
-        ]
-        errors = [answer for answer in answers if isinstance(answer, BaseException)]
-        for error in errors:
-            if good and isinstance(error, ClusterError):
-                raise OutcomeUnknown(f"some were done, and some not: {error}") from error
-            raise error
-        return good
+        results = await asyncio.gather(*map(cast, requests), return_exceptions=True)
+        answers = [result for result in results if not isinstance(result, BaseException)]
+        errors = [result for result in results if isinstance(result, BaseException)]
+        if not errors:
+            return answers
+        error = errors[0]
+        if answers and isinstance(error, ClusterError):
+            # The error may say that nothing was done, which is not true of the whole batch.
+            raise OutcomeUnknown(f"some were done, and some not: {error}") from error
+        raise error
 
     async def _cast(
-        self, request: sealed_pb2.CastSealedBallotRequest, time_s: float
+        self, request: sealed_pb2.CastSealedBallotRequest, timeout_s: float
     ) -> sealed_pb2.CastSealedBallotResponse:
-        cast = AcceptedBallot(
+        ballot = AcceptedBallot(
             request.election, request.number, request.key, request.ballot, request.signature
         )
-        if not has_valid_signature(cast):
-            return await self._refuse(cast, Outcome.SIGNATURE_INVALID, time_s)
-        command = commands.CastSealed(**cast._asdict())
-        outcome = check_well_formed(await self._application.cast_sealed(command, time_s))
+        if not has_valid_signature(ballot):  # rule 2
+            return await self._reject(ballot, Outcome.SIGNATURE_INVALID, timeout_s)
+
+        command = commands.CastSealed(**ballot._asdict())
+        outcome = check_well_formed(await self._application.cast_sealed(command, timeout_s))
         if outcome is Outcome.ELECTION_DELETED:
             if not request.knows_deletion:
                 raise election_deleted()
-            return sealed_pb2.CastSealedBallotResponse(outcome=_CAST_SEALED[outcome])
-        if outcome is Outcome.ALREADY_CAST:
-            accepted = await self._collector.receipts.stored(cast.election, cast.number)
-        else:
-            accepted = cast if outcome is Outcome.ACCEPTED else None
+            return sealed_pb2.CastSealedBallotResponse(outcome=_SEALED_OUTCOMES[outcome])
+
+        accepted: AcceptedBallot | None = None
+        if outcome is Outcome.ACCEPTED:
+            accepted = ballot
+        elif outcome is Outcome.ALREADY_CAST:  # the voter gets the receipt of the earlier ballot
+            accepted = await self._collector.receipts.stored(ballot.election, ballot.number)
         if accepted is None:
-            return await self._refuse(cast, outcome, time_s)
+            return await self._reject(ballot, outcome, timeout_s)
+
         receipt = await self._collector.receipt(accepted)
         return sealed_pb2.CastSealedBallotResponse(
-            outcome=_CAST_SEALED[outcome],
+            outcome=_SEALED_OUTCOMES[outcome],
             receipt=receipt.written,
             ballot=receipt.ballot,
             signature=receipt.signature,
         )
 
-    async def _refuse(
-        self, cast: AcceptedBallot, outcome: Outcome, time_s: float
+    async def _reject(
+        self, ballot: AcceptedBallot, outcome: Outcome, timeout_s: float
     ) -> sealed_pb2.CastSealedBallotResponse:
         """Return a rejection. A problem with the election takes precedence over the ballot's."""
-        key = b"" if outcome is Outcome.SIGNATURE_INVALID else cast.key
-        annulled = await self._application.why_sealed_annulled(cast.election, key, time_s)
-        if annulled is None:
+        # Without a valid signature, the caller has not shown that the key is theirs (rule 3).
+        proven_key = b"" if outcome is Outcome.SIGNATURE_INVALID else ballot.key
+        annulled_because = await self._application.get_sealed_annulment_reason(
+            ballot.election, proven_key, timeout_s
+        )
+        if annulled_because is None:
             outcome = Outcome.ELECTION_NOT_FOUND
-        elif annulled:
+        elif annulled_because:
             outcome = Outcome.ELECTION_ANNULLED
         return sealed_pb2.CastSealedBallotResponse(
-            outcome=_CAST_SEALED[outcome], annulled_because=annulled or ""
+            outcome=_SEALED_OUTCOMES[outcome], annulled_because=annulled_because or ""
         )

@@ -49,13 +49,13 @@ class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):
         self,
         cluster_id: str,
         officers: OfficerAuthorizer,
-        own: StatusReporter,
+        reporter: StatusReporter,
         peers: PeerMonitor,
         scheduled: ScheduledBackups,
     ) -> None:
         self._cluster_id = cluster_id
         self._officers = officers
-        self._own = own
+        self._reporter = reporter
         self._peers = peers
         self._scheduled = scheduled
 
@@ -65,18 +65,18 @@ class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):
     ) -> cluster_pb2.GetClusterStatusResponse:
         """Poll every member for an officer. Others get the statuses from the last poll."""
         if self._officers.has_role(context, REGISTRAR, OPERATOR):
-            within_s = call_timeout(context) if request.include_digest else None
-            own, others = await asyncio.gather(
-                self._own.report(digest_within_s=within_s),
-                self._peers.statuses(digest_within_s=within_s),
+            digest_within_s = call_timeout(context) if request.include_digest else None
+            own_status, other_statuses = await asyncio.gather(
+                self._reporter.report(digest_within_s=digest_within_s),
+                self._peers.statuses(digest_within_s=digest_within_s),
             )
         else:
-            own = _public_status(await self._own.report())
-            others = [_public_status(node) for node in self._peers.last_statuses()]
+            own_status = _public_status(await self._reporter.report())
+            other_statuses = [_public_status(node) for node in self._peers.last_statuses()]
         return cluster_pb2.GetClusterStatusResponse(
             cluster_id=self._cluster_id,
-            answered_by=own.name,
-            nodes=sorted([own, *others], key=lambda node: node.name),
+            answered_by=own_status.name,
+            nodes=sorted([own_status, *other_statuses], key=lambda node: node.name),
         )
 
     @unary_rpc
@@ -84,10 +84,10 @@ class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):
         self, request: cluster_pb2.GetNodeStatusRequest, context: Context
     ) -> cluster_pb2.GetNodeStatusResponse:
         if not self._officers.has_role(context, REGISTRAR, OPERATOR):
-            report = _public_status(await self._own.report())
+            report = _public_status(await self._reporter.report())
             return cluster_pb2.GetNodeStatusResponse(node=report)
-        within_s = call_timeout(context) if request.include_digest else None
-        report = await self._own.report(digest_within_s=within_s)
+        digest_within_s = call_timeout(context) if request.include_digest else None
+        report = await self._reporter.report(digest_within_s=digest_within_s)
         return cluster_pb2.GetNodeStatusResponse(node=report)
 
     @unary_rpc
@@ -104,7 +104,7 @@ class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):
 def _public_status(node: cluster_pb2.NodeStatus) -> cluster_pb2.NodeStatus:
     """Return the part of a status that anyone may see.
 
-    It includes the clock, which older nodes request this way.
+    It includes the clock, because older nodes ask for it without an officer's certificate.
     """
     return cluster_pb2.NodeStatus(
         name=node.name,
@@ -138,10 +138,12 @@ class MemberService(members_pb2_grpc.MemberServiceServicer):
         self, request: pb.PutMemberRequest, context: Context
     ) -> pb.PutMemberResponse:
         self._officers.check(context, OPERATOR)
-        if request.purpose not in pb.PutMemberPurpose.values()[1:]:
+        is_known_purpose = request.purpose in pb.PutMemberPurpose.values()
+        if not is_known_purpose or request.purpose == pb.PUT_MEMBER_PURPOSE_UNSPECIFIED:
             raise invalid("purpose must be to add, to move or to replace a member")
-        adds = request.purpose == pb.PUT_MEMBER_PURPOSE_ADD
-        requested = _parse_member(request.member, is_new=adds)
+        is_new = request.purpose == pb.PUT_MEMBER_PURPOSE_ADD
+        requested = _parse_member(request.member, is_new=is_new)
+
         try:
             changed, config = await self._admin.put(
                 requested, request.purpose, request.accepted, call_timeout(context)
@@ -181,7 +183,9 @@ def _parse_member(member: pb.Member, *, is_new: bool) -> ClusterMember:
         raise invalid(problem)
     if is_new and not (parsed.peer and parsed.client):
         raise invalid("a new member needs an address for clients and one for the other members")
-    for address in filter(None, (parsed.peer, parsed.client, parsed.officer)):
+    for address in (parsed.peer, parsed.client, parsed.officer):
+        if not address:
+            continue
         try:
             validate_address(address)
         except ValueError as error:
@@ -190,7 +194,7 @@ def _parse_member(member: pb.Member, *, is_new: bool) -> ClusterMember:
 
 
 WRITE_TIMEOUT_S = 30.0
-"""For the client to read one chunk."""
+"""The time that a client has to read one chunk of a backup."""
 MAX_BACKUP_INTERVAL_S = 31 * 86400
 
 
@@ -201,13 +205,13 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
         self,
         cluster_id: str,
         officers: OfficerAuthorizer,
-        own: StatusReporter,
+        reporter: StatusReporter,
         record_store: RecordStore,
         scheduled: ScheduledBackups,
     ) -> None:
         self._cluster_id = cluster_id
         self._officers = officers
-        self._own = own
+        self._reporter = reporter
         self._record_store = record_store
         self._scheduled = scheduled
         self._busy = False
@@ -216,6 +220,7 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
     async def GetBackup(  # type: ignore[override]  # writes its responses itself
         self, request: backup_pb2.GetBackupRequest, context: Context
     ) -> None:
+        """Stream a header, the state, the files if they are asked for, and their checksums."""
         self._officers.check(context, OPERATOR)
         if self._busy:
             raise Refusal(
@@ -224,8 +229,8 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
             )
         self._busy = True
         try:
-            async with self._own.copy(call_timeout(context)) as copy:
-                end = await self._write(copy, context)
+            async with self._reporter.copy(call_timeout(context)) as copy:
+                end = await self._write_state(copy, context)
             if request.with_files:
                 await self._write_files(end, context)
             await _send(context, backup_pb2.GetBackupResponse(end=end))
@@ -236,9 +241,12 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
     async def GetReceiptKey(
         self, request: backup_pb2.GetReceiptKeyRequest, context: Context
     ) -> backup_pb2.GetReceiptKeyResponse:
+        """Return this node's public receipt key, and the private one encrypted for backups."""
         self._officers.check(context, OPERATOR)
-        own = self._own
-        reply = backup_pb2.GetReceiptKeyResponse(node_name=own.name, receipt_key=own.receipt_key)
+        reporter = self._reporter
+        reply = backup_pb2.GetReceiptKeyResponse(
+            node_name=reporter.name, receipt_key=reporter.receipt_key
+        )
         if (recipient := self._scheduled.recipient()) is not None:
             try:
                 reply.encrypted = await asyncio.to_thread(self._scheduled.encrypted_key, recipient)
@@ -251,41 +259,48 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
     async def RecordBackup(
         self, request: backup_pb2.RecordBackupRequest, context: Context
     ) -> backup_pb2.RecordBackupResponse:
+        """Record that a backup was made, and how often backups are due."""
         self._officers.check(context, OPERATOR)
         if not 1 <= request.interval.seconds <= MAX_BACKUP_INTERVAL_S:
             raise invalid("interval must be a second to 31 days")
-        own = self._own
-        copied = own.receipt_key if own.receipt_key in request.receipt_keys else None
+        reporter = self._reporter
+        backed_up_key = (
+            reporter.receipt_key if reporter.receipt_key in request.receipt_keys else None
+        )
         try:
-            await asyncio.to_thread(self._scheduled.record, request.interval.seconds, copied)
+            await asyncio.to_thread(self._scheduled.record, request.interval.seconds, backed_up_key)
         except OSError as error:
             problem = f"cannot record the backup: {error.strerror}"
             raise Refusal(grpc.StatusCode.UNAVAILABLE, problem) from None
         return backup_pb2.RecordBackupResponse()
 
-    async def _write(self, copy: StateCopy, context: Context) -> backup_pb2.BackupEnd:
-        await _send(context, backup_pb2.GetBackupResponse(header=self._header(copy)))
-        sha = sha256()
+    async def _write_state(self, copy: StateCopy, context: Context) -> backup_pb2.BackupEnd:
+        """Stream the header and the state. Return the last message, with the state's checksum."""
+        await _send(context, backup_pb2.GetBackupResponse(header=self._make_header(copy)))
+        hasher = sha256()
         size = 0
         async for chunk in copy.chunks():
-            sha.update(chunk)
+            hasher.update(chunk)
             size += len(chunk)
             await _send(context, backup_pb2.GetBackupResponse(state=chunk))
-        return backup_pb2.BackupEnd(state_bytes=size, sha256=sha.digest())
+        return backup_pb2.BackupEnd(state_bytes=size, sha256=hasher.digest())
 
     async def _write_files(self, end: backup_pb2.BackupEnd, context: Context) -> None:
-        """Stream the blobs that the state refers to, and possibly newer ones."""
-        sha = sha256()
+        """Stream the files that the state refers to, and possibly newer ones.
+
+        Their size and checksum are added to `end`.
+        """
+        hasher = sha256()
         async for chunk in self._record_store.backup():
-            sha.update(chunk)
+            hasher.update(chunk)
             end.files_bytes += len(chunk)
             await _send(context, backup_pb2.GetBackupResponse(files=chunk))
-        end.files_sha256 = sha.digest()
+        end.files_sha256 = hasher.digest()
 
-    def _header(self, copy: StateCopy) -> backup_pb2.BackupHeader:
+    def _make_header(self, copy: StateCopy) -> backup_pb2.BackupHeader:
         return backup_pb2.BackupHeader(
             cluster_id=self._cluster_id,
-            node_name=self._own.name,
+            node_name=self._reporter.name,
             index=copy.index,
             term=copy.term,
             cluster_time=None if copy.cluster_us is None else timestamp(copy.cluster_us),
@@ -298,5 +313,5 @@ class BackupService(backup_pb2_grpc.BackupServiceServicer):
 
 
 async def _send(context: Context, part: backup_pb2.GetBackupResponse) -> None:
-    why = f"the client read nothing of the backup for {WRITE_TIMEOUT_S:.0f} s"
-    await write_within(context, part, WRITE_TIMEOUT_S, why)
+    timeout_message = f"the client read nothing of the backup for {WRITE_TIMEOUT_S:.0f} s"
+    await write_within(context, part, WRITE_TIMEOUT_S, timeout_message)

@@ -35,20 +35,24 @@ P = ParamSpec("P")
 Reply = TypeVar("Reply")
 
 MAX_CALL_S = 10.0  # regardless of the client's deadline
-MARGIN = 0.9  # of the client's deadline, so that our response arrives in time
+DEADLINE_SHARE = 0.9  # a call uses this much of the client's time, so its response arrives in time
 MIN_REQUEST_ID_BYTES = 16
 MAX_PAGE = 1000
 DEFAULT_PAGE = 100
-MAX_OFFSET_DIGITS = 16  # or a voter's number
+MAX_OFFSET_DIGITS = 16  # in a page token that is an offset or a voter's number
+NANOS_PER_SECOND = 10**9
+INVALID_TIME_US = limits.LATEST_US + 1  # out of range, so the state machine rejects it
 
-_FULL = "the audit log is full: officers can make no more changes; set up a new cluster"
-_SEALED = "the election is sealed: only an officer's signed action can end it"
+_LOG_FULL_MESSAGE = "the audit log is full: officers can make no more changes; set up a new cluster"
+_SEALED_MESSAGE = "the election is sealed: only an officer's signed action can end it"
 
 
 def call_timeout(context: Context) -> float:
     """Return the seconds that this call may take."""
     remaining = cast(float | None, context.time_remaining())  # the stubs omit None
-    return MAX_CALL_S if remaining is None else max(0.0, min(MAX_CALL_S, remaining * MARGIN))
+    if remaining is None:
+        return MAX_CALL_S
+    return max(0.0, min(MAX_CALL_S, remaining * DEADLINE_SHARE))
 
 
 def unary_rpc(
@@ -57,19 +61,20 @@ def unary_rpc(
     """Map a service method's exceptions to gRPC statuses with a definite or indefinite outcome."""
 
     @functools.wraps(method)
-    async def answer(*args: P.args, **kwargs: P.kwargs) -> Reply:
+    async def wrapper(*args: P.args, **kwargs: P.kwargs) -> Reply:
         try:
             return await method(*args, **kwargs)
         except grpc.aio.AbortError:
             raise
         except Exception as error:  # noqa: BLE001 - every failure has a status
-            await abort_for(error, cast(Context, args[-1]))
+            context = cast(Context, args[-1])
+            await abort_for(error, context)
 
-    return answer
+    return wrapper
 
 
-def _status_of(error: Exception) -> tuple[Refusal, str]:
-    """Return the status for an exception, and whether its outcome is definite."""
+def _to_refusal(error: Exception) -> tuple[Refusal, str]:
+    """Return the refusal that reports an exception, and DEFINITE or INDEFINITE."""
     match error:
         case Refusal():
             return error, DEFINITE
@@ -86,9 +91,9 @@ def _status_of(error: Exception) -> tuple[Refusal, str]:
 
 async def abort_for(error: Exception, context: Context) -> NoReturn:
     """End a call with the status for an error."""
-    refusal, outcome = _status_of(error)
-    known = cast(errors.Trailers, context.trailing_metadata() or ())
-    await errors.abort(context, refusal, known, outcome)
+    refusal, outcome = _to_refusal(error)
+    trailers = cast(errors.Trailers, context.trailing_metadata() or ())
+    await errors.abort(context, refusal, trailers, outcome)
 
 
 async def write_within(context: Context, response: object, timeout_s: float, why: str) -> None:
@@ -98,16 +103,25 @@ async def write_within(context: Context, response: object, timeout_s: float, why
             await context.write(response)
     except TimeoutError:
         raise Refusal(grpc.StatusCode.DEADLINE_EXCEEDED, why) from None
-    except grpc.aio.InternalError:  # as when it wanted only a record's hash
+    except grpc.aio.InternalError:  # for example, a client that wanted only a record's hash
         raise Refusal(grpc.StatusCode.UNAVAILABLE, "the client has hung up") from None
 
 
 def outcome_table(enum: Any, **renamed: str) -> dict[Outcome, Any]:  # noqa: ANN401 - any protobuf enum
-    """Map outcomes to the values of a response's enum: of the same name, or as `renamed`."""
+    """Map the state machine's outcomes to the values of a response's protobuf enum.
+
+    An outcome maps to the value of the same name, without the enum's prefix. `renamed` gives the
+    exceptions, as in `ACCEPTED="DONE"`. Outcomes without a value are left out.
+    """
     prefix = enum.Name(0).removesuffix("UNSPECIFIED")
-    values = {name.removeprefix(prefix): value for name, value in enum.items()}
-    table = {Outcome[name]: values.pop(value) for name, value in renamed.items()}
-    return table | {each: values[each.name] for each in Outcome if each.name in values}
+    values_by_name = {name.removeprefix(prefix): value for name, value in enum.items()}
+    table: dict[Outcome, Any] = {}
+    for outcome_name, value_name in renamed.items():
+        table[Outcome[outcome_name]] = values_by_name.pop(value_name)
+    for outcome in Outcome:
+        if outcome.name in values_by_name:
+            table[outcome] = values_by_name[outcome.name]
+    return table
 
 
 def check_request_id(request_id: bytes) -> bytes:
@@ -134,10 +148,13 @@ def check_page(size: int, after: str) -> tuple[int, str]:
 
 def check_offset(size: int, token: str) -> tuple[int, int]:
     """Return the size and offset of a page of an append-only list. Raises Refusal."""
-    size, after = check_page(size, token)
-    if after and not (after.isascii() and after.isdecimal() and len(after) <= MAX_OFFSET_DIGITS):
+    size, token = check_page(size, token)
+    if not token:
+        return size, 0
+    is_number = token.isascii() and token.isdecimal()
+    if not is_number or len(token) > MAX_OFFSET_DIGITS:
         raise invalid_field("page_token", "is not one that a previous page returned")
-    return size, int(after or 0)
+    return size, int(token)
 
 
 def page_token(next_offset: int) -> str:
@@ -146,13 +163,13 @@ def page_token(next_offset: int) -> str:
 
 
 def check_well_formed(outcome: Outcome) -> Outcome:
-    """Return the outcome. Raises Refusal for those that the response enums have no value for."""
+    """Return the outcome, or raise Refusal if it is one that no response enum has a value for."""
     if outcome is Outcome.MALFORMED:
         raise invalid("the request is malformed")
     if outcome is Outcome.ACT_REFUSED:
-        raise Refusal(grpc.StatusCode.FAILED_PRECONDITION, _SEALED, reason=outcome.name)
+        raise Refusal(grpc.StatusCode.FAILED_PRECONDITION, _SEALED_MESSAGE, reason=outcome.name)
     if outcome is Outcome.LOG_FULL:
-        raise Refusal(grpc.StatusCode.INVALID_ARGUMENT, _FULL, reason=outcome.name)
+        raise Refusal(grpc.StatusCode.INVALID_ARGUMENT, _LOG_FULL_MESSAGE, reason=outcome.name)
     return outcome
 
 
@@ -179,26 +196,30 @@ class OfficerAuthorizer:
         caller = calling_officer(context)
         if self.lab:
             return caller
-        if (presented := certificate_of(context)) is not None and self._is_revoked(presented):
+        certificate = certificate_of(context)
+        if certificate is not None and self._is_revoked(certificate):
             log.warning("refused the revoked certificate of %r", caller.name)
             raise Refusal(
                 grpc.StatusCode.PERMISSION_DENIED,
                 "this certificate was revoked; ask the operator who has ca.key for a new one",
             )
-        if not caller.roles.isdisjoint(roles):
-            return caller
-        raise Refusal(
-            grpc.StatusCode.PERMISSION_DENIED,
-            f"this needs the certificate of the {' or the '.join(roles)}, on the officers' port",
-        )
+        if caller.roles.isdisjoint(roles):
+            allowed = " or the ".join(roles)
+            raise Refusal(
+                grpc.StatusCode.PERMISSION_DENIED,
+                f"this needs the certificate of the {allowed}, on the officers' port",
+            )
+        return caller
 
     def reader(self, context: Context, read_token: bytes) -> Reader:
         """Return the caller of a query. In lab mode nobody reads as an officer."""
-        return Reader(read_token, not self.lab and self.has_role(context, REGISTRAR, OPERATOR))
+        is_officer = not self.lab and self.has_role(context, REGISTRAR, OPERATOR)
+        return Reader(read_token, sees_all=is_officer)
 
     def lister(self, context: Context, *, include_members_only: bool) -> Reader:
-        """Return the caller of a list, who sees everything only as an officer, and on request."""
-        return Reader(sees_all=include_members_only and self.has_role(context, REGISTRAR, OPERATOR))
+        """Return the caller of a list. Only an officer who asks for them sees hidden elections."""
+        sees_all = include_members_only and self.has_role(context, REGISTRAR, OPERATOR)
+        return Reader(sees_all=sees_all)
 
     def signer(self, context: Context) -> OfficerKey | None:
         """Return the caller's certificate for the audit log, or None in lab mode."""
@@ -219,7 +240,8 @@ def streaming_rpc(method: Callable[P, AsyncIterator[Answer]]) -> Callable[P, Asy
         except (grpc.aio.AbortError, Refusal):  # the interceptor handles these
             raise
         except Exception as error:  # noqa: BLE001 - every failure has a status
-            await abort_for(error, cast(Context, args[-1]))
+            context = cast(Context, args[-1])
+            await abort_for(error, context)
 
     return wrapper
 
@@ -232,10 +254,10 @@ def check_count(ballots: Sized) -> None:
 
 def timestamp_us(timestamp: Timestamp) -> int:
     """Return microseconds since 1970 UTC. An invalid timestamp becomes an out-of-range time."""
-    if not 0 <= timestamp.nanos < 10**9:
-        return limits.LATEST_US + 1
+    if not 0 <= timestamp.nanos < NANOS_PER_SECOND:
+        return INVALID_TIME_US
     time_us = timestamp.seconds * 1_000_000 + timestamp.nanos // 1000
-    return time_us if limits.is_time(time_us) else limits.LATEST_US + 1
+    return time_us if limits.is_time(time_us) else INVALID_TIME_US
 
 
 def timestamp(time_us: int) -> Timestamp:

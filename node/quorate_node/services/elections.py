@@ -43,7 +43,7 @@ MIN_WATCH_INTERVAL_S = 1.0  # so that a watcher cannot time individual ballots
 MAX_WATCH_INTERVAL_S = 5.0  # a heartbeat
 WRITE_TIMEOUT_S = 10.0  # for the client to read one message
 
-UNKNOWN = "election of that name"
+UNKNOWN = "election of that name"  # completes "there is no ..."
 NOT_READ = "the client stopped reading the stream"
 
 
@@ -55,20 +55,24 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         choices=view.choices,
         end_time=timestamp(view.end_us),
         creator=view.creator,
-        state=_state(view),
+        state=_election_state(view),
         annulled_because=view.annulled_because,
         meeting=view.meeting,
-        withdrawn={key: pb.Withdrawn(choices=each) for key, each in view.withdrawn.items()},
+        withdrawn={
+            question_id: pb.Withdrawn(choices=choices)
+            for question_id, choices in view.withdrawn.items()
+        },
         electorate=view.electorate,
         members_only=view.members_only,
-        corrections=_corrections(view.corrections),
-        restore=None if view.restore is None else _restore(view.restore),
+        corrections=_corrections_message(view.corrections),
+        restore=None if view.restore is None else _restore_message(view.restore),
     )
     if view.box.definition or view.box.e:
         election.title = view.title
         election.sealed = view.box.e
     if view.box.definition:
         election.definition_hash = sha256(view.box.definition).digest()
+
     if view.opens_us:
         election.open_time.CopyFrom(timestamp(view.opens_us))
     if view.announced_us:
@@ -79,98 +83,104 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         election.expire_time.CopyFrom(timestamp(view.expire_us))
     if view.deleted_us is not None:
         election.delete_time.CopyFrom(timestamp(view.deleted_us))
-    is_public = bool(view.box.definition) and view.terms.turnout == "everyone"
-    may_know = officer or is_public or view.is_over
-    if may_know and not view.annulled_because and view.eligible is not None:
-        election.turnout.CopyFrom(_turnout(view, view.eligible))
+
+    # While voting goes on, only officers see the turnout, unless the definition makes it public.
+    is_turnout_public = bool(view.box.definition) and view.terms.turnout == "everyone"
+    shows_turnout = officer or is_turnout_public or view.is_over
+    if shows_turnout and not view.annulled_because and view.eligible is not None:
+        election.turnout.CopyFrom(_turnout_message(view, view.eligible))
     if view.paper is not None:
-        numbers = view.paper._asdict() if may_know else {}
-        deadline = timestamp(view.deadline_us)
-        election.paper.CopyFrom(
-            pb.Paper(
-                awaited=view.awaits_paper, deadline=deadline, missing=_missing(view), **numbers
-            )
+        totals = view.paper._asdict() if shows_turnout else {}
+        paper = pb.Paper(
+            awaited=view.awaits_paper,
+            deadline=timestamp(view.deadline_us),
+            missing=_missing_papers_message(view),
+            **totals,
         )
+        election.paper.CopyFrom(paper)
     return election
 
 
-def _missing(view: ElectionView) -> pb.Paper.Missing | None:
+def _missing_papers_message(view: ElectionView) -> pb.Paper.Missing | None:
     if view.missing_weight is None:
         return None
     return pb.Paper.Missing(confirmed=not view.has_uncounted_paper, weight=view.missing_weight)
 
 
-def _restore(restore: Restore) -> pb.Restore:
+def _restore_message(restore: Restore) -> pb.Restore:
     return pb.Restore(data_time=timestamp(restore.to_us), restore_time=timestamp(restore.at_us))
 
 
-def _corrections(made: Summary | None) -> pb.Corrections | None:
-    if made is None or not any(made):
+def _corrections_message(summary: Summary | None) -> pb.Corrections | None:
+    """Return what officers have changed since the announcement, or None if every field is empty."""
+    if summary is None or not any(summary):
         return None
     return pb.Corrections(
-        added=made.added,
-        may_add=made.may_add,
-        rekeyed=made.rekeyed,
-        disputed=made.disputed,
-        disputed_weight=made.disputed_weight,
+        added=summary.added,
+        may_add=summary.may_add,
+        rekeyed=summary.rekeyed,
+        disputed=summary.disputed,
+        disputed_weight=summary.disputed_weight,
         notices=(
             pb.Corrections.Notice(
                 text=str(row.payload["text"]), time=timestamp(row.at_us), row=row.written
             )
-            for row in made.notices
+            for row in summary.notices
         ),
-        extensions=map(timestamp, made.extensions_us),
-        closed_early=made.closed_early,
-        disputed_marks=made.disputed_marks,
+        extensions=map(timestamp, summary.extensions_us),
+        closed_early=summary.closed_early,
+        disputed_marks=summary.disputed_marks,
     )
 
 
-def _mine(found: VotersElection) -> pb.MyElection:
-    mine = pb.MyElection(
-        election=election_message(found.view),
-        voted=found.voted,
-        excluded=found.excluded,
-        read_token=found.read_token,
-        needs_other_code=found.needs_other_code,
-        on_paper=found.on_paper,
+def _my_election_message(listed: VotersElection) -> pb.MyElection:
+    message = pb.MyElection(
+        election=election_message(listed.view),
+        voted=listed.voted,
+        excluded=listed.excluded,
+        read_token=listed.read_token,
+        needs_other_code=listed.needs_other_code,
+        on_paper=listed.on_paper,
     )
-    if (entry := found.entry) is not None:
-        mine.number = entry.number
-        mine.weight = entry.weight
-        mine.ballot_key = entry.ballot_key
-    return mine
+    if (entry := listed.entry) is not None:
+        message.number = entry.number
+        message.weight = entry.weight
+        message.ballot_key = entry.ballot_key
+    return message
 
 
 async def watch_election(
     application: Application, name: str, reader: Reader, context: Context, *, officer: bool
 ) -> None:
     """Stream an election's status until it is final. Raises Refusal and NotCommitted."""
-    sent = pb.Election()
-    sent_at = 0.0
+    last_sent = pb.Election()
+    heartbeat_at = monotonic()  # the first message is due at once
     while True:
-        # A linearizable read, so that an isolated node does not keep sending heartbeats.
-        if monotonic() - sent_at >= MAX_WATCH_INTERVAL_S:
-            view = await application.election(name, call_timeout(context), reader)
+        if monotonic() >= heartbeat_at:
+            # A linearizable read, so that an isolated node does not keep sending heartbeats.
+            view = await application.get_election(name, call_timeout(context), reader)
         else:
-            view = await application.local_election(name, reader)
+            view = await application.get_local_election(name, reader)
         if view is None:
             raise not_found(UNKNOWN)
+
         election = election_message(view, officer=officer)
-        if election != sent or monotonic() - sent_at >= MAX_WATCH_INTERVAL_S:
+        if election != last_sent or monotonic() >= heartbeat_at:
             now = timestamp(application.now_us())
             message = pb.WatchElectionResponse(election=election, cluster_time=now)
             await write_within(context, message, WRITE_TIMEOUT_S, NOT_READ)
-            sent = election
-            sent_at = monotonic()
+            last_sent = election
+            heartbeat_at = monotonic() + MAX_WATCH_INTERVAL_S
         if _is_settled(view):
             return
+
         await asyncio.sleep(MIN_WATCH_INTERVAL_S)
         with suppress(TimeoutError):
-            async with asyncio.timeout(max(0.0, sent_at + MAX_WATCH_INTERVAL_S - monotonic())):
-                await application.change()
+            async with asyncio.timeout(max(0.0, heartbeat_at - monotonic())):
+                await application.wait_for_change()
 
 
-def _state(view: ElectionView) -> pb.ElectionState.ValueType:
+def _election_state(view: ElectionView) -> pb.ElectionState.ValueType:
     if view.annulled_because:
         return pb.ELECTION_STATE_ANNULLED
     if view.box.published:
@@ -186,11 +196,13 @@ def _is_settled(view: ElectionView) -> bool:
     return bool(view.annulled_because) or (view.closed and has_result)
 
 
-def _turnout(view: ElectionView, eligible: Headcount) -> pb.Turnout:
+def _turnout_message(view: ElectionView, eligible: Headcount) -> pb.Turnout:
     terms = view.terms
     voted = view.voted
-    is_weight_kept = not view.box.e or (terms.version > 1 and needs_weights(terms.questions))
-    weighted = terms.uses_weights and is_weight_kept
+    # A sealed election knows the weight of those who voted only if its ballots carry weights.
+    is_sealed = bool(view.box.e)
+    knows_weights = not is_sealed or (terms.version > 1 and needs_weights(terms.questions))
+    weighted = terms.uses_weights and knows_weights
     return pb.Turnout(
         eligible=eligible.voters,
         voted=voted.voters,
@@ -200,18 +212,20 @@ def _turnout(view: ElectionView, eligible: Headcount) -> pb.Turnout:
     )
 
 
-_CREATE = outcome_table(
+_CREATE_OUTCOMES = outcome_table(
     pb.CreateElectionOutcome,
     ACCEPTED="CREATED",
     GROUP_INVALID="GROUPS_INVALID",
     ELECTION_WITHDRAWN="WITHDRAWN",
 )
-_EXTEND = outcome_table(pb.ExtendElectionOutcome, ACCEPTED="EXTENDED")
-_WITHDRAW = outcome_table(
+_EXTEND_OUTCOMES = outcome_table(pb.ExtendElectionOutcome, ACCEPTED="EXTENDED")
+_WITHDRAW_OUTCOMES = outcome_table(
     pb.WithdrawElectionOutcome, ACCEPTED="WITHDRAWN", ELECTION_ANNULLED="ALREADY_ANNULLED"
 )
-_SET_CREATORS = outcome_table(pb.SetCreatorsOutcome, ACCEPTED="SET", GROUP_INVALID="GROUPS_INVALID")
-_RESULTS = {
+_SET_CREATORS_OUTCOMES = outcome_table(
+    pb.SetCreatorsOutcome, ACCEPTED="SET", GROUP_INVALID="GROUPS_INVALID"
+)
+_RESULTS_OUTCOMES = {
     Stage.MISSING: pb.GET_RESULTS_OUTCOME_ELECTION_NOT_FOUND,
     Stage.OPEN: pb.GET_RESULTS_OUTCOME_ELECTION_OPEN,
     Stage.ANNULLED: pb.GET_RESULTS_OUTCOME_ELECTION_ANNULLED,
@@ -247,7 +261,7 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         outcome = await self._application.create(
             request.token, command, call_timeout(context), check_confusables=True
         )
-        return pb.CreateElectionResponse(outcome=_CREATE[check_well_formed(outcome)])
+        return pb.CreateElectionResponse(outcome=_CREATE_OUTCOMES[check_well_formed(outcome)])
 
     @unary_rpc
     async def FindSlips(
@@ -256,9 +270,10 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         """Return warnings about an election before it is created."""
         timeout_s = call_timeout(context)
         if not self._officers.has_role(context, REGISTRAR, OPERATOR):
-            await self._application.signed_roll.entry(request.token, timeout_s)
-            if self._application.bearer(request.token).electorate:  # it creates nothing
-                return pb.FindSlipsResponse()
+            # Others need a valid login. This call raises Refusal without one.
+            await self._application.signed_roll.get_entry(request.token, timeout_s)
+            if self._application.verify_token(request.token).electorate:
+                return pb.FindSlipsResponse()  # a login to an electorate cannot create elections
         warnings = await self._application.planned_warnings(
             request.groups, request.choices, timeout_s
         )
@@ -274,28 +289,31 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
             end_us=timestamp_us(request.end_time),
         )
         outcome = await self._application.extend(request.token, command, call_timeout(context))
-        return pb.ExtendElectionResponse(outcome=_EXTEND[check_well_formed(outcome)])
+        return pb.ExtendElectionResponse(outcome=_EXTEND_OUTCOMES[check_well_formed(outcome)])
 
     @unary_rpc
     async def GetElection(
         self, request: pb.GetElectionRequest, context: Context
     ) -> pb.GetElectionResponse:
         reader = self._officers.reader(context, request.read_token)
-        view = await self._application.election(request.name, call_timeout(context), reader)
+        view = await self._application.get_election(request.name, call_timeout(context), reader)
         if view is None:
             raise not_found(UNKNOWN)
-        officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
-        election = election_message(view, officer=officer)
+
+        is_officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
+        is_sealed = bool(view.box.e)
+        election = election_message(view, officer=is_officer)
         if not view.closed:
-            weights = officer and not view.box.e  # a sealed election's warnings follow its ballots
-            add_warnings(
-                election, await self._application.definition_warnings(view.terms, weights=weights)
+            # For a sealed election, the warnings about weights depend on the ballots; see below.
+            warnings = await self._application.definition_warnings(
+                view.terms, weights=is_officer and not is_sealed
             )
-        if officer and view.box.e and not view.is_over:
-            found = await self._application.closing_warnings(
+            add_warnings(election, warnings)
+        if is_officer and is_sealed and not view.is_over:
+            warnings = await self._application.closing_warnings(
                 view.box.e, is_open=not election.paper.awaited
             )
-            add_warnings(election, found)
+            add_warnings(election, warnings)
         return pb.GetElectionResponse(
             election=election,
             definition=view.as_definition(),
@@ -307,14 +325,14 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         self, request: pb.ListMyElectionsRequest, context: Context
     ) -> pb.ListMyElectionsResponse:
         size, after = check_page(request.page_size, request.page_token)
-        page = await self._application.elections_of(
+        page = await self._application.list_my_elections(
             request.token, after, size, call_timeout(context)
         )
         return pb.ListMyElectionsResponse(
             elections=[
-                _mine(each)
-                for each in page.records
-                if each.view.deleted_us is None or request.include_deleted
+                _my_election_message(listed)
+                for listed in page.records
+                if listed.view.deleted_us is None or request.include_deleted
             ],
             next_page_token=page.next_after,
         )
@@ -323,17 +341,19 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
     async def WatchElection(  # type: ignore[override]  # writes its responses itself
         self, request: pb.WatchElectionRequest, context: Context
     ) -> None:
-        officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
+        is_officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
         reader = self._officers.reader(context, request.read_token)
         async with self._watches.slot(context):
-            await watch_election(self._application, request.name, reader, context, officer=officer)
+            await watch_election(
+                self._application, request.name, reader, context, officer=is_officer
+            )
 
     @unary_rpc
     async def WatchElections(  # type: ignore[override]  # writes its responses itself
         self, request: pb.WatchElectionsRequest, context: Context
     ) -> None:
         async with self._watches.slot(context):
-            async for changes in self._application.changes():
+            async for changes in self._application.watch_changes():
                 now = timestamp(self._application.now_us())
                 message = pb.WatchElectionsResponse(
                     changed=changes.elections,
@@ -352,7 +372,7 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
     ) -> pb.ListElectionsResponse:
         size, after = check_page(request.page_size, request.page_token)
         reader = self._officers.lister(context, include_members_only=request.include_members_only)
-        page = await self._application.elections(after, size, call_timeout(context), reader)
+        page = await self._application.list_elections(after, size, call_timeout(context), reader)
         return pb.ListElectionsResponse(
             elections=map(election_message, page.records), next_page_token=page.next_after
         )
@@ -361,18 +381,20 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
     async def GetResults(
         self, request: pb.GetResultsRequest, context: Context
     ) -> pb.GetResultsResponse:
-        officer = self._officers.has_role(context, REGISTRAR)
+        is_registrar = self._officers.has_role(context, REGISTRAR)
         reader = self._officers.reader(context, request.read_token)
-        found = await self._application.results.find(
-            request.name, call_timeout(context), reader, unpublished=officer
+        lookup = await self._application.results.find(
+            request.name, call_timeout(context), reader, unpublished=is_registrar
         )
-        reply = pb.GetResultsResponse(outcome=_RESULTS[found.stage], waits_for=found.waits_for)
-        if found.view is not None and found.stage is Stage.ANNULLED:
-            reply.annulled_because = found.view.annulled_because
-        if found.view is not None and found.stage is Stage.AVAILABLE:
-            reply.result = found.result
-            reply.casting_votes.update(found.casting_votes)
-            for choice, count in zip(found.view.choices, found.counts, strict=False):
+        reply = pb.GetResultsResponse(
+            outcome=_RESULTS_OUTCOMES[lookup.stage], waits_for=lookup.waits_for
+        )
+        if lookup.view is not None and lookup.stage is Stage.ANNULLED:
+            reply.annulled_because = lookup.view.annulled_because
+        if lookup.view is not None and lookup.stage is Stage.AVAILABLE:
+            reply.result = lookup.result
+            reply.casting_votes.update(lookup.casting_votes)
+            for choice, count in zip(lookup.view.choices, lookup.counts, strict=False):
                 reply.counts.add(choice=choice, count=count)
         return reply
 
@@ -382,12 +404,12 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
     ) -> pb.ListAnswersResponse:
         size, start = check_offset(request.page_size, request.page_token)
         reader = self._officers.reader(context, request.read_token)
-        found = await self._application.answers(
+        page = await self._application.list_answers(
             request.name, request.question_id, start, size, call_timeout(context), reader
         )
         return pb.ListAnswersResponse(
-            answers=[pb.AnswerCount(answer=answer, count=count) for answer, count in found.entries],
-            next_page_token=page_token(found.next_start),
+            answers=[pb.AnswerCount(answer=answer, count=count) for answer, count in page.entries],
+            next_page_token=page_token(page.next_start),
         )
 
     @unary_rpc
@@ -404,16 +426,16 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         outcome = await self._application.withdraw(
             command, signer, call_timeout(context), request.officer
         )
-        reply = pb.WithdrawElectionResponse(outcome=_WITHDRAW[check_well_formed(outcome)])
+        reply = pb.WithdrawElectionResponse(outcome=_WITHDRAW_OUTCOMES[check_well_formed(outcome)])
         if outcome in (Outcome.ANNULLED, Outcome.ELECTION_ANNULLED):
-            reply.annulled_because = await self._application.why_annulled(request.name)
+            reply.annulled_because = await self._application.get_annulment_reason(request.name)
         return reply
 
     @unary_rpc
     async def GetCreators(
         self, request: pb.GetCreatorsRequest, context: Context
     ) -> pb.GetCreatorsResponse:
-        creators = await self._application.creators(call_timeout(context))
+        creators = await self._application.get_creators(call_timeout(context))
         return pb.GetCreatorsResponse(
             groups=creators.groups, officers_alone=creators.officers_alone
         )
@@ -422,7 +444,7 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
     async def GetRetention(
         self, request: pb.GetRetentionRequest, context: Context
     ) -> pb.GetRetentionResponse:
-        seconds = await self._application.retention_s(call_timeout(context))
+        seconds = await self._application.get_retention_s(call_timeout(context))
         return pb.GetRetentionResponse(period=Duration(seconds=seconds) if seconds else None)
 
     @unary_rpc
@@ -441,4 +463,4 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         outcome = await self._application.set_creators(
             command, signer, call_timeout(context), request.officer
         )
-        return pb.SetCreatorsResponse(outcome=_SET_CREATORS[check_well_formed(outcome)])
+        return pb.SetCreatorsResponse(outcome=_SET_CREATORS_OUTCOMES[check_well_formed(outcome)])

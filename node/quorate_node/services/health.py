@@ -30,10 +30,11 @@ class Health:
         """Set a service's status."""
         if self.statuses.get(service) != status:
             self.statuses[service] = status
+            # Wake the watchers, and give later ones a fresh event to wait for.
             self._changed.set()
             self._changed = asyncio.Event()
 
-    async def change(self) -> None:
+    async def wait_for_change(self) -> None:
         """Wait for the next change."""
         await self._changed.wait()
 
@@ -63,11 +64,11 @@ class HealthService(health_pb2_grpc.HealthServicer):
     async def Watch(self, request: health_pb2.HealthCheckRequest, context: Context) -> None:
         """Stream status changes until the client leaves or is evicted. Raises Refusal."""
         async with self._watches.slot(context):
-            sent: int | None = None
+            sent_status: int | None = None
             while True:
                 status = self._health.statuses.get(request.service, _UNKNOWN)
-                if status != sent:
+                if status != sent_status:
                     await context.write(health_pb2.HealthCheckResponse(status=status))
-                    sent = status
+                    sent_status = status
                 else:
-                    await self._health.change()
+                    await self._health.wait_for_change()

@@ -4,7 +4,8 @@ Rule 1: a record is downloaded whole, so no request reveals whose ballot is of i
 Rule 2: downloads are limited, and a client that stops reading is cut off. It can resume at any
 node.
 Rule 3: an upload is limited by the size of its input, and verified before it is kept.
-Rule 4: a valid upload needs no read token. Without one, a refusal is that of an unknown election.
+Rule 4: a valid upload needs no read token. If an upload for a hidden election is refused and has no
+read token, the refusal is the same as for an unknown election.
 """
 
 import asyncio
@@ -29,7 +30,7 @@ from quorate_proto.v1 import record_pb2 as pb
 from quorate_proto.v1 import record_pb2_grpc
 from quorate_replication.storage.disk import ReadFile
 
-CHUNK_BYTES = 64 << 10
+CHUNK_BYTES = 64 * 1024
 WRITE_TIMEOUT_S = 20.0  # for the client to read one chunk
 MAX_DOWNLOADS = 50
 MAX_DOWNLOADS_PER_CONNECTION = 2
@@ -62,14 +63,17 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         )
         if progress is None:
             raise not_found(UNKNOWN)
+
         source = progress.source
-        sealed = progress.source.sealed
+        sealed = source.sealed
         since_us = await self._record_store.since_us(progress.last_step)
-        lost = await self._record_store.losses(progress)
+        losses = await self._record_store.losses(progress)
+        announcement = announcement_of(sealed)
+        certificates = await asyncio.to_thread(self._record_store.records.certificates, source)
         return pb.GetSealedElectionResponse(
             definition=sealed.definition,
-            announcement=announcement_of(sealed),
-            certificates=await asyncio.to_thread(self._record_store.records.certificates, source),
+            announcement=announcement,
+            certificates=certificates,
             stage=progress.stage(self._now_us()),
             ends_us=progress.ends_us,
             waits_for=progress.waits_for,
@@ -82,10 +86,10 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
             complaints_until_us=progress.complaints_until_us,
             deleted_us=0 if source.deletion is None else source.deletion.at_us,
             restored=progress.restored,
-            unopened=lost.unopened,
-            copies=lost.copies,
-            withheld_ballots=lost.withheld_ballots,
-            withheld_weight=lost.withheld_weight,
+            unopened=losses.unopened,
+            copies=losses.copies,
+            withheld_ballots=losses.withheld_ballots,
+            withheld_weight=losses.withheld_weight,
             contested=len(progress.life.differs) if sealed.outcome else 0,
             withdrawn={
                 question_id: pb.GetSealedElectionResponse.Withdrawn(choices=choices)
@@ -100,36 +104,42 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         """Stream the current record, or resume a download of it."""
         reader = self._officers.reader(context, request.read_token)
         async with self._downloads.slot(context):
-            whole = await self._record_store.records.record(
+            record = await self._record_store.records.record(
                 request.election, call_timeout(context), reader
             )
-            if whole is None:
+            if record is None:
                 raise not_found(UNKNOWN)
-            resumes = request.sha256 == whole.sha256 and 0 <= request.offset <= whole.size
-            file = await asyncio.to_thread(self._record_store.store.open, whole.sha256)
+            # If the record has changed since the client's first part, the download starts over.
+            can_resume = request.sha256 == record.sha256 and 0 <= request.offset <= record.size
+            offset = request.offset if can_resume else 0
+
+            file = await asyncio.to_thread(self._record_store.store.open, record.sha256)
             if file is None:
                 raise StoreError("the record was removed from this node's disk: ask again")
             with closing(file):
-                await _write(context, whole, file, request.offset if resumes else 0)
+                await _stream_record(context, record, file, offset)
 
     @unary_rpc
     async def PutOpening(
         self, request_iterator: AsyncIterator[pb.PutOpeningRequest], context: Context
     ) -> pb.PutOpeningResponse:
-        """Accept a layer that a trustee has opened."""
+        """Accept a layer of the sealed ballots that a trustee has decrypted."""
         async with self._uploads.slot(context):
-            begin = (await anext(request_iterator, pb.PutOpeningRequest())).begin
+            first_message = await anext(request_iterator, pb.PutOpeningRequest())
+            begin = first_message.begin
             try:
-                return pb.PutOpeningResponse(step=await self._open(begin, request_iterator))
+                step = await self._receive_layer(begin, request_iterator)
             except Refusal:
                 reader = self._officers.reader(context, begin.read_token)
                 if await self._record_store.openings.is_known(begin.election, reader):
                     raise
-                raise not_found(UNKNOWN) from None
+                raise not_found(UNKNOWN) from None  # rule 4
+            return pb.PutOpeningResponse(step=step)
 
-    async def _open(
+    async def _receive_layer(
         self, begin: pb.PutOpeningRequest.Begin, upload: AsyncIterator[pb.PutOpeningRequest]
     ) -> bytes:
+        """Store and verify a layer, and return its step. Raises Refusal and StoreError."""
         openings = self._record_store.openings
         store = self._record_store.store
         try:
@@ -137,7 +147,8 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         except Refusal:
             await _drain(upload)
             raise
-        files = list[Blob]()
+
+        files = list[Blob]()  # `receive_files` fills it, so that a refused upload can be removed
         try:
             opened = await receive_files(upload, store, source.sealed, begin.layer, files)
             return await openings.accept(begin.election, begin.layer, opened)
@@ -159,7 +170,10 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
 
 
 async def _drain(upload: AsyncIterator[pb.PutOpeningRequest]) -> None:
-    """Read on for a moment. gRPC hides a refusal's reason from a client that is still writing."""
+    """Read and discard the rest of an upload, within limits.
+
+    gRPC hides the reason for a refusal from a client that is still writing.
+    """
     with suppress(TimeoutError):
         async with asyncio.timeout(DRAIN_TIMEOUT_S):
             for _ in range(MAX_DRAINED_MESSAGES):
@@ -167,14 +181,15 @@ async def _drain(upload: AsyncIterator[pb.PutOpeningRequest]) -> None:
                     return
 
 
-async def _write(context: Context, whole: Blob, file: ReadFile, at: int) -> None:
-    """Stream a file from an offset to its end. Raises Refusal."""
-    part = pb.FetchRecordResponse(offset=at, size=whole.size, sha256=whole.sha256)
+async def _stream_record(context: Context, record: Blob, file: ReadFile, offset: int) -> None:
+    """Stream a record's file from an offset to its end. Raises Refusal."""
+    timeout_message = f"the client read nothing for {WRITE_TIMEOUT_S:.0f} s: resume the download"
+    # Only the first part has the size and the hash.
+    part = pb.FetchRecordResponse(offset=offset, size=record.size, sha256=record.sha256)
     while True:
-        part.data = await asyncio.to_thread(file.read, at, CHUNK_BYTES)
-        why = f"the client read nothing for {WRITE_TIMEOUT_S:.0f} s: resume the download"
-        await write_within(context, part, WRITE_TIMEOUT_S, why)
-        at += len(part.data)
-        if at >= whole.size:
+        part.data = await asyncio.to_thread(file.read, offset, CHUNK_BYTES)
+        await write_within(context, part, WRITE_TIMEOUT_S, timeout_message)
+        offset += len(part.data)
+        if offset >= record.size:
             return
-        part = pb.FetchRecordResponse(offset=at)
+        part = pb.FetchRecordResponse(offset=offset)

@@ -45,7 +45,7 @@ class RelayService(relay_pb2_grpc.RelayServiceServicer):
             ],
             links=relay.links,
             closed=relay.closed,
-            read_token=await self._relay.read_token(relay),
+            read_token=await self._relay.get_read_token(relay),
         )
 
     @unary_rpc

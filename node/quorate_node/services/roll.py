@@ -28,8 +28,8 @@ from quorate_proto.v1 import roll_pb2 as pb
 from quorate_proto.v1 import roll_pb2_grpc
 from quorate_replication.state.roll.voters import Voter
 
-_REGISTER = outcome_table(pb.RegisterVoterOutcome, ACCEPTED="REGISTERED")
-_UNREGISTER = outcome_table(pb.UnregisterVoterOutcome, ACCEPTED="UNREGISTERED")
+_REGISTER_OUTCOMES = outcome_table(pb.RegisterVoterOutcome, ACCEPTED="REGISTERED")
+_UNREGISTER_OUTCOMES = outcome_table(pb.UnregisterVoterOutcome, ACCEPTED="UNREGISTERED")
 BATCH_OUTCOMES = outcome_table(pb.PutRollBatchOutcome, ACCEPTED="DONE")
 
 
@@ -49,8 +49,7 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         voter = NewVoter(request.name, request.group, request.public_key, request.same_key)
         await self._application.check_voter(voter, call_timeout(context))
         if request.only_new and await self._is_taken(request, call_timeout(context)):
-            taken = pb.REGISTER_VOTER_OUTCOME_NAME_TAKEN
-            return pb.RegisterVoterResponse(outcome=taken)
+            return pb.RegisterVoterResponse(outcome=pb.REGISTER_VOTER_OUTCOME_NAME_TAKEN)
         outcome = await self._application.register(
             check_request_id(request.request_id),
             request.name,
@@ -60,17 +59,20 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
             self._officers.signer(context),
             request.officer,
         )
-        return pb.RegisterVoterResponse(outcome=_REGISTER[check_well_formed(outcome)])
+        return pb.RegisterVoterResponse(outcome=_REGISTER_OUTCOMES[check_well_formed(outcome)])
 
     async def _is_taken(self, request: pb.RegisterVoterRequest, timeout_s: float) -> bool:
         """Return whether a different request has registered the name."""
-        voter = await self._application.voter(request.name, timeout_s)
-        return voter is not None and all(a.request_id != request.request_id for a in voter.answers)
+        voter = await self._application.get_voter(request.name, timeout_s)
+        if voter is None:
+            return False
+        is_repeat = any(answer.request_id == request.request_id for answer in voter.answers)
+        return not is_repeat
 
     @unary_rpc
     async def GetVoter(self, request: pb.GetVoterRequest, context: Context) -> pb.GetVoterResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
-        voter = await self._application.voter(request.name, call_timeout(context))
+        voter = await self._application.get_voter(request.name, call_timeout(context))
         if voter is None:
             raise Refusal(grpc.StatusCode.NOT_FOUND, "the roll has no voter of this name")
         return pb.GetVoterResponse(voter=voter_message(voter))
@@ -87,44 +89,50 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
             self._officers.signer(context),
             request.officer,
         )
-        return pb.UnregisterVoterResponse(outcome=_UNREGISTER[check_well_formed(outcome)])
+        return pb.UnregisterVoterResponse(outcome=_UNREGISTER_OUTCOMES[check_well_formed(outcome)])
 
     @unary_rpc
     async def ListVoters(
         self, request: pb.ListVotersRequest, context: Context
     ) -> pb.ListVotersResponse:
+        """List voters: all, or those who voted in an election, or those whom it excludes."""
         self._officers.check(context, REGISTRAR, OPERATOR)
         size, after = check_page(request.page_size, request.page_token)
-        for field, given in (("numbers", request.numbers), ("names", request.names)):
-            if len(given) > MAX_LISTED_NUMBERS:
+        for field, entries in (("numbers", request.numbers), ("names", request.names)):
+            if len(entries) > MAX_LISTED_NUMBERS:
                 raise invalid_field(field, f"may have at most {MAX_LISTED_NUMBERS} entries")
         electorate = _check_electorate(request.electorate)
         selection = VoterSelection(
             after, size, request.numbers, request.names, electorate, request.guests
         )
-        voted = None
-        excluded = None
-        asked = (selection, call_timeout(context))
+
+        response = pb.ListVotersResponse()
+        timeout_s = call_timeout(context)
+        page = None
         if request.voted_in:
-            self._officers.check(context, REGISTRAR)
-            voted = await self._application.participants(request.voted_in, *asked)
-        elif name := request.excluded_from:
-            excluded = await self._application.excluded(name, *asked)
-        page = voted or excluded or await self._application.voters(*asked)
-        disputes = await self._application.disputes(electorate) if electorate else {}
-        return pb.ListVotersResponse(
-            only_excluded=excluded is not None,
-            only_voted=voted is not None,
-            voters=(voter_message(each, disputes.get(each.number, ())) for each in page.records),
-            next_page_token=page.next_after,
-        )
+            self._officers.check(context, REGISTRAR)  # operators may not see who has voted
+            page = await self._application.list_participants(request.voted_in, selection, timeout_s)
+            response.only_voted = page is not None
+        elif request.excluded_from:
+            page = await self._application.list_excluded(
+                request.excluded_from, selection, timeout_s
+            )
+            response.only_excluded = True
+        if page is None:  # there is no filter, or it is secret who has voted
+            page = await self._application.list_voters(selection, timeout_s)
+
+        disputes = await self._application.list_disputes(electorate) if electorate else {}
+        for voter in page.records:
+            response.voters.append(voter_message(voter, disputes.get(voter.number, ())))
+        response.next_page_token = page.next_after
+        return response
 
     @unary_rpc
     async def GetRollHead(
         self, request: pb.GetRollHeadRequest, context: Context
     ) -> pb.GetRollHeadResponse:
         """Return the head of the signed roll's log. Non-officers get only the cluster id."""
-        head = await self._application.signed_roll.head(
+        head = await self._application.signed_roll.get_head(
             call_timeout(context), _check_electorate(request.electorate)
         )
         if not self._officers.has_role(context, REGISTRAR, OPERATOR):
@@ -151,14 +159,17 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
             electorate=_check_electorate(request.electorate),
         )
         if batch.electorate:
-            batch.details.extend(_details(each, each.salt) for each in request.details)
-        outcome, act, reason = await self._application.signed_roll.put_batch(
+            batch.details.extend(
+                _convert_details(details, details.salt) for details in request.details
+            )
+
+        result = await self._application.signed_roll.put_batch(
             batch, signer, call_timeout(context), request.officer
         )
         return pb.PutRollBatchResponse(
-            outcome=BATCH_OUTCOMES[check_well_formed(outcome)],
-            act=act,
-            refused_because=reason,
+            outcome=BATCH_OUTCOMES[check_well_formed(result.outcome)],
+            act=result.position,
+            refused_because=result.reason,
         )
 
     @unary_rpc
@@ -176,10 +187,10 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         self, request: pb.ListRollLogRequest, context: Context
     ) -> pb.ListRollLogResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
-        rows, after = await self._application.signed_roll.rows(
+        rows, next_after = await self._application.signed_roll.list_rows(
             request.after, call_timeout(context), _check_electorate(request.electorate)
         )
-        return pb.ListRollLogResponse(rows=rows, next_after=after)
+        return pb.ListRollLogResponse(rows=rows, next_after=next_after)
 
     @unary_rpc
     async def PlanErasure(
@@ -195,8 +206,8 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         self, request: pb.ListElectoratesRequest, context: Context
     ) -> pb.ListElectoratesResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
-        found = await self._application.signed_roll.electorates(call_timeout(context))
-        return pb.ListElectoratesResponse(electorates=found)
+        electorates = await self._application.signed_roll.list_electorates(call_timeout(context))
+        return pb.ListElectoratesResponse(electorates=electorates)
 
 
 def _check_electorate(electorate: bytes) -> bytes:
@@ -208,15 +219,15 @@ def _check_electorate(electorate: bytes) -> bytes:
 
 def details_command(request: pb.PutVoterDetailsRequest) -> commands.PutVoterDetails:
     """Convert the API's request to a command."""
-    return commands.PutVoterDetails(voters=map(_details, request.voters))
+    return commands.PutVoterDetails(voters=map(_convert_details, request.voters))
 
 
-def _details(given: pb.VoterDetails, salt: bytes = b"") -> commands.VoterDetails:
+def _convert_details(details: pb.VoterDetails, salt: bytes = b"") -> commands.VoterDetails:
     return commands.VoterDetails(
-        number=given.number,
-        display_name=given.display_name,
-        code_lookup=given.code_lookup,
-        key_pairs=given.key_pairs,
+        number=details.number,
+        display_name=details.display_name,
+        code_lookup=details.code_lookup,
+        key_pairs=details.key_pairs,
         salt=salt,
     )
 

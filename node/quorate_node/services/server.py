@@ -91,16 +91,16 @@ class ServiceSet:
         config: NodeConfig,
         is_revoked: Callable[[bytes], bool],
         application: Application,
-        own: StatusReporter,
+        reporter: StatusReporter,
         peers: PeerMonitor,
         sealed: SealedServices,
     ) -> None:
         officers = OfficerAuthorizer(lab=config.lab, is_revoked=is_revoked)
         self.health = Health()
         # These have stream limits, so each listener gets its own instance.
-        self._new_elections = partial(ElectionService, application, officers)
-        self._elections = WeakSet[ElectionService]()
-        self._new_records = partial(
+        self._new_election_service = partial(ElectionService, application, officers)
+        self._election_services = WeakSet[ElectionService]()
+        self._new_record_service = partial(
             RecordService, application.now_us, sealed.record_store, officers
         )
         self._course = CourseService(application, officers)
@@ -113,10 +113,10 @@ class ServiceSet:
         self._store = StoreService(config.cluster_id, application.store, officers)
         self._meetings = MeetingService(application, officers)
         self._roll = RollService(application, officers)
-        self._cluster = ClusterService(config.cluster_id, officers, own, peers, sealed.backups)
-        self._members = MemberService(MembershipAdmin(own, peers), officers)
+        self._cluster = ClusterService(config.cluster_id, officers, reporter, peers, sealed.backups)
+        self._members = MemberService(MembershipAdmin(reporter, peers), officers)
         self._backups = BackupService(
-            config.cluster_id, officers, own, sealed.record_store, sealed.backups
+            config.cluster_id, officers, reporter, sealed.record_store, sealed.backups
         )
 
     def batched_methods(self) -> list[UnaryMethod]:
@@ -124,30 +124,32 @@ class ServiceSet:
         servicers = {
             "AuthService": self._auth,
             "BallotService": self._ballots,
-            "ElectionService": self._new_elections(),
+            "ElectionService": self._new_election_service(),
             "MeetingService": self._meetings,
             "SealedBallotService": self._sealed_ballots,
         }
-        find = descriptor_pool.Default().FindServiceByName
-        return [
-            UnaryMethod.of(find(f"quorate.v1.{service}"), servicers[service], name)
-            for service, names in BATCHED_METHODS.items()
-            for name in names
-        ]
+        methods = list[UnaryMethod]()
+        for service_name, method_names in BATCHED_METHODS.items():
+            descriptor = descriptor_pool.Default().FindServiceByName(f"quorate.v1.{service_name}")
+            servicer = servicers[service_name]
+            methods += [UnaryMethod.of(descriptor, servicer, name) for name in method_names]
+        return methods
 
     def add_to(self, server: grpc.aio.Server, *, reflection_enabled: bool) -> None:
         """Add the services to a server, and optionally gRPC reflection."""
+        election_service = self._new_election_service()
+        self._election_services.add(election_service)
+
         voting_pb2_grpc.add_eVotingServicer_to_server(self._course, server)
         auth_pb2_grpc.add_AuthServiceServicer_to_server(self._auth, server)
         ballot_pb2_grpc.add_BallotServiceServicer_to_server(self._ballots, server)
         sealed_pb2_grpc.add_SealedBallotServiceServicer_to_server(self._sealed_ballots, server)
-        self._elections.add(elections := self._new_elections())
-        election_pb2_grpc.add_ElectionServiceServicer_to_server(elections, server)
+        election_pb2_grpc.add_ElectionServiceServicer_to_server(election_service, server)
         office_pb2_grpc.add_OfficeServiceServicer_to_server(self._office, server)
         roll_pb2_grpc.add_RollServiceServicer_to_server(self._roll, server)
         cluster_pb2_grpc.add_ClusterServiceServicer_to_server(self._cluster, server)
         members_pb2_grpc.add_MemberServiceServicer_to_server(self._members, server)
-        record_pb2_grpc.add_RecordServiceServicer_to_server(self._new_records(), server)
+        record_pb2_grpc.add_RecordServiceServicer_to_server(self._new_record_service(), server)
         attachment_pb2_grpc.add_AttachmentServiceServicer_to_server(self._attachments, server)
         relay_pb2_grpc.add_RelayServiceServicer_to_server(self._relay, server)
         store_pb2_grpc.add_StoreServiceServicer_to_server(self._store, server)
@@ -160,18 +162,20 @@ class ServiceSet:
 
     def end_watches(self) -> None:
         """End the watches of elections on every server."""
-        for elections in self._elections:
-            elections.end_watches()
+        for election_service in self._election_services:
+            election_service.end_watches()
 
 
 RENEWAL_GRACE_S = 10.0  # for calls in progress during a TLS reload
 
-VOTERS, OFFICERS = "voters", "officers"  # the listeners' names in metrics
-_COURSE = voting_pb2.DESCRIPTOR.services_by_name["eVoting"].full_name
+# The listeners' names in metrics.
+VOTERS = "voters"
+OFFICERS = "officers"
+_COURSE_SERVICE = voting_pb2.DESCRIPTOR.services_by_name["eVoting"].full_name
 
 
 class Servers:
-    """One server per listener, the same services on each.
+    """The gRPC servers of a node: one for voters and, if it is configured, one for officers.
 
     Raises:
         SetupError: an address can't be listened on.
@@ -182,41 +186,42 @@ class Servers:
         config: NodeConfig,
         certificates: CertificateReloader,
         application: Application,
-        own: StatusReporter,
+        reporter: StatusReporter,
         peers: PeerMonitor,
         sealed: SealedServices,
         observer_for: Callable[[str], CallObserver],
     ) -> None:
-        self._own = own
+        self._reporter = reporter
         self._observer_for = observer_for
         self._monitor = ConnectionMonitor()
         self._monitor_task: asyncio.Task[None] | None = None
         self._services = ServiceSet(
-            config, certificates.is_revoked, application, own, peers, sealed
+            config, certificates.is_revoked, application, reporter, peers, sealed
         )
         self._factories: list[Callable[[bool], grpc.aio.Server]] = []
+        """For each listener, a function that creates its server. It takes `is_reload`."""
         self._draining: set[asyncio.Task[None]] = set()
+        """The tasks that stop the servers which a TLS reload has replaced."""
         self._stopped = False
+
         settings = config.limits
-        connection_limits = fit_limits(settings.connections, settings.connections_per_address)
-        voters = None if config.lab else certificates.for_voters
-        reflection_enabled = config.lab or settings.reflection
         self._listen(
             VOTERS,
             config.listen.client,
-            voters,
-            connection_limits,
-            reflection_enabled=reflection_enabled,
+            None if config.lab else certificates.for_voters,
+            fit_limits(settings.connections, settings.connections_per_address),
+            reflection_enabled=config.lab or settings.reflection,
         )
         if config.listen.officer is not None:
-            connection_limits = fit_limits(
-                limits.MAX_OFFICER_CONNECTIONS, limits.MAX_OFFICER_CONNECTIONS
-            )
-            tls = certificates.for_officers
             self._listen(
-                OFFICERS, config.listen.officer, tls, connection_limits, reflection_enabled=True
+                OFFICERS,
+                config.listen.officer,
+                certificates.for_officers,
+                fit_limits(limits.MAX_OFFICER_CONNECTIONS, limits.MAX_OFFICER_CONNECTIONS),
+                reflection_enabled=True,
             )
-        self._servers = [factory(False) for factory in self._factories]
+        is_reload = False
+        self._servers = [create_server(is_reload) for create_server in self._factories]
 
     async def start(self) -> None:
         """Start serving, as alive but not ready."""
@@ -230,7 +235,7 @@ class Servers:
         """Set whether this node should get ballots now."""
         response = health_pb2.HealthCheckResponse
         status = response.SERVING if ready else response.NOT_SERVING
-        for name in (READINESS, _COURSE):
+        for name in (READINESS, _COURSE_SERVICE):
             self._services.health.set(name, status)
 
     def is_serving(self, service: str) -> bool:
@@ -248,12 +253,13 @@ class Servers:
         Clients reconnect once their calls finish. gRPC could instead ask for the certificates on
         every handshake, but then a flood of connections would keep Python busy.
         """
-        for number, factory in enumerate(self._factories):
+        is_reload = True
+        for index, create_server in enumerate(self._factories):
             if self._stopped:
                 return
-            previous = self._servers[number]
-            self._servers[number] = factory(True)
-            await self._servers[number].start()
+            previous = self._servers[index]
+            self._servers[index] = create_server(is_reload)
+            await self._servers[index].start()
             draining = asyncio.create_task(previous.stop(RENEWAL_GRACE_S), name="former listener")
             self._draining.add(draining)
             draining.add_done_callback(self._draining.discard)
@@ -262,7 +268,8 @@ class Servers:
         """Stop accepting calls, and give those in progress `grace_s` seconds."""
         self._stopped = True
         self._services.end_watches()
-        await asyncio.gather(*(server.stop(grace_s) for server in self._servers), *self._draining)
+        stopping = [server.stop(grace_s) for server in self._servers]
+        await asyncio.gather(*stopping, *self._draining)
         if self._monitor_task is not None:
             self._monitor_task.cancel()
             with suppress(asyncio.CancelledError):
@@ -280,7 +287,7 @@ class Servers:
     ) -> None:
         """Add the factory for a listener's server, used at startup and on each TLS reload."""
         _, port = split_address(address)
-        view = _ListenerView(self._own, name)
+        view = _ListenerView(self._reporter, name)
         interceptor = AdmissionInterceptor(
             view,
             self._monitor.admission(port, connection_limits, name),
@@ -304,7 +311,8 @@ class Servers:
                 maximum_concurrent_rpcs=limits.MAX_CALLS,
             )
             self._services.add_to(server, reflection_enabled=reflection_enabled)
-            _bind(server, address, None if tls is None else tls())
+            credentials = None if tls is None else tls()
+            _bind(server, address, credentials)
             return server
 
         self._factories.append(create_server)
@@ -314,30 +322,30 @@ class Servers:
 class _ListenerView:
     """The `NodeView` of one listener."""
 
-    own: StatusReporter
+    reporter: StatusReporter
     listener: str
 
     @property
     def stopping(self) -> bool:
-        return self.own.stopping
+        return self.reporter.stopping
 
     @property
     def leader_name(self) -> str:
-        return self.own.leader_name
+        return self.reporter.leader_name
 
     @property
     def members(self) -> str:
-        return self.own.member_endpoints("officer" if self.listener == OFFICERS else "client")
+        return self.reporter.member_endpoints("officer" if self.listener == OFFICERS else "client")
 
 
 def check_bindable(address: str, purpose: str) -> None:
     """Raise SetupError if an address cannot be bound, with a better message than gRPC's."""
     with setup_errors(f"cannot listen for {purpose} on {address}"):
-        found = socket.getaddrinfo(*split_address(address), type=socket.SOCK_STREAM)
-        family, kind, protocol, _, where = found[0]
+        records = socket.getaddrinfo(*split_address(address), type=socket.SOCK_STREAM)
+        family, kind, protocol, _, socket_address = records[0]
         with socket.socket(family, kind, protocol) as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            probe.bind(where)
+            probe.bind(socket_address)
 
 
 def _numeric_addresses(address: str) -> list[str]:
@@ -356,13 +364,15 @@ def _numeric_addresses(address: str) -> list[str]:
 
 
 def _bind(server: grpc.aio.Server, address: str, tls: grpc.ServerCredentials | None) -> None:
+    """Listen on every address that a name has. Raises TransientSetupError if none can be bound."""
     is_bound = False
-    for numeric in _numeric_addresses(address):
+    for numeric_address in _numeric_addresses(address):
         with suppress(RuntimeError):  # a name may also have addresses that this machine lacks
             if tls is None:
-                port = server.add_insecure_port(numeric)
+                port = server.add_insecure_port(numeric_address)
             else:
-                port = server.add_secure_port(numeric, tls)
-            is_bound = is_bound or port != 0
+                port = server.add_secure_port(numeric_address, tls)
+            if port != 0:
+                is_bound = True
     if not is_bound:
         raise TransientSetupError(f"cannot listen for clients on {address}: is the port in use?")

@@ -63,12 +63,13 @@ class StoreService(store_pb2_grpc.StoreServiceServicer):
     async def PutLease(self, request: pb.PutLeaseRequest, context: Context) -> pb.PutLeaseResponse:
         """Take, renew or release a lease."""
         self._officers.check(context, REGISTRAR)
-        return pb.PutLeaseResponse(held=await self._store.put_lease(request, call_timeout(context)))
+        is_held = await self._store.put_lease(request, call_timeout(context))
+        return pb.PutLeaseResponse(held=is_held)
 
     @unary_rpc
     async def GetPublicRecord(
         self, request: pb.GetPublicRecordRequest, context: Context
     ) -> pb.GetPublicRecordResponse:
         """Return the public record, unless the caller has it."""
-        content = await self._store.public_record(request.known_hash, call_timeout(context))
+        content = await self._store.get_public_record(request.known_hash, call_timeout(context))
         return pb.GetPublicRecordResponse(content=content)

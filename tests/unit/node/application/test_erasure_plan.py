@@ -1,13 +1,15 @@
 """The plan of an erasure tells who has voted only where officers may see that."""
 
-from quorate_node.application.erasure import _plan
+from quorate_node.application.erasure import _make_plan
 from quorate_proto.v1.roll_pb2 import Obstacle, PlanErasureRequest
 from support.electorate_state import OwnElection
 from support.sealed.memory_cluster import ENDS
 
 
 def plans(town):
-    found = (_plan(town.state, PlanErasureRequest(name=it), town.now_us) for it in ("ada", "bob"))
+    found = (
+        _make_plan(town.state, PlanErasureRequest(name=it), town.now_us) for it in ("ada", "bob")
+    )
     return [(each.ballots, [it.reason for it in each.obstacles]) for each in found]
 
 

@@ -89,9 +89,9 @@ async def test_a_registrars_certificate_is_added_only_with_the_first_batch(
         assert await session.put_batch(batch, registrar(), 1) == (Outcome.ACCEPTED, 0, "")
         admin.taken()
     assert log.proposed == ["enter_signer", "put_roll_batch", "put_roll_batch"]
-    head = await session.head(1)
+    head = await session.get_head(1)
     assert (head.cluster, head.seq, head.before, head.rows) == (OWN, 2, admin.before, 2)
-    rows, after = await session.rows(1, 1)
+    rows, after = await session.list_rows(1, 1)
     assert (rows, after) == (log.state.signed.log.rows[1:], 0)
 
 
@@ -125,7 +125,7 @@ async def test_nothing_is_signed_before_every_node_reads_it(
 
 async def test_an_invalid_token_gets_no_entry(session: SignedRollApplication) -> None:
     with pytest.raises(Refusal, match="token is invalid"):
-        await session.entry(b"x" * 80, 1)
+        await session.get_entry(b"x" * 80, 1)
 
 
 def test_the_signer_must_be_the_caller() -> None:
