@@ -1,5 +1,8 @@
 """Receipts for sealed ballots: Merkle trees of ballots, signed by a majority of the nodes.
 
+A receipt proves to a voter that the cluster has accepted their ballot. It has the ballot's path in
+a tree and the nodes' signatures of that tree, so one signature serves many ballots.
+
 `ReceiptSigner` signs for this node. `EagerSigner` is the fast path, which signs an entry's ballots
 as it is applied. `ReceiptCollector` assembles the signatures at the node that the voter called.
 """
@@ -10,7 +13,7 @@ from collections import OrderedDict, deque
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache, partial
-from itertools import islice, takewhile
+from itertools import islice
 from queue import SimpleQueue
 from threading import Thread
 from typing import Generic, NamedTuple, TypeVar
@@ -51,21 +54,23 @@ class WorkerThread:
         """Run `work` in the thread and return its result. Cancelled work is not started."""
         if not self._thread.is_alive():
             self._thread.start()
-        done: asyncio.Future[T] = self._loop.create_future()
-        self._work.put(partial(self._do, work, done))
-        return await done
+        future: asyncio.Future[T] = self._loop.create_future()
+        self._work.put(partial(self._run_one, work, future))
+        return await future
 
     def _run(self) -> None:
         while True:
-            self._work.get()()
+            job = self._work.get()
+            job()
 
-    def _do(self, work: Callable[[], T], done: "asyncio.Future[T]") -> None:
-        if done.cancelled():
+    def _run_one(self, work: Callable[[], T], future: "asyncio.Future[T]") -> None:
+        """Run `work`, and pass its result or its exception to the event loop."""
+        if future.cancelled():
             return
         try:
-            post(self._loop, set_result, done, work())
+            post(self._loop, set_result, future, work())
         except Exception as error:  # noqa: BLE001 - passed on to the caller
-            post(self._loop, set_exception, done, error)
+            post(self._loop, set_exception, future, error)
 
 
 R = TypeVar("R")
@@ -84,39 +89,43 @@ class Batcher(Generic[T, R]):
         self._waiting: list[tuple[T, asyncio.Future[R]]] = []
         self._working: asyncio.Task[None] | None = None
 
-    async def do(self, each: T) -> R:
+    async def do(self, item: T) -> R:
         """Return the result for one item. Raises what `work` raises."""
-        done: asyncio.Future[R] = asyncio.get_running_loop().create_future()
-        self._waiting.append((each, done))
+        future: asyncio.Future[R] = asyncio.get_running_loop().create_future()
+        self._waiting.append((item, future))
         if self._working is None:
             self._working = asyncio.create_task(self._run())
-        return await done
+        return await future
 
     async def _run(self) -> None:
+        """Process batches until no item is waiting."""
         while self._waiting:
-            now = self._waiting[:MAX_BATCH_SIZE]
+            batch = self._waiting[:MAX_BATCH_SIZE]
             self._waiting = self._waiting[MAX_BATCH_SIZE:]
             try:
-                results = await self._work([each for each, _ in now])
+                results = await self._work([item for item, _ in batch])
             except Exception as error:  # noqa: BLE001 - passed on to the callers
-                for _, done in now:
-                    set_exception(done, error)
+                for _, future in batch:
+                    set_exception(future, error)
                 continue
-            for (_, done), result in zip(now, results, strict=True):
-                set_result(done, result)
+            for (_, future), result in zip(batch, results, strict=True):
+                set_result(future, result)
         self._working = None
 
 
 class ReceiptTree:
-    """A Merkle tree of one election's ballots, and its signatures. Larger trees cost less each."""
+    """A Merkle tree of one election's ballots, and the nodes' signatures of it.
+
+    The more ballots a tree has, the less its signatures cost for each.
+    """
 
     def __init__(self, definition: Definition, ballots: Sequence[AcceptedBallot]) -> None:
         self.definition = definition
         self.ballots = ballots
         self._hashes = [digest(cast.ballot) for cast in ballots]
         leaves = [
-            signed_messages.receipt_leaf(cast.election, cast.key, hashed, cast.signature)
-            for cast, hashed in zip(ballots, self._hashes, strict=True)
+            signed_messages.receipt_leaf(cast.election, cast.key, ballot_hash, cast.signature)
+            for cast, ballot_hash in zip(ballots, self._hashes, strict=True)
         ]
         head, self._paths = receipt_tree(leaves)
         self.root = head.root
@@ -140,8 +149,8 @@ class ReceiptTree:
 
     def proof(self, index: int) -> Proof:
         """Return the inclusion proof for the ballot at an index."""
-        signed = tuple(map(Signed._make, sorted(self.signatures.items())))
-        return Proof(index, self._paths[index], signed, len(self.ballots))
+        signatures = [Signed(number, signature) for number, signature in self.signatures.items()]
+        return Proof(index, self._paths[index], tuple(sorted(signatures)), len(self.ballots))
 
     def receipt(self, index: int) -> Receipt:
         """Return the receipt for the ballot at an index, with the signatures so far."""
@@ -157,29 +166,40 @@ def signing_order(definition: Definition, proposer: str, leader: str) -> list[tu
     from the proposer's position, which spreads the load.
     """
     nodes = [(number, node.name) for number, node in enumerate(definition.nodes, 1)]
-    own = next((number for number, name in nodes if name == proposer), 0)
-    return sorted(
-        nodes[own:] + nodes[:own], key=lambda each: (each[1] != proposer, each[1] != leader)
-    )
+    proposer_number = next((number for number, name in nodes if name == proposer), 0)
+    rotated = nodes[proposer_number:] + nodes[:proposer_number]  # begins after the proposer
+
+    def rank(node: tuple[int, str]) -> int:
+        _, name = node
+        if name == proposer:
+            return 0
+        return 1 if name == leader else 2
+
+    return sorted(rotated, key=rank)  # the sort is stable, so the rest keep their order
 
 
 FLUSH_INTERVAL_S = 0.5
+"""How long applied ballots may be queued before they are written to the signed log."""
 CATCH_UP_S = 1.0
+"""The timeout for the read barrier that fetches a ballot which this node lacks."""
 MAX_WRITE_BALLOTS = 500
-"""Per deferred write, which holds the signed log's lock."""
+"""The most queued ballots in one write, since a write holds the signed log's lock."""
 SIGNATURE_CACHE_SIZE = 20_000
-"""Avoids verifying a ballot again after admission, or on a repeated request."""
+"""The cache avoids verifying a ballot again after admission, or on a repeated request."""
 _is_signed = lru_cache(SIGNATURE_CACHE_SIZE)(is_signed)
-# Checked first, because the cache keeps its arguments and clients choose them.
-_SIZES = (HASH_BYTES, PUBLIC_KEY_BYTES, SIGNATURE_BYTES)
 
 
 def has_valid_signature(cast: AcceptedBallot) -> bool:
     """Return whether the voter's signature on a ballot is valid."""
-    sizes = len(cast.election), len(cast.key), len(cast.signature)
-    return sizes == _SIZES and _is_signed(
-        cast.key, signed_messages.ballot(cast.election, cast.key, cast.ballot), cast.signature
-    )
+    # The sizes are checked first, because the cache keeps its arguments and clients choose them.
+    if (
+        len(cast.election) != HASH_BYTES
+        or len(cast.key) != PUBLIC_KEY_BYTES
+        or len(cast.signature) != SIGNATURE_BYTES
+    ):
+        return False
+    message = signed_messages.ballot(cast.election, cast.key, cast.ballot)
+    return _is_signed(cast.key, message, cast.signature)
 
 
 class ReceiptSigner:
@@ -199,11 +219,14 @@ class ReceiptSigner:
         self._replica = replica
         self.public_key = b""
         self.statement_keys = dict[bytes, Ed25519PrivateKey]()
-        """By public key: its own, and those that only finish elections from before a restore."""
+        """The keys that sign attestations, by public key.
+
+        Beside this node's own key, they are old keys that finish elections from before a restore.
+        """
         self._loop = asyncio.get_running_loop()
         self._unlogged = deque[AcceptedBallot]()  # appended to by the Raft thread
-        self._arrived = asyncio.Event()
-        self._is_notified = False
+        self._arrived = asyncio.Event()  # set when `_unlogged` has got ballots
+        self._is_notified = False  # spares the Raft thread from waking the loop for every entry
         self._writing = asyncio.Lock()
         self._worker = WorkerThread("receipts")
         self.definitions: dict[bytes, Definition] = {}
@@ -224,13 +247,19 @@ class ReceiptSigner:
         self._key = key
         self.signed_log = signed_log
         self.public_key = key.public_key().public_bytes_raw()
-        self.statement_keys = {it.public_key().public_bytes_raw(): it for it in (key, *restored)}
+        self.statement_keys = {
+            private_key.public_key().public_bytes_raw(): private_key
+            for private_key in (key, *restored)
+        }
 
-    def sign(self, batch: ReceiptTree) -> int:
-        """Sign a tree of verified, logged ballots. Return this node's number, or 0."""
-        for number, node in enumerate(batch.definition.nodes, 1):
+    def sign(self, tree: ReceiptTree) -> int:
+        """Sign a tree of verified, logged ballots, and return this node's number.
+
+        Returns 0, and signs nothing, if the definition does not list this node's key.
+        """
+        for number, node in enumerate(tree.definition.nodes, 1):
             if node.key == self.public_key:
-                batch.signatures[number] = self._key.sign(batch.message)
+                tree.signatures[number] = self._key.sign(tree.message)
                 return number
         return 0
 
@@ -239,14 +268,18 @@ class ReceiptSigner:
     def sign_now(
         self, definition: Definition, ballots: Sequence[AcceptedBallot]
     ) -> ReceiptTree | None:
-        """Return the signed tree of an entry's valid ballots, or None if that would block."""
-        good = list(filter(has_valid_signature, ballots))
-        if not good or not self.public_key:
+        """Log and sign an entry's valid ballots, and return their tree.
+
+        Returns None if this node cannot sign for any of them without blocking.
+        """
+        valid_ballots = list(filter(has_valid_signature, ballots))
+        if not valid_ballots or not self.public_key:  # there is no key before `open`
             return None
-        if not _or_stop(partial(self.signed_log.try_append, good[0].election, good)):
+        election_hash = valid_ballots[0].election
+        if not _run_or_stop(partial(self.signed_log.try_append, election_hash, valid_ballots)):
             return None
-        batch = ReceiptTree(definition, good)
-        return batch if self.sign(batch) else None
+        tree = ReceiptTree(definition, valid_ballots)
+        return tree if self.sign(tree) else None
 
     def log_later(self, ballots: Iterable[AcceptedBallot]) -> None:
         """Queue an entry's ballots for the signed log."""
@@ -270,57 +303,67 @@ class ReceiptSigner:
 
     async def flush(self) -> None:
         """Return when all ballots that were applied so far are on disk."""
-        # Fails before any ballot is dequeued if the log is not open.
+        # If the signed log is not open yet, this line fails before any ballot leaves the queue.
         append = self.signed_log.append
         async with self._writing:
+            # The number of writes is fixed here, so ballots that keep arriving delay no caller.
             for _ in range(0, len(self._unlogged), MAX_WRITE_BALLOTS):
-                some = [
-                    self._unlogged.popleft()
-                    for _ in range(min(len(self._unlogged), MAX_WRITE_BALLOTS))
-                ]
-                await asyncio.shield(self._on_disk(partial(append, some)))
-                for e in {cast.election for cast in some}:
-                    with suppress(LookupError, ClusterError):  # it is then signed on request
-                        await self.definition(e)
+                count = min(len(self._unlogged), MAX_WRITE_BALLOTS)
+                ballots = [self._unlogged.popleft() for _ in range(count)]
+                # The ballots have left the queue, so a cancellation must not skip their write.
+                await asyncio.shield(self._run_on_disk(partial(append, ballots)))
 
-    async def seal(self, e: bytes, count: int, board: Iterator[AcceptedBallot]) -> None:
+                # `EagerSigner` needs the definition in the cache. Without it, ballots are signed
+                # on request.
+                for election_hash in {cast.election for cast in ballots}:
+                    with suppress(LookupError, ClusterError):
+                        await self.definition(election_hash)
+
+    async def seal(self, election_hash: bytes, count: int, board: Iterator[AcceptedBallot]) -> None:
         """Log the `count` ballots of the board, then seal the election's log (rule 3)."""
         await self.flush()
-        if await self._on_disk(partial(self.signed_log.count, e)) != count:
-            while some := await asyncio.to_thread(list, islice(board, MAX_WRITE_BALLOTS)):
-                await self._on_disk(partial(self.signed_log.append, some))
-        await self._on_disk(partial(self.signed_log.seal, e))
+        logged_count = await self._run_on_disk(partial(self.signed_log.count, election_hash))
+        if logged_count != count:
+            while ballots := await asyncio.to_thread(list, islice(board, MAX_WRITE_BALLOTS)):
+                await self._run_on_disk(partial(self.signed_log.append, ballots))
+        await self._run_on_disk(partial(self.signed_log.seal, election_hash))
 
     async def remove_deleted(self) -> None:
         """Remove the ballots of each deleted election from the signed log, until cancelled."""
         removed = set[bytes]()
         while True:
             since = self._replica.changes
-            for e in await self._replica.read(_deleted) - removed:
-                await self._on_disk(partial(self.signed_log.delete, e))
-                removed.add(e)
+            deleted = await self._replica.read(_read_deleted_hashes)
+            for election_hash in deleted - removed:
+                await self._run_on_disk(partial(self.signed_log.delete, election_hash))
+                removed.add(election_hash)
             await next_tick(FLUSH_INTERVAL_S)
             await wait_for_change(self._replica, since)
 
-    async def stored(self, e: bytes, number: int) -> AcceptedBallot | None:
+    async def stored(self, election_hash: bytes, number: int) -> AcceptedBallot | None:
         """Return a voter's accepted ballot in an election."""
-        return await self._replica.read(lambda state: stored_ballot(state, e, number))
+        return await self._replica.read(lambda state: stored_ballot(state, election_hash, number))
 
-    async def verify_and_log(self, e: bytes, numbers: Sequence[int]) -> list[AcceptedBallot]:
+    async def verify_and_log(
+        self, election_hash: bytes, numbers: Sequence[int]
+    ) -> list[AcceptedBallot]:
         """Return some voters' accepted ballots, verified and logged, waiting for missing ones.
 
         Raises LookupError if one has an invalid signature, or arrived after the board.
         """
-        found = dict[int, AcceptedBallot]()
-        while missing := [number for number in numbers if number not in found]:
+        by_number = dict[int, AcceptedBallot]()
+        while missing := [number for number in numbers if number not in by_number]:
             since = self._replica.changes
-            found |= await self._replica.read(partial(_stored, e, missing))
-            if missing[-1] not in found:
+            query = partial(_read_stored_ballots, election_hash, missing)
+            by_number |= await self._replica.read(query)
+            if missing[-1] not in by_number:  # the query stopped at a ballot that is not here yet
                 await self._catch_up(since)
-        ballots = [found[number] for number in numbers]
-        if not await self._on_disk(
-            lambda: all(map(has_valid_signature, ballots)) and self.signed_log.append(ballots)
-        ):
+        ballots = [by_number[number] for number in numbers]
+
+        def verify_and_append() -> bool:
+            return all(map(has_valid_signature, ballots)) and self.signed_log.append(ballots)
+
+        if not await self._run_on_disk(verify_and_append):
             raise LookupError("what was cast is not signed by its voter, or is on no board")
         return ballots
 
@@ -333,38 +376,52 @@ class ReceiptSigner:
     async def sign_statement(
         self, kind: int, name: bytes, message: bytes, key: bytes = b""
     ) -> bytes | None:
-        """Sign a statement, or return None if the signed log has a conflicting one."""
-        recorded = await self._on_disk(
+        """Log and sign a statement. Return None if the signed log has a conflicting one.
+
+        `key` is the public key to sign with. The default is this node's own.
+        """
+        first_message = await self._run_on_disk(
             lambda: self.signed_log.record_statement(kind, name, message)
         )
-        signer = self.statement_keys[key or self.public_key]
-        return signer.sign(message) if recorded == message else None
+        private_key = self.statement_keys[key or self.public_key]
+        if first_message != message:
+            return None
+        return private_key.sign(message)
 
-    async def definition(self, e: bytes) -> Definition:
+    async def definition(self, election_hash: bytes) -> Definition:
         """Return the definition of an election. Raises LookupError if there is none."""
-        if e not in self.definitions:
-            held = await self._replica.read(lambda state: state.sealed(e))
-            if held is None:
+        if election_hash not in self.definitions:
+            election = await self._replica.read(lambda state: state.sealed(election_hash))
+            if election is None:
                 raise LookupError("no sealed election of that name")
-            self.definitions[e] = held.box.terms
-        return self.definitions[e]
+            self.definitions[election_hash] = election.box.terms
+        return self.definitions[election_hash]
 
-    async def _on_disk(self, work: Callable[[], T]) -> T:
-        # Stop in the worker thread, since the caller may have been cancelled.
-        return await self._worker.do(partial(_or_stop, work))
+    async def _run_on_disk(self, work: Callable[[], T]) -> T:
+        """Run `work` on the signed log in the worker thread, and stop the process if it fails."""
+        # The worker thread does the stopping, since the caller may have been cancelled.
+        return await self._worker.do(partial(_run_or_stop, work))
 
 
-def _stored(e: bytes, numbers: Iterable[int], state: Elections) -> dict[int, AcceptedBallot]:
+def _read_stored_ballots(
+    election_hash: bytes, numbers: Iterable[int], state: Elections
+) -> dict[int, AcceptedBallot]:
     """Return voters' ballots, up to the first voter without one."""
-    found = takewhile(bool, (stored_ballot(state, e, number) for number in numbers))
-    return {cast.number: cast for cast in found if cast}
+    by_number = dict[int, AcceptedBallot]()
+    for number in numbers:
+        cast = stored_ballot(state, election_hash, number)
+        if cast is None:
+            break
+        by_number[cast.number] = cast
+    return by_number
 
 
-def _deleted(state: Elections) -> set[bytes]:
+def _read_deleted_hashes(state: Elections) -> set[bytes]:
+    """Return the hashes of the sealed elections whose ballots were deleted."""
     return {election.box.e for election in state.all_sealed() if election.deletion is not None}
 
 
-def _or_stop(work: Callable[[], T]) -> T:
+def _run_or_stop(work: Callable[[], T]) -> T:
     """Run a write to the signed log, and stop the process if it fails."""
     try:
         return work()
@@ -376,13 +433,13 @@ K = TypeVar("K")
 V = TypeVar("V")
 
 MAX_EAGER_BALLOTS = 64
-"""Per entry. Verifying this many blocks the Raft thread for about 10 ms."""
+"""Larger entries are not signed eagerly. This many block the Raft thread for about 10 ms."""
 MAX_EAGER_LAG = 32
-"""In committed entries. A node that is catching up does not sign old ballots."""
+"""A node that is more committed entries behind is catching up, and does not sign old ballots."""
 MAX_HANDOFF_ITEMS = 1000
-"""The unclaimed ballots or signatures that are kept."""
+"""The most unclaimed ballots or signatures that are kept."""
 _ROOT_BYTES = 32
-_NOTIFICATION_BYTES = 32 + 64
+_NOTIFICATION_BYTES = _ROOT_BYTES + SIGNATURE_BYTES
 
 
 class Handoff(Generic[K, V]):
@@ -404,12 +461,12 @@ class Handoff(Generic[K, V]):
 
 
 class PendingTree(NamedTuple):
-    """The tree of an entry that this node has proposed."""
+    """The tree of an entry that this node has proposed, while it waits for signatures."""
 
-    batch: ReceiptTree
+    tree: ReceiptTree
     expected: dict[str, int]
     """The nodes whose pushed signatures are outstanding, with their numbers."""
-    over: asyncio.Event
+    finished: asyncio.Event
     """Set in the event loop when no more signatures will come."""
 
 
@@ -440,53 +497,72 @@ class EagerSigner:
         """Events to set when a signature arrives, by root."""
         rpc.on_notify(SIGN_BALLOTS, self._on_signature)
 
-    def applied(self, entry_ballots: CastBatch, later: int) -> Sequence[str]:
-        """Handle an applied entry's ballots, and return the nodes that sign them."""
+    def applied(self, entry_ballots: CastBatch, lag: int) -> Sequence[str]:
+        """Handle an applied entry's ballots, and return the names of the nodes that sign them.
+
+        `lag` is the number of committed entries that this node has yet to apply.
+        """
         proposer, ballots = entry_ballots
-        definition = self._definition(ballots) if later <= MAX_EAGER_LAG else None
-        signers = {} if definition is None else self._signers(definition, proposer)
-        batch = None
-        if definition is not None and self.name in signers:
-            batch = self._receipts.sign_now(definition, ballots)
-        if batch is None:
+        definition = self._eager_definition(ballots) if lag <= MAX_EAGER_LAG else None
+        if definition is None:
+            self._receipts.log_later(ballots)
+            return []
+
+        signers = self._choose_signers(definition, proposer)
+        tree = self._receipts.sign_now(definition, ballots) if self.name in signers else None
+        if tree is None:
             self._receipts.log_later(ballots)
         elif proposer == self.name:
-            others = {name: number for name, number in signers.items() if name != proposer}
-            pending = PendingTree(batch, others, asyncio.Event())
-            for index, cast in enumerate(batch.ballots):
+            # The voters called this node, so `ReceiptCollector` will ask for their ballots' tree.
+            other_signers = {name: number for name, number in signers.items() if name != proposer}
+            pending = PendingTree(tree, other_signers, asyncio.Event())
+            for index, cast in enumerate(tree.ballots):
                 self.pending.put(cast, (pending, index))
         else:
-            (signature,) = batch.signatures.values()
-            self._rpc.notify(proposer, SIGN_BALLOTS, batch.root + signature)
+            (own_signature,) = tree.signatures.values()
+            self._rpc.notify(proposer, SIGN_BALLOTS, tree.root + own_signature)
         return list(signers)
 
-    def _definition(self, ballots: Sequence[AcceptedBallot]) -> Definition | None:
-        """Return the definition if the ballots are few, of one election, and it is cached."""
-        e = ballots[0].election
-        if len(ballots) > MAX_EAGER_BALLOTS or any(cast.election != e for cast in ballots):
+    def _eager_definition(self, ballots: Sequence[AcceptedBallot]) -> Definition | None:
+        """Return the cached definition if the ballots are few and of one election, or else None."""
+        if len(ballots) > MAX_EAGER_BALLOTS:
             return None
-        return self._receipts.definitions.get(e)
+        election_hash = ballots[0].election
+        if any(cast.election != election_hash for cast in ballots):
+            return None
+        return self._receipts.definitions.get(election_hash)
 
-    def _signers(self, definition: Definition, proposer: str) -> dict[str, int]:
-        """Return the signers (rule 1), or none if the definition does not list the proposer."""
-        nodes = signing_order(definition, proposer, self._receipts.leader)[: definition.majority]
-        return {name: number for number, name in nodes} if nodes[0][1] == proposer else {}
+    def _choose_signers(self, definition: Definition, proposer: str) -> dict[str, int]:
+        """Return the signers' numbers by name (rule 1).
+
+        There are no signers if the definition does not list the proposer.
+        """
+        nodes = signing_order(definition, proposer, self._receipts.leader)
+        _, first_name = nodes[0]
+        if first_name != proposer:
+            return {}
+        return {name: number for number, name in nodes[: definition.majority]}
 
     def _on_signature(self, peer: str, content: bytes) -> None:
-        if len(content) == _NOTIFICATION_BYTES:
-            root = content[:_ROOT_BYTES]
-            self.signatures.put((peer, root), content[_ROOT_BYTES:])
-            self.silent.discard(peer)
-            if (awaited := self.awaited.get(root)) is not None:
-                post(self._loop, awaited.set)
+        """Store a signature that another node has pushed, and wake the task that waits for it."""
+        if len(content) != _NOTIFICATION_BYTES:
+            return
+        root = content[:_ROOT_BYTES]
+        signature = content[_ROOT_BYTES:]
+        self.signatures.put((peer, root), signature)
+        self.silent.discard(peer)
+        arrived = self.awaited.get(root)
+        if arrived is not None:
+            post(self._loop, arrived.set)
 
 
 REQUEST_TIMEOUT_S = 0.25
 HEDGE_DELAY_S = 0.03
-_E_BYTES = 32
+"""How long a signature is awaited before further nodes are asked."""
 _NUMBER_BYTES = 8
 
 Ask = Callable[[str, int, bytes, float], Awaitable[bytes | None]]
+"""`PeerRpc.ask`: takes a node's name, the kind of request, its content and a timeout."""
 
 
 class ReceiptCollector:
@@ -511,55 +587,59 @@ class ReceiptCollector:
         self.receipts = receipts
         self._eager_signer = eager_signer
         self._ask = ask
-        # By election hash.
-        self._signing: dict[bytes, Batcher[AcceptedBallot, Receipt]] = {}
-        self._finishing: dict[ReceiptTree, asyncio.Task[None]] = {}
+        self._batchers: dict[bytes, Batcher[AcceptedBallot, Receipt]] = {}  # by election hash
+        self._finishing: dict[ReceiptTree, asyncio.Task[None]] = {}  # one task for each tree
         self._late = set[str]()  # nodes that missed their last request
         on(SIGN_BALLOTS, self._answer)
 
     async def receipt(self, cast: AcceptedBallot) -> Receipt:
         """Return the receipt for an accepted ballot. Raises LookupError."""
-        if (found := self._eager_signer.pending.take(cast)) is None:
-            e = cast.election
-            if e not in self._signing:
-                self._signing[e] = Batcher(partial(self._sign, e))
-            return await self._signing[e].do(cast)
-        pending, index = found
+        tree_and_index = self._eager_signer.pending.take(cast)
+        if tree_and_index is None:  # it was not signed eagerly, or the voter asks again
+            election_hash = cast.election
+            if election_hash not in self._batchers:
+                self._batchers[election_hash] = Batcher(partial(self._sign_batch, election_hash))
+            return await self._batchers[election_hash].do(cast)
+
+        pending, index = tree_and_index
         self._take_pushed(pending)
-        if pending.batch.missing_signatures and not pending.over.is_set():
-            if pending.batch not in self._finishing:
-                self._finishing[pending.batch] = asyncio.create_task(self._finish(pending))
-            await pending.over.wait()
-        return pending.batch.receipt(index)
+        if pending.tree.missing_signatures and not pending.finished.is_set():
+            if pending.tree not in self._finishing:
+                self._finishing[pending.tree] = asyncio.create_task(self._finish(pending))
+            await pending.finished.wait()
+        return pending.tree.receipt(index)
 
     # ------------------------------------------------------------------ pushed signatures
 
     def _take_pushed(self, pending: PendingTree) -> None:
+        """Verify the signatures that were pushed so far, and add the valid ones to the tree."""
         for name in list(pending.expected):
-            signature = self._eager_signer.signatures.take((name, pending.batch.root))
+            signature = self._eager_signer.signatures.take((name, pending.tree.root))
             if signature is not None:
-                pending.batch.add_signature(pending.expected.pop(name), signature)
+                pending.tree.add_signature(pending.expected.pop(name), signature)
 
     async def _finish(self, pending: PendingTree) -> None:
+        """Wait for pushed signatures, request any that are still missing, and wake the callers."""
         try:
             await self._await_pushed(pending)
-            if pending.batch.missing_signatures:
-                await self._gather(pending.batch, own_too=False)
+            if pending.tree.missing_signatures:
+                await self._request_signatures(pending.tree, sign_here=False)
         finally:
-            del self._finishing[pending.batch]
-            pending.over.set()
+            del self._finishing[pending.tree]
+            pending.finished.set()
 
     async def _await_pushed(self, pending: PendingTree) -> None:
         """Wait briefly for pushed signatures, except from nodes that timed out last time."""
         eager_signer = self._eager_signer
-        root = pending.batch.root
-        news = eager_signer.awaited[root] = asyncio.Event()
+        root = pending.tree.root
+        arrived = asyncio.Event()
+        eager_signer.awaited[root] = arrived
         try:
             async with asyncio.timeout(HEDGE_DELAY_S):
                 self._take_pushed(pending)
                 while pending.expected.keys() - eager_signer.silent:
-                    await news.wait()
-                    news.clear()
+                    await arrived.wait()
+                    arrived.clear()
                     self._take_pushed(pending)
         except TimeoutError:
             eager_signer.silent.update(pending.expected)
@@ -568,66 +648,92 @@ class ReceiptCollector:
 
     # ------------------------------------------------------------------ requested signatures
 
-    async def _sign(self, e: bytes, ballots: Sequence[AcceptedBallot]) -> Sequence[Receipt]:
-        batch = ReceiptTree(await self.receipts.definition(e), ballots)
-        await self._gather(batch, own_too=True)
-        return [batch.receipt(index) for index in range(len(ballots))]
+    async def _sign_batch(
+        self, election_hash: bytes, ballots: Sequence[AcceptedBallot]
+    ) -> Sequence[Receipt]:
+        """Return the receipts for ballots that were not signed eagerly, from one new tree."""
+        tree = ReceiptTree(await self.receipts.definition(election_hash), ballots)
+        await self._request_signatures(tree, sign_here=True)
+        return [tree.receipt(index) for index in range(len(ballots))]
 
-    async def _gather(self, batch: ReceiptTree, *, own_too: bool) -> None:
-        """Request the missing signatures, and add those that arrive in time."""
-        nodes = batch.definition.nodes
-        numbers = [cast.number for cast in batch.ballots]
-        request = batch.ballots[0].election + b"".join(map(u64, numbers))
-        others = self._others(batch)
-        asked = dict[asyncio.Future[bytes | None], tuple[int, str]]()
+    async def _request_signatures(self, tree: ReceiptTree, *, sign_here: bool) -> None:
+        """Request the missing signatures, and add those that arrive in time.
 
-        def ask(how_many: int) -> None:
-            for number, name in islice(others, how_many):
+        With `sign_here`, this node's own signature is missing too, and it signs meanwhile.
+        """
+        nodes = tree.definition.nodes
+        voter_numbers = [cast.number for cast in tree.ballots]
+        request = tree.ballots[0].election + b"".join(map(u64, voter_numbers))
+        unasked_nodes = iter(self._rank_other_nodes(tree))
+        in_flight = dict[asyncio.Future[bytes | None], tuple[int, str]]()
+
+        def ask_more_nodes(count: int) -> None:
+            for number, name in islice(unasked_nodes, count):
                 answer = self._ask(name, SIGN_BALLOTS, request, REQUEST_TIMEOUT_S)
-                asked[asyncio.ensure_future(answer)] = number, name
+                in_flight[asyncio.ensure_future(answer)] = number, name
 
-        own_too &= any(node.key == self.receipts.public_key for node in nodes)
-        ask(batch.missing_signatures - own_too)
-        if own_too and not await self._sign_here(batch, numbers):
-            ask(1)
-        while asked and batch.missing_signatures:
-            done, _ = await asyncio.wait(asked, timeout=HEDGE_DELAY_S, return_when=FIRST_COMPLETED)
+        if sign_here and any(node.key == self.receipts.public_key for node in nodes):
+            ask_more_nodes(tree.missing_signatures - 1)
+            if not await self._sign_here(tree, voter_numbers):
+                ask_more_nodes(1)
+        else:
+            ask_more_nodes(tree.missing_signatures)
+
+        while in_flight and tree.missing_signatures:
+            done, _ = await asyncio.wait(
+                in_flight, timeout=HEDGE_DELAY_S, return_when=FIRST_COMPLETED
+            )
             for task in done:
-                number, name = asked.pop(task)
-                if batch.add_signature(number, task.result()):
+                number, name = in_flight.pop(task)
+                if tree.add_signature(number, task.result()):
                     self._late.discard(name)
                 else:
                     self._late.add(name)
-                    ask(1)
-            if not done:
-                self._late.update(name for _, name in asked.values())
-                ask(len(nodes))
-        for task in asked:
+                    ask_more_nodes(1)
+            if not done:  # all that were asked are late: ask all the rest (rule 2)
+                self._late.update(name for _, name in in_flight.values())
+                ask_more_nodes(len(nodes))
+
+        for task in in_flight:
             task.cancel()
 
-    def _others(self, batch: ReceiptTree) -> Iterator[tuple[int, str]]:
-        """Return the other nodes that can sign, most promising first."""
-        own = self._eager_signer.name
-        nodes = signing_order(batch.definition, own, self.receipts.leader)
-        others = [each for each in nodes if each[1] != own and each[0] not in batch.signatures]
-        return iter(sorted(others, key=lambda each: each[1] in self._late))
+    def _rank_other_nodes(self, tree: ReceiptTree) -> list[tuple[int, str]]:
+        """Return the numbers and names of the other nodes that have not signed, late ones last."""
+        own_name = self._eager_signer.name
+        prompt_nodes: list[tuple[int, str]] = []
+        late_nodes: list[tuple[int, str]] = []
+        for number, name in signing_order(tree.definition, own_name, self.receipts.leader):
+            if name == own_name or number in tree.signatures:
+                continue
+            if name in self._late:
+                late_nodes.append((number, name))
+            else:
+                prompt_nodes.append((number, name))
+        return prompt_nodes + late_nodes
 
-    async def _sign_here(self, batch: ReceiptTree, numbers: Sequence[int]) -> bool:
+    async def _sign_here(self, tree: ReceiptTree, numbers: Sequence[int]) -> bool:
         """Add this node's signature if it can sign in time, and return whether it did."""
         with suppress(LookupError, TimeoutError):
             async with asyncio.timeout(REQUEST_TIMEOUT_S):
-                held = await self.receipts.verify_and_log(batch.ballots[0].election, numbers)
-            return held == batch.ballots and self.receipts.sign(batch) > 0
+                stored = await self.receipts.verify_and_log(tree.ballots[0].election, numbers)
+            # Only the stored ballots are verified and logged, so the tree must have exactly those.
+            return stored == tree.ballots and self.receipts.sign(tree) > 0
         return False
 
     async def _answer(self, request: bytes) -> bytes:
-        e = request[:_E_BYTES]
-        packed = request[_E_BYTES:]
-        starts = range(0, len(packed), _NUMBER_BYTES)
-        if not 0 < len(starts) <= MAX_BATCH_SIZE:
+        """Sign for the ballots that another node names. Return b"" if this node is no signer."""
+        election_hash = request[:HASH_BYTES]
+        packed_numbers = request[HASH_BYTES:]
+        offsets = range(0, len(packed_numbers), _NUMBER_BYTES)
+        if not 0 < len(offsets) <= MAX_BATCH_SIZE:
             raise LookupError(f"a tree has 1 to {MAX_BATCH_SIZE} ballots")
-        numbers = [int.from_bytes(packed[at : at + _NUMBER_BYTES]) for at in starts]
+        voter_numbers = [
+            int.from_bytes(packed_numbers[offset : offset + _NUMBER_BYTES]) for offset in offsets
+        ]
+
         async with asyncio.timeout(REQUEST_TIMEOUT_S):  # regardless of the requester's timeout
-            ballots = await self.receipts.verify_and_log(e, numbers)
-        batch = ReceiptTree(await self.receipts.definition(e), ballots)
-        return batch.signatures.get(self.receipts.sign(batch), b"")
+            ballots = await self.receipts.verify_and_log(election_hash, voter_numbers)
+        definition = await self.receipts.definition(election_hash)
+        tree = ReceiptTree(definition, ballots)
+        own_number = self.receipts.sign(tree)
+        return tree.signatures.get(own_number, b"")

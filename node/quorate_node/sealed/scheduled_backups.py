@@ -1,4 +1,6 @@
-"""A node's part in scheduled backups: its encrypted receipt key, and how the schedulers are doing.
+"""A node's part in scheduled backups: its encrypted receipt key, and the schedulers' reports.
+
+A scheduler is the process that makes backups at intervals and may copy them off-site.
 
 Rule 1: the key is encrypted only to the recipient in the node's own folder, never to one that a
 caller names. Otherwise an operator's certificate would be enough to sign for a majority.
@@ -12,6 +14,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from threading import Lock
+from typing import NamedTuple
 
 from cryptography.hazmat.primitives.serialization import NoEncryption
 from google.protobuf.message import DecodeError
@@ -23,21 +26,29 @@ from quorate_node.sealed import receipt_key
 from quorate_proto.v1.cluster_pb2 import LastBackup, OffSiteCopy, ReportSchedulerRequest
 
 LAST_BACKUP = "last-backup"
+"""The name of the file that keeps `ScheduledBackups.last` across restarts."""
 MAX_FILE_BYTES = 8 * KIB
 MAX_REPORT_BYTES = 2 * KIB
 MAX_SCHEDULERS = 32
 REPORT_LIFE_S = 75.0
 
 
-class ScheduledBackups:
-    """The backup settings and records of the node with the folder `data`."""
+class _ReceivedReport(NamedTuple):
+    """A scheduler's latest report, and when it arrived by the monotonic clock."""
 
-    def __init__(self, data: Path, recipient_file: Path) -> None:
-        self._data = data
+    received_at: float
+    report: ReportSchedulerRequest
+
+
+class ScheduledBackups:
+    """The backup settings and records of the node whose data folder is `data_dir`."""
+
+    def __init__(self, data_dir: Path, recipient_file: Path) -> None:
+        self._data_dir = data_dir
         self._recipient_file = recipient_file
-        self._last_file = data / receipt_key.FOLDER / LAST_BACKUP
+        self._last_file = data_dir / receipt_key.FOLDER / LAST_BACKUP
         self._lock = Lock()
-        self._reports: dict[str, tuple[float, ReportSchedulerRequest]] = {}
+        self._reports: dict[str, _ReceivedReport] = {}  # by scheduler, the oldest first
         self.last: LastBackup | None = None
         """The last verified backup that this node was told of, and the schedulers' reports."""
         with suppress(OSError, DecodeError):
@@ -53,34 +64,48 @@ class ScheduledBackups:
 
     def encrypted_key(self, recipient: age.Recipient) -> bytes:
         """Return the receipt key as encrypted PEM. Raises SetupError and AgeError."""
-        key = receipt_key.load_or_create_key(self._data)
+        key = receipt_key.load_or_create_key(self._data_dir)
         return age.encrypt(recipient, receipt_key.to_pem(key, NoEncryption()))
 
     def record(self, interval_s: int, copied_key: bytes | None) -> None:
-        """Remember a backup, and the receipt key of which it has a copy. Raises OSError."""
+        """Record a backup. Raises OSError.
+
+        `copied_key` is this node's public receipt key, if the backup has a copy of the private one.
+        """
         with self._lock:
             last = LastBackup()
-            last.CopyFrom(self.last or last)
+            if self.last is not None:
+                last.CopyFrom(self.last)
             last.time.GetCurrentTime()
             last.interval.FromSeconds(interval_s)
             self.last = last
             atomic_write(self._last_file, last.SerializeToString())
         if copied_key is not None:
-            receipt_key.mark_exported(self._data, copied_key)
+            receipt_key.mark_exported(self._data_dir, copied_key)
 
     def take_report(self, report: ReportSchedulerRequest) -> None:
         """Merge a scheduler's report into `last`."""
         with self._lock:
-            now = time.monotonic()
-            before = self.last or LastBackup()
-            self._reports.pop(report.scheduler, None)
-            self._reports[report.scheduler] = now, report
-            latest = list(self._reports.items())[-MAX_SCHEDULERS:]
-            self._reports = {name: it for name, it in latest if now - it[0] <= REPORT_LIFE_S}
-            self.last = last = _merge(before, [each for _, each in self._reports.values()])
-            if (last.off_site, last.problem) != (before.off_site, before.problem):
+            previous = self.last or LastBackup()
+            last = _merge_reports(previous, self._update_reports(report))
+            self.last = last
+            if last.off_site != previous.off_site or last.problem != previous.problem:
                 with suppress(OSError):  # the next report restores it after a restart
                     atomic_write(self._last_file, last.SerializeToString())
+
+    def _update_reports(self, report: ReportSchedulerRequest) -> list[ReportSchedulerRequest]:
+        """Store a report, drop those that no longer count (rule 3), and return the rest."""
+        now = time.monotonic()
+        self._reports.pop(report.scheduler, None)  # so that the new report goes to the end
+        self._reports[report.scheduler] = _ReceivedReport(now, report)
+
+        newest_reports = list(self._reports.items())[-MAX_SCHEDULERS:]
+        self._reports = {
+            scheduler: received
+            for scheduler, received in newest_reports
+            if now - received.received_at <= REPORT_LIFE_S
+        }
+        return [received.report for received in self._reports.values()]
 
 
 def is_valid_report(report: ReportSchedulerRequest) -> bool:
@@ -93,23 +118,32 @@ def is_valid_report(report: ReportSchedulerRequest) -> bool:
     return report.ByteSize() <= MAX_REPORT_BYTES
 
 
-def _merge(before: LastBackup, reports: Sequence[ReportSchedulerRequest]) -> LastBackup:
-    disks = [each.disk for each in reports if each.disk.total_bytes]
-    copies = [each.off_site for each in reports if each.HasField("off_site")]
+def _merge_reports(previous: LastBackup, reports: Sequence[ReportSchedulerRequest]) -> LastBackup:
+    """Combine the reports: any scheduler's problem, the fullest disk and the best off-site copy."""
+    disks = [report.disk for report in reports if report.disk.total_bytes]
+    fullest_disk = min(disks, key=lambda disk: disk.free_bytes / disk.total_bytes, default=None)
+    copies = [report.off_site for report in reports if report.HasField("off_site")]
     last = LastBackup(
-        time=before.time if before.HasField("time") else None,
-        interval=before.interval,
-        problem=max(each.problem for each in reports),
-        disk=min(disks, key=lambda disk: disk.free_bytes / disk.total_bytes, default=None),
-        off_site=_best_copy(before.off_site, copies) if copies else None,
+        time=previous.time if previous.HasField("time") else None,
+        interval=previous.interval,
+        problem=max(report.problem for report in reports),  # any text is greater than ""
+        disk=fullest_disk,
+        off_site=_choose_best_copy(previous.off_site, copies) if copies else None,
     )
     last.report_time.GetCurrentTime()
     return last
 
 
-def _best_copy(before: OffSiteCopy, copies: Sequence[OffSiteCopy]) -> OffSiteCopy:
-    best = max(copies, key=lambda each: (each.copier, each.problem))
+def _choose_best_copy(previous: OffSiteCopy, copies: Sequence[OffSiteCopy]) -> OffSiteCopy:
+    """Return the report of a scheduler whose off-site copying works.
+
+    If there is none, keep the time of the previous copy, with the problem that is reported now.
+    """
+    best = max(copies, key=lambda copy: (copy.copier, copy.problem))
     if best.copier:
         return best
-    known = before.time if before.HasField("time") else None
-    return OffSiteCopy(time=known, interval=before.interval, problem=best.problem or before.problem)
+    return OffSiteCopy(
+        time=previous.time if previous.HasField("time") else None,
+        interval=previous.interval,
+        problem=best.problem or previous.problem,
+    )

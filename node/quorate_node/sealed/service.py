@@ -28,25 +28,26 @@ class SealedServices:
         replica: Replica,
         rpc: PeerRpc,
         record_store: RecordStore,
-        own: NodeInfo,
+        node_info: NodeInfo,
         clock_is_sane: Callable[[], bool],
         backups: ScheduledBackups,
     ) -> None:
         self.backups = backups
         self.record_store = record_store
         self.receipts = ReceiptSigner(replica)
-        self.eager_signer = EagerSigner(own.name, self.receipts, rpc)
+        self.eager_signer = EagerSigner(node_info.name, self.receipts, rpc)
         self.collector = ReceiptCollector(self.receipts, self.eager_signer, rpc.ask, rpc.on)
         comparer = BoardComparer(self.receipts, rpc.ask, rpc.on, rpc.silent_s)
         self._attestation = AttestationService(
-            own, replica, self.receipts, comparer, record_store.documents, clock_is_sane
+            node_info, replica, self.receipts, comparer, record_store.documents, clock_is_sane
         )
 
-    def open(self, data: Path) -> None:
+    def open(self, data_dir: Path) -> None:
         """Load the receipt key and the signed log. Raises SetupError."""
-        self.receipts.open(
-            load_or_create_key(data), _open_signed_log(data), load_restored_keys(data)
-        )
+        key = load_or_create_key(data_dir)
+        signed_log = _open_signed_log(data_dir)
+        restored_keys = load_restored_keys(data_dir)
+        self.receipts.open(key, signed_log, restored_keys)
         self.record_store.open()
 
     async def run(self) -> None:
@@ -58,8 +59,9 @@ class SealedServices:
             tasks.create_task(self._attestation.run(), name="attesting")
 
 
-def _open_signed_log(data: Path) -> SignedLog:
-    folder = receipts_dir(data)
+def _open_signed_log(data_dir: Path) -> SignedLog:
+    """Open the signed log. Raises SetupError if it is unusable or its statements are damaged."""
+    folder = receipts_dir(data_dir)
     try:
         signed_log = SignedLog(OsDisk(folder))
     except OSError as error:

@@ -4,11 +4,14 @@ Rule 1: everything is written and synced before it is signed.
 Rule 2: of conflicting statements the first counts. It may be signed again, but no other.
 Rule 3: a torn tail is truncated, since none of it was signed. Any other damage is a loss, and so is
 a new log on a node that had one. The node reports a loss in the audit log.
-Rule 4: once an election is sealed, no further ballot of it is logged or signed for.
+Rule 4: once `seal` was called for an election, no further ballot of it is logged or signed for.
 Rule 5: the file of a deleted election is removed. Replaying the Raft log does not bring it back.
 
 The files are `statements`, and one file of ballots for each election, named by its hash in hex. A
-record is its length, its CRC-32C (little-endian u32 each) and its content.
+record is its length, its CRC-32C (little-endian u32 each) and its content. The content is:
+
+    of a statement   kind (1 byte) | name (32 bytes, an election's hash or id) | message
+    of a ballot      voter number (u64) | voter's key | voter's signature | ballot
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -17,7 +20,7 @@ from itertools import islice
 from struct import Struct
 from threading import Lock
 
-from google_crc32c import value
+from google_crc32c import value as crc32c
 
 from quorate_proto.signing.encoding import digest, u64
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot
@@ -25,22 +28,32 @@ from quorate_replication.state.roll.signed import CompactKeySet
 from quorate_replication.storage.disk import AppendFile, Disk
 
 STATEMENTS = "statements"
+
+# The kinds of record in `statements`, beside those of `Attest`.
 BEGUN = 0
+"""`begin` has finished."""
 DELETED = 253
+"""The election's ballots were deleted (rule 5)."""
 SEALED = 254
+"""The election takes no further ballots (rule 4)."""
 LOST = 255
-"""Kinds of records in `statements`; the others are those of `Attest`."""
+"""This node may have signed for ballots of the election that the log lacks (rule 3)."""
+
+# The most bytes between two syncs, in a file of ballots and in `statements`. A longer unreadable
+# tail is damage, not a torn write.
 MAX_UNSYNCED_BYTES = 1 << 20
 MAX_STATEMENT_BYTES = 1024
-"""The most bytes between two syncs. A longer unreadable tail is damage, not a torn write."""
+
 LOCK_TIMEOUT_S = 0.01
-_HEAD = Struct("<II")
-_E = 32
-_NUMBER = 8
-_KEY = 32
-_SIGNATURE = 64
-_ID = 16
-_BALLOT = _NUMBER + _KEY + _SIGNATURE
+"""How long `try_append` waits for the lock."""
+_HEADER = Struct("<II")  # a record's length and checksum
+_NAME_BYTES = 32
+_ID_BYTES = 16
+
+# The offsets in a ballot's record.
+_KEY_START = 8
+_SIGNATURE_START = _KEY_START + 32
+_BALLOT_START = _SIGNATURE_START + 64
 
 
 class SignedLog:
@@ -52,39 +65,40 @@ class SignedLog:
     def __init__(self, disk: Disk) -> None:
         self._disk = disk
         self._lock = Lock()
-        self._messages: dict[tuple[int, bytes], bytes] = {}
-        self._ballots: dict[bytes, _Ballots] = {}
-        self._statements = _AppendLog(disk, STATEMENTS, self._load, MAX_STATEMENT_BYTES)
+        self._messages: dict[tuple[int, bytes], bytes] = {}  # by kind and name
+        self._ballot_files: dict[bytes, _BallotFile] = {}  # the open ones, by election hash
+        self._statements = _AppendLog(disk, STATEMENTS, self._load_statement, MAX_STATEMENT_BYTES)
         self.damaged = self._statements.damaged
         """Whether statements were lost, so that the node might contradict one."""
 
-    def _load(self, record: bytes) -> None:
+    def _load_statement(self, record: bytes) -> None:
         kind = record[0]
-        name = record[1 : 1 + _E]
-        message = record[1 + _E :]
-        self._messages.setdefault((kind, name), message)
+        name = record[1 : 1 + _NAME_BYTES]
+        message = record[1 + _NAME_BYTES :]
+        self._messages.setdefault((kind, name), message)  # the first counts (rule 2)
 
     # ------------------------------------------------------------------ statements
 
     @property
     def has_begun(self) -> bool:
         """Whether `begin` has been called for this log."""
-        return (BEGUN, bytes(_E)) in self._messages
+        return (BEGUN, bytes(_NAME_BYTES)) in self._messages
 
     def begin(self, in_progress: Iterable[bytes]) -> None:
         """Record the elections that this node may have signed for before this log existed."""
-        for e in in_progress:
-            self.record_statement(LOST, e, b"")
+        for election_hash in in_progress:
+            self.record_statement(LOST, election_hash, b"")
         self.record_statement(BEGUN, b"", b"")
 
     @property
     def lost(self) -> list[bytes]:
-        """The elections in which this node may have signed more than the log holds."""
+        """The elections, by hash, in which this node may have signed more than the log holds."""
+        # The copy takes the place of the lock, which another thread may hold during a sync.
         return [name for kind, name in self._messages.copy() if kind == LOST]
 
     def record_statement(self, kind: int, name: bytes, message: bytes) -> bytes:
         """Record a message before signing it, and return the first one with this kind and name."""
-        name = name.ljust(_E, b"\0")
+        name = name.ljust(_NAME_BYTES, b"\0")
         with self._lock:
             if (kind, name) not in self._messages:
                 self._statements.append([bytes([kind]) + name + message])
@@ -96,145 +110,176 @@ class SignedLog:
     def contains(self, cast: AcceptedBallot) -> bool:
         """Return whether a ballot is logged with this signature."""
         with self._lock:
-            e = cast.election
-            return not self._is_deleted(e) and _id_of(_packed(cast)) in self._of(e).ids
+            if self._is_deleted(cast.election):
+                return False
+            return _id_of(_pack_ballot(cast)) in self._open_ballots(cast.election).ids
 
-    def seal(self, e: bytes) -> None:
+    def seal(self, election_hash: bytes) -> None:
         """Permanently refuse further ballots of an election."""
-        self.record_statement(SEALED, e, b"")
+        self.record_statement(SEALED, election_hash, b"")
 
-    def delete(self, e: bytes) -> None:
+    def delete(self, election_hash: bytes) -> None:
         """Remove an election's ballots for good. Its statements stay: they have only hashes."""
-        self.record_statement(DELETED, e, b"")
-        self.release(e)
-        if e.hex() in self._disk.names():
-            self._disk.remove(e.hex())
+        self.record_statement(DELETED, election_hash, b"")
+        self.release(election_hash)
+        if election_hash.hex() in self._disk.names():
+            self._disk.remove(election_hash.hex())
             self._disk.sync_folder()
 
-    def _is_deleted(self, e: bytes) -> bool:
-        return (DELETED, e) in self._messages
+    def _is_deleted(self, election_hash: bytes) -> bool:
+        return (DELETED, election_hash) in self._messages
 
     def append(self, ballots: Iterable[AcceptedBallot]) -> bool:
         """Log ballots durably, and return whether all are in the log (rule 4)."""
         with self._lock:
             return self._append(ballots)
 
-    def try_append(self, e: bytes, ballots: Iterable[AcceptedBallot]) -> bool:
+    def try_append(self, election_hash: bytes, ballots: Iterable[AcceptedBallot]) -> bool:
         """Like `append`, but return False rather than wait for the lock or load a file."""
         if not self._lock.acquire(timeout=LOCK_TIMEOUT_S):
             return False
         try:
-            return e in self._ballots and self._append(ballots)
+            return election_hash in self._ballot_files and self._append(ballots)
         finally:
             self._lock.release()
 
     def _append(self, ballots: Iterable[AcceptedBallot]) -> bool:
-        new: dict[bytes, dict[bytes, bytes]] = {}
+        """Write the ballots that are not logged yet. The caller holds the lock."""
+        # By election hash and ballot id. A deleted election gets an empty entry, which makes the
+        # result False without opening its file.
+        new_records: dict[bytes, dict[bytes, bytes]] = {}
         for cast in ballots:
-            packed = _packed(cast)
             if self._is_deleted(cast.election):
-                new[cast.election] = {}
-            elif (known_by := _id_of(packed)) not in self._of(cast.election).ids:
-                new.setdefault(cast.election, {})[known_by] = packed
-        taken = [e for e in new if (SEALED, e) not in self._messages and not self._is_deleted(e)]
-        for e in taken:
-            self._ballots[e].file.append(new[e].values())
-            self._ballots[e].ids.add(new[e])
-        return len(taken) == len(new)
+                new_records[cast.election] = {}
+                continue
+            record = _pack_ballot(cast)
+            record_id = _id_of(record)
+            if record_id not in self._open_ballots(cast.election).ids:
+                new_records.setdefault(cast.election, {})[record_id] = record
 
-    def count(self, e: bytes) -> int:
+        are_all_logged = True
+        for election_hash, records_by_id in new_records.items():
+            if (SEALED, election_hash) in self._messages or self._is_deleted(election_hash):
+                are_all_logged = False
+                continue
+            ballot_file = self._ballot_files[election_hash]
+            ballot_file.file.append(records_by_id.values())
+            ballot_file.ids.add(records_by_id)
+        return are_all_logged
+
+    def count(self, election_hash: bytes) -> int:
         """Return the number of logged ballots of an election."""
         with self._lock:
-            return 0 if self._is_deleted(e) else len(self._of(e).ids)
+            if self._is_deleted(election_hash):
+                return 0
+            return len(self._open_ballots(election_hash).ids)
 
-    def ballots(self, e: bytes) -> Iterator[AcceptedBallot]:
+    def ballots(self, election_hash: bytes) -> Iterator[AcceptedBallot]:
         """Yield the logged ballots of an election. Some may have invalid signatures."""
         with self._lock:
-            if self._is_deleted(e):
+            if self._is_deleted(election_hash):
                 return
-            known = self._of(e)
-            records = islice(known.file.records(), len(known.ids))  # later ones may not be synced
+            ballot_file = self._open_ballots(election_hash)
+            # The file is read without the lock. Records that are added meanwhile may not be synced.
+            records = islice(ballot_file.file.records(), len(ballot_file.ids))
         for record in records:
-            yield _unpacked(e, record)
+            yield _unpack_ballot(election_hash, record)
 
-    def release(self, e: bytes) -> None:
+    def release(self, election_hash: bytes) -> None:
         """Drop an election's in-memory index and close its file."""
         with self._lock:
-            if (ballots := self._ballots.pop(e, None)) is not None:
-                ballots.file.close()
+            ballot_file = self._ballot_files.pop(election_hash, None)
+            if ballot_file is not None:
+                ballot_file.file.close()
 
-    def _of(self, e: bytes) -> "_Ballots":
-        if e not in self._ballots:
-            found = self._ballots[e] = _Ballots(self._disk, e)
-            if found.file.damaged and (LOST, e) not in self._messages:
-                self._statements.append([bytes([LOST]) + e])
-                self._messages[LOST, e] = b""
-        return self._ballots[e]
+    def _open_ballots(self, election_hash: bytes) -> "_BallotFile":
+        """Return an election's file of ballots, loading it on first use. The caller holds the lock.
+
+        Damage to the file is recorded as a loss (rule 3).
+        """
+        if election_hash not in self._ballot_files:
+            ballot_file = _BallotFile(self._disk, election_hash)
+            self._ballot_files[election_hash] = ballot_file
+            if ballot_file.file.damaged and (LOST, election_hash) not in self._messages:
+                self._statements.append([bytes([LOST]) + election_hash])
+                self._messages[LOST, election_hash] = b""
+        return self._ballot_files[election_hash]
 
     def close(self) -> None:
-        """Close its files."""
-        for file in (self._statements, *(each.file for each in self._ballots.values())):
-            file.close()
+        """Close all files."""
+        self._statements.close()
+        for ballot_file in self._ballot_files.values():
+            ballot_file.file.close()
 
 
-class _Ballots:
+class _BallotFile:
     """One election's file of ballots, and an in-memory index of their ids."""
 
-    def __init__(self, disk: Disk, e: bytes) -> None:
-        self.ids = CompactKeySet(_ID)
-        self.file = _AppendLog(
-            disk, e.hex(), lambda record: self.ids.add((_id_of(record),)), MAX_UNSYNCED_BYTES
-        )
+    def __init__(self, disk: Disk, election_hash: bytes) -> None:
+        self.ids = CompactKeySet(_ID_BYTES)
+        self.file = _AppendLog(disk, election_hash.hex(), self._index_record, MAX_UNSYNCED_BYTES)
+
+    def _index_record(self, record: bytes) -> None:
+        self.ids.add([_id_of(record)])
 
 
 class _AppendLog:
-    """An append-only file of checksummed records, synced at least every `write_bytes`.
+    """An append-only file of checksummed records, synced at least every `max_unsynced_bytes`.
 
     `on_record` is called with each existing record.
     """
 
     def __init__(
-        self, disk: Disk, name: str, on_record: Callable[[bytes], None], write_bytes: int
+        self, disk: Disk, name: str, on_record: Callable[[bytes], None], max_unsynced_bytes: int
     ) -> None:
         self._disk = disk
         self._name = name
-        self._write_bytes = write_bytes
+        self._max_unsynced_bytes = max_unsynced_bytes
         self.damaged = False
+        """Whether more was unreadable than a torn write can explain."""
         if name not in disk.names():
             self._file: AppendFile = disk.create(name)
             self._file.sync()
             disk.sync_folder()
             return
-        end = 0
+
+        valid_size = 0
         for record in self.records():
-            end += _HEAD.size + len(record)
+            valid_size += _HEADER.size + len(record)
             on_record(record)
+
         self._file = disk.append_to(name)
-        if end < self._file.size:
-            self.damaged = self._file.size - end > write_bytes
+        unreadable_size = self._file.size - valid_size
+        if unreadable_size > 0:
+            self.damaged = unreadable_size > max_unsynced_bytes
             self._file.close()
-            disk.truncate(name, end)
+            disk.truncate(name, valid_size)
             self._file = disk.append_to(name)
-        disk.rewrite(name, max(0, end - write_bytes))  # an earlier sync may have failed silently
+        # An earlier sync may have failed silently, so the part that it covered is written again.
+        disk.rewrite(name, max(0, valid_size - max_unsynced_bytes))
 
     def records(self) -> Iterator[bytes]:
         """Yield the records up to the first unreadable one, reading in chunks."""
-        at = 0
+        offset = 0
         with closing(self._disk.open(self._name)) as file:
-            while some := list(_records(file.read(at, MAX_UNSYNCED_BYTES))):
-                at += sum(_HEAD.size + len(record) for record in some)
-                yield from some
+            while True:
+                chunk = file.read(offset, MAX_UNSYNCED_BYTES)
+                records = list(_parse_records(chunk))
+                if not records:
+                    return
+                offset += sum(_HEADER.size + len(record) for record in records)
+                yield from records
 
     def append(self, records: Iterable[bytes]) -> None:
         """Append records and sync them."""
-        waiting = bytearray()
+        buffer = bytearray()
         for record in records:
-            framed = _HEAD.pack(len(record), value(record)) + record
-            if len(waiting) + len(framed) > self._write_bytes:
-                self._write(waiting)
-                waiting.clear()
-            waiting += framed
-        self._write(waiting)
+            framed = _HEADER.pack(len(record), crc32c(record)) + record
+            if len(buffer) + len(framed) > self._max_unsynced_bytes:
+                self._write(buffer)
+                buffer.clear()
+            buffer += framed
+        self._write(buffer)
 
     def _write(self, data: bytearray) -> None:
         if data:
@@ -246,26 +291,31 @@ class _AppendLog:
         self._file.close()
 
 
-def _records(data: bytes) -> Iterator[bytes]:
-    start = _HEAD.size
+def _parse_records(data: bytes) -> Iterator[bytes]:
+    """Yield the records in `data`, up to the first that is empty, incomplete or corrupt."""
+    start = _HEADER.size  # of the next record's content
     while start <= len(data):
-        length, crc = _HEAD.unpack_from(data, start - _HEAD.size)
+        length, checksum = _HEADER.unpack_from(data, start - _HEADER.size)
         record = data[start : start + length]
-        if not 0 < length == len(record) or value(record) != crc:
+        # A header of zeros has a correct checksum, so empty records must not count.
+        if length == 0 or len(record) != length or crc32c(record) != checksum:
             return
         yield record
-        start += length + _HEAD.size
+        start += length + _HEADER.size
 
 
-def _packed(cast: AcceptedBallot) -> bytes:
+def _pack_ballot(cast: AcceptedBallot) -> bytes:
     return u64(cast.number) + cast.key + cast.signature + cast.ballot
 
 
-def _unpacked(e: bytes, record: bytes) -> AcceptedBallot:
-    number = int.from_bytes(record[:_NUMBER])
-    key = record[_NUMBER : _NUMBER + _KEY]
-    return AcceptedBallot(e, number, key, record[_BALLOT:], record[_NUMBER + _KEY : _BALLOT])
+def _unpack_ballot(election_hash: bytes, record: bytes) -> AcceptedBallot:
+    number = int.from_bytes(record[:_KEY_START])
+    key = record[_KEY_START:_SIGNATURE_START]
+    signature = record[_SIGNATURE_START:_BALLOT_START]
+    ballot = record[_BALLOT_START:]
+    return AcceptedBallot(election_hash, number, key, ballot, signature)
 
 
-def _id_of(packed: bytes) -> bytes:
-    return digest(packed)[:_ID]
+def _id_of(record: bytes) -> bytes:
+    """Return the id under which the in-memory index knows a ballot's record."""
+    return digest(record)[:_ID_BYTES]

@@ -77,7 +77,7 @@ def test_a_node_that_times_out_showing_a_ballot_is_asked_again(
 ) -> None:
     async def talk(first: Node, second: Node, _: Node) -> None:
         second.receipts.signed_log.append(MANY[:1])
-        monkeypatch.setattr(second.comparing, "_evidence", Mock(side_effect=TimeoutError))
+        monkeypatch.setattr(second.comparing, "_build_evidence", Mock(side_effect=TimeoutError))
         assert await first.comparing.missing(E, Replay().definition.nodes[1], _board([])) is None
 
     among_three(Replay().all(), talk)

@@ -93,7 +93,7 @@ def test_an_invalid_pushed_signature_does_not_prevent_the_receipt(state: Electio
         found = first.notary.pending.take(cast)
         assert found is not None
         first.notary.pending.put(cast, found)
-        for reported in (b"", b"short", found[0].batch.root + bytes(64)):
+        for reported in (b"", b"short", found[0].tree.root + bytes(64)):
             third.questions.notify("n1", SIGN_BALLOTS, reported)
         third.gone = True
         assert await _signers(first, cast) == {1, 2}
