@@ -1,8 +1,9 @@
 """A node: one server process of the cluster.
 
-A call passes `admission`, is authenticated by `auth`, translated by `services`, and carried out by
-`application` on the replicated state. `cluster`, `counting`, `sealed` and `monitoring` run in the
-background. `process` wires them together and is the place to start reading.
+A call passes the limits in `admission`, is authenticated by `auth`, translated from gRPC by
+`services`, and carried out by `application` on the replicated state. `cluster`, `counting`,
+`sealed` and `monitoring` run in the background. `process` wires them together and is the place to
+start reading.
 
 This package imports common, proto, counting, record and replication, but never the client.
 """

@@ -38,7 +38,7 @@ log = logging.getLogger(__name__)
 
 EXIT_OK = 0
 EXIT_INTERNAL = 1
-# Unblocked at startup: the parent may have blocked them.
+# These are unblocked at startup, since the parent process may have blocked them.
 _STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
 
 _EPILOG = f"""\
@@ -89,19 +89,27 @@ def main(arguments: list[str] | None = None) -> int:
 
 
 def _run(argv: list[str]) -> int:
+    """Run the subcommand that the first argument names, or else a node."""
     subcommand = _SUBCOMMANDS.get(argv[0]) if argv else None
-    if subcommand is not None:
-        try:
-            return subcommand(argv[1:])
-        except SetupError as error:
-            _print_error("%s", error)
-            return error.exit_status
+    if subcommand is None:
+        return _run_node(argv)
+    try:
+        return subcommand(argv[1:])
+    except SetupError as error:
+        _print_error("%s", error)
+        return error.exit_status
+
+
+def _run_node(argv: list[str]) -> int:
+    """Run a node until it stops, or with `--check` only check its setup."""
     args = _parser().parse_args(argv)
     signal.pthread_sigmask(signal.SIG_UNBLOCK, _STOP_SIGNALS)
+
+    # With JSON logs, a fatal error is logged too, so that every line of output is JSON.
     report_error: Callable[..., None] = _print_error
     config = None
     try:
-        config = load_config(args.config, _flags(args))
+        config = load_config(args.config, _settings_from_flags(args))
         if args.check:
             check_setup(config)
             streams.print_result(f"{args.config}: ok\n")
@@ -111,7 +119,8 @@ def _run(argv: list[str]) -> int:
             report_error = log.critical
         uvloop.run(serve(config, replace=args.replace))
     except SetupError as error:
-        if config is None and not args.check and wants_json(args.config, _flags(args)):
+        failed_before_logging = config is None and not args.check
+        if failed_before_logging and wants_json(args.config, _settings_from_flags(args)):
             start_logging("error", "json", "")
             report_error = log.critical
         report_error("%s", error)
@@ -125,6 +134,7 @@ def _run(argv: list[str]) -> int:
 
 
 def _print_error(template: str, *values: object) -> None:
+    """Print an error. The arguments are those of `log.critical`, which can take its place."""
     streams.print_error(f"error: {template % values}\n")
 
 
@@ -151,14 +161,16 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _flags(args: argparse.Namespace) -> dict[str, Any]:
+def _settings_from_flags(args: argparse.Namespace) -> dict[str, Any]:
+    """Return the settings that flags have given, nested like the configuration file."""
     listen = {
         "client": args.listen_client,
         "officer": args.listen_officer,
         "peer": args.listen_peer,
         "metrics": args.listen_metrics,
     }
-    data_dir = args.data_dir and args.data_dir.absolute()  # relative to the working directory
+    # A flag's path is relative to the working directory, not to the configuration file.
+    data_dir = None if args.data_dir is None else args.data_dir.absolute()
     flags = {
         "data_dir": data_dir,
         "log_level": args.log_level,

@@ -36,14 +36,20 @@ _HOST = re.compile(r"[\w.-]+")
 
 def validate_address(text: str) -> str:
     """Return `text` if it is `host:port`. Raises ValueError, which says how to write it."""
-    if bracketed := with_brackets(text):
+    bracketed = with_brackets(text)
+    if bracketed:
         raise ValueError(f"an IPv6 address needs brackets: write {bracketed}")
-    host = strip_port(text)
+    written_host = strip_port(text)
     if text.count(":") > 1 and not text.startswith("["):
         raise ValueError("must be host:port alone, without http:// or the like")
+
     with suppress(ValueError):
-        bare, port = split_address(text)
-        if port and (is_ipv6(bare) if host.startswith("[") else _HOST.fullmatch(host)):
+        host, port = split_address(text)  # `host` is without brackets
+        if written_host.startswith("["):
+            is_valid_host = is_ipv6(host)
+        else:
+            is_valid_host = _HOST.fullmatch(written_host) is not None
+        if port and is_valid_host:
             return text
     raise ValueError(f"must be host:port, with a port from 1 to {MAX_PORT}")
 
@@ -53,7 +59,10 @@ NESTING = "__"  # separates the levels in a variable's name
 
 @dataclass(frozen=True, slots=True)
 class SettingSources:
-    """The values from each source, nested like the settings. Variables start with `prefix`."""
+    """The sources of a node's settings, for telling the operator where a wrong value came from.
+
+    `flags` and `environment` are nested like the settings. `prefix` begins each variable's name.
+    """
 
     file: Path
     flags: Mapping[str, object]
@@ -65,53 +74,67 @@ class SettingSources:
 
         `location` is pydantic's, such as `("members", 0, "name")`. It is empty for the whole file.
         """
+        # A list counts as one setting, so the path ends before the first list index.
         path = tuple(map(str, takewhile(lambda part: isinstance(part, str), location)))
-        by_flag = _lookup(self.flags, path)
-        by_variable = _lookup(self.environment, path)
-        if by_flag is not None and not _is_group(by_flag):
-            return _flag(path)
-        variables = [] if by_variable is None else self._variables(path)
-        if by_variable is not None and not _is_group(by_variable):
+        flag_value = _lookup(self.flags, path)
+        if flag_value is not None and not _is_table(flag_value):
+            return _flag_name(path)
+
+        variable_value = _lookup(self.environment, path)
+        variables = [] if variable_value is None else self._find_variables(path)
+        if variable_value is not None and not _is_table(variable_value):
             return f"environment {max(variables, key=len)}"  # the most specific one wins
-        overriding = [_flag(leaf) for leaf in _leaves(self.flags) if leaf[: len(path)] == path]
-        overriding += [f"environment {name}" for name in sorted(variables)]
-        return f"{self.file} with {', '.join(overriding)}" if overriding else str(self.file)
 
-    def _variables(self, path: tuple[str, ...]) -> list[str]:
+        overrides = [
+            _flag_name(leaf) for leaf in _leaf_paths(self.flags) if leaf[: len(path)] == path
+        ]
+        overrides += [f"environment {name}" for name in sorted(variables)]
+        if not overrides:
+            return str(self.file)
+        return f"{self.file} with {', '.join(overrides)}"
+
+    def _find_variables(self, path: tuple[str, ...]) -> list[str]:
         """Return the environment variables that set `path`, a part of it or a table above it."""
-        found: list[str] = []
+        variables: list[str] = []
         for variable in os.environ:
-            if variable.lower().startswith(self.prefix.lower()):
-                own = tuple(variable.lower()[len(self.prefix) :].split(NESTING))
-                shared = min(len(own), len(path))
-                if own[:shared] == path[:shared] and own[0] in self.environment:
-                    found.append(variable)
-        return found
+            if not variable.lower().startswith(self.prefix.lower()):
+                continue
+            setting_name = variable.lower()[len(self.prefix) :]
+            variable_path = tuple(setting_name.split(NESTING))
+            depth = min(len(variable_path), len(path))
+            is_related = variable_path[:depth] == path[:depth]
+            if is_related and variable_path[0] in self.environment:
+                variables.append(variable)
+        return variables
 
 
-def _is_group(values: object) -> TypeGuard[Mapping[str, object]]:
+def _is_table(values: object) -> TypeGuard[Mapping[str, object]]:
     return isinstance(values, Mapping)
 
 
-def _flag(path: Sequence[str]) -> str:
+def _flag_name(path: Sequence[str]) -> str:
+    """Return the flag for a setting, such as `--listen-client` for `("listen", "client")`."""
     return f"--{'-'.join(path)}".replace("_", "-")
 
 
 def _lookup(values: object, path: Sequence[str]) -> object:
     """Return a source's value at `path`, or None. A list counts as one setting."""
     for part in path:
-        if not _is_group(values):
+        if not _is_table(values):
             break
         values = values.get(part)
     return values
 
 
-def _leaves(values: Mapping[str, object], above: tuple[str, ...] = ()) -> Iterator[tuple[str, ...]]:
+def _leaf_paths(
+    values: Mapping[str, object], parent: tuple[str, ...] = ()
+) -> Iterator[tuple[str, ...]]:
+    """Yield the path of every value in nested tables. `parent` is the path of `values` itself."""
     for key, value in values.items():
-        if _is_group(value):
-            yield from _leaves(value, (*above, key))
+        if _is_table(value):
+            yield from _leaf_paths(value, (*parent, key))
         else:
-            yield (*above, key)
+            yield (*parent, key)
 
 
 ENVIRONMENT_PREFIX = "QUORATE_NODE_"
@@ -298,10 +321,10 @@ class NodeConfig(BaseSettings):
     ) -> tuple[PydanticBaseSettingsSource, ...]:
         """Split what `load_config` passes into flags and file, and put the environment between."""
         del dotenv_settings, file_secret_settings
-        given = init_settings()
-        flags = InitSettingsSource(settings_cls, given.get("flags", {}))
-        file = InitSettingsSource(settings_cls, given.get("file", {}))
-        return (flags, env_settings, file)
+        arguments = init_settings()
+        flags = InitSettingsSource(settings_cls, arguments.get("flags", {}))
+        file = InitSettingsSource(settings_cls, arguments.get("file", {}))
+        return (flags, env_settings, file)  # in order of precedence
 
 
 def load_config(path: Path, flags: dict[str, Any]) -> NodeConfig:
@@ -312,33 +335,36 @@ def load_config(path: Path, flags: dict[str, Any]) -> NodeConfig:
     """
     try:
         with setup_errors(f"cannot read {path}"):
-            file = parse_toml(read_bytes(path))
+            file_settings = parse_toml(read_bytes(path))
     except ParseError as error:
         raise SetupError(f"{path} is not valid TOML: {error}") from None
-    if "nodes" in file and "listen" not in file:
+    if "nodes" in file_settings and "listen" not in file_settings:
         raise SetupError(
             f"{path} is the clients' profile; the settings of a node are in "
             f"{path.parent / 'nodes' / 'NAME' / 'node.toml'}"
         )
     try:
-        config = NodeConfig(file=file, flags=flags)  # type: ignore[call-arg]  # taken apart above
+        # `settings_customise_sources` turns these two arguments into sources.
+        config = NodeConfig(file=file_settings, flags=flags)  # type: ignore[call-arg]
     except ValidationError as errors:
         sources = SettingSources(path, flags, EnvSettingsSource(NodeConfig)(), ENVIRONMENT_PREFIX)
-        raise SetupError(_first_error(errors, sources)) from None
+        raise SetupError(_format_first_error(errors, sources)) from None
     except SettingsError as error:
         raise SetupError(f"environment {ENVIRONMENT_PREFIX}*: {error}") from None
-    return _with_paths_from(config, path.parent)
+    return _resolve_paths(config, path.parent)
 
 
 def wants_json(path: Path, flags: dict[str, Any]) -> bool:
     """Return whether JSON logs are requested, even if other settings are invalid."""
     log_format = flags.get("log_format") or os.environ.get(f"{ENVIRONMENT_PREFIX}LOG_FORMAT")
-    with suppress(OSError, ValueError):
-        log_format = log_format or parse_toml(read_bytes(path)).get("log_format")
+    if not log_format:
+        with suppress(OSError, ValueError):
+            log_format = parse_toml(read_bytes(path)).get("log_format")
     return log_format == "json"
 
 
-def _with_paths_from(config: NodeConfig, folder: Path) -> NodeConfig:
+def _resolve_paths(config: NodeConfig, folder: Path) -> NodeConfig:
+    """Return the settings with their relative paths starting at `folder`."""
     tls = TlsConfig(
         ca=folder / config.tls.ca,
         certificate=folder / config.tls.certificate,
@@ -354,15 +380,19 @@ def _with_paths_from(config: NodeConfig, folder: Path) -> NodeConfig:
     return config.model_copy(update=update)
 
 
-def _first_error(errors: ValidationError, sources: SettingSources) -> str:
+def _format_first_error(errors: ValidationError, sources: SettingSources) -> str:
     """Format the first error as one line. The value is left out, as it may be secret."""
     error = errors.errors(include_url=False, include_input=False)[0]
-    where = ".".join(str(part) for part in error["loc"])
-    what = describe_setting_error(error["type"], error["msg"], error.get("ctx", {}))
-    more = errors.error_count() - 1
-    rest = f" (and {more} more)" if more else ""
+    setting = ".".join(str(part) for part in error["loc"])
+    problem = describe_setting_error(error["type"], error["msg"], error.get("ctx", {}))
+    other_count = errors.error_count() - 1
+    if other_count:
+        problem += f" (and {other_count} more)"
+
     source = sources.describe(error["loc"])
-    return f"{source}: {where}: {what}{rest}" if where else f"{source}: {what}{rest}"
+    if not setting:
+        return f"{source}: {problem}"
+    return f"{source}: {setting}: {problem}"
 
 
 LOCK_FILE = "lock"
@@ -381,7 +411,8 @@ def lock_data_dir(path: Path) -> IO[str]:
     try:
         _check_owner(path if path.exists() else path.parent)
         path.mkdir(mode=0o700, exist_ok=True)
-        lock = os.fdopen(os.open(path / LOCK_FILE, os.O_CREAT | os.O_WRONLY, 0o600), "a")
+        descriptor = os.open(path / LOCK_FILE, os.O_CREAT | os.O_WRONLY, 0o600)
+        lock = os.fdopen(descriptor, "a")
     except FileNotFoundError:
         raise TransientSetupError(
             f"cannot make the data folder {path}: {path.parent} does not exist; mount it, make it, "
@@ -394,6 +425,7 @@ def lock_data_dir(path: Path) -> IO[str]:
         ) from None
     except OSError as error:
         raise setup_error(f"cannot use the data folder {path}: {error.strerror}", error) from None
+
     try:
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError:

@@ -5,9 +5,8 @@ SetupError                6  needs an operator: restarting does not help
 ├── DiskError            74  the disk is full or failing
 └── RemovedNodeError     72  the node is no longer a member
 
-`abort` ends a call with a gRPC status, a message, and whether anything may have been done.
-
-The trailing metadata has the same as google.rpc error details (https://google.aip.dev/193).
+`abort` ends a call with a gRPC status, a message, and whether anything may have been done. The
+trailing metadata repeats the refusal as google.rpc error details (https://google.aip.dev/193).
 """
 
 import asyncio
@@ -45,21 +44,21 @@ class TransientSetupError(SetupError):
     """A problem that may resolve itself shortly, as after a boot."""
 
     exit_status = 75
-    """sysexits: EX_TEMPFAIL."""
+    """EX_TEMPFAIL in sysexits.h."""
 
 
 class DiskError(SetupError):
     """The disk is full or failing."""
 
     exit_status = 74
-    """sysexits: EX_IOERR, as for a running node."""
+    """EX_IOERR in sysexits.h. A running node whose disk fails exits with the same status."""
 
 
 class RemovedNodeError(SetupError):
     """This node was removed from its cluster and must not be restarted."""
 
     exit_status = 72
-    """The same as for a running node."""
+    """A running node exits with the same status when it is removed."""
 
 
 def setup_error(message: str, cause: BaseException | None) -> SetupError:
@@ -67,19 +66,21 @@ def setup_error(message: str, cause: BaseException | None) -> SetupError:
     if isinstance(cause, socket.gaierror):
         # DNS may not be available yet.
         return TransientSetupError(message)
-    number = cause.errno if isinstance(cause, OSError) else None
-    if number in _DISK_ERRNOS:
+    error_number = cause.errno if isinstance(cause, OSError) else None
+    if error_number in _DISK_ERRNOS:
         return DiskError(message)
-    return TransientSetupError(message) if number in _TRANSIENT_ERRNOS else SetupError(message)
+    if error_number in _TRANSIENT_ERRNOS:
+        return TransientSetupError(message)
+    return SetupError(message)
 
 
 @contextmanager
-def setup_errors(what: str) -> Generator[None]:
-    """Turn an OSError in a block into the SetupError that fits it."""
+def setup_errors(message: str) -> Generator[None]:
+    """Turn an OSError in a block into the SetupError that fits it, beginning with `message`."""
     try:
         yield
     except OSError as error:
-        raise setup_error(f"{what}: {error.strerror}", error) from None
+        raise setup_error(f"{message}: {error.strerror}", error) from None
 
 
 class FieldViolation(NamedTuple):
@@ -109,15 +110,15 @@ class Refusal(Exception):  # noqa: N818 - a response, not a failure
         self.violations = violations
 
 
-def invalid(what: str) -> Refusal:
+def invalid(message: str) -> Refusal:
     """Return the refusal of a malformed request."""
-    return Refusal(grpc.StatusCode.INVALID_ARGUMENT, what)
+    return Refusal(grpc.StatusCode.INVALID_ARGUMENT, message)
 
 
 def invalid_token() -> Refusal:
     """Return the refusal of a token that is not valid."""
-    why = "the token is invalid or has expired: log in again"
-    return Refusal(grpc.StatusCode.UNAUTHENTICATED, why)
+    message = "the token is invalid or has expired: log in again"
+    return Refusal(grpc.StatusCode.UNAUTHENTICATED, message)
 
 
 DELETED = (
@@ -129,17 +130,18 @@ DELETED = (
 def election_deleted(code: grpc.StatusCode = grpc.StatusCode.PERMISSION_DENIED) -> Refusal:
     """Return the refusal of a call that needs an election's deleted ballots.
 
-    Released clients show the default code's message at once, and never as "not counted".
+    With the default code, released clients show the message at once. They never report that code
+    as a ballot that was not counted.
     """
     return Refusal(code, DELETED, reason="ELECTION_DELETED")
 
 
 def login_failed() -> Refusal:
-    """Return the refusal of a login. It is the same whatever the cause."""
-    why = (
+    """Return the refusal of a login. It is the same for every cause, so it reveals no name."""
+    message = (
         "the roll has no voter of this name with this key or code, or the login took over a minute"
     )
-    return Refusal(grpc.StatusCode.UNAUTHENTICATED, why)
+    return Refusal(grpc.StatusCode.UNAUTHENTICATED, message)
 
 
 def invalid_field(field: str, description: str) -> Refusal:
@@ -152,33 +154,35 @@ def invalid_field(field: str, description: str) -> Refusal:
 
 
 DOMAIN = "quorate"
+"""The domain of `Refusal.reason` in google.rpc.ErrorInfo."""
 DETAILS_KEY = "grpc-status-details-bin"
 RETRY_S = 1
+"""The delay that a busy or unavailable node suggests before another attempt."""
 _CACHE_SIZE = 256  # a flood causes the same refusal thousands of times a second
-_BUSY = (grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.UNAVAILABLE)
+_RETRYABLE_CODES = (grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.UNAVAILABLE)
 
 
 def error_details(refusal: Refusal) -> bytes:
     """Return a serialized google.rpc.Status with the reason, field violations and retry delay."""
-    return _details(refusal.code, str(refusal), refusal.reason, tuple(refusal.violations))
+    return _serialize_details(refusal.code, str(refusal), refusal.reason, tuple(refusal.violations))
 
 
 @lru_cache(_CACHE_SIZE)
-def _details(
+def _serialize_details(
     code: grpc.StatusCode, message: str, reason: str, violations: tuple[tuple[str, str], ...]
 ) -> bytes:
-    number: int = code.value[0]
-    status = status_pb2.Status(code=number, message=message)
-    found: list[Message] = [error_details_pb2.ErrorInfo(reason=reason, domain=DOMAIN)]
+    code_number: int = code.value[0]
+    status = status_pb2.Status(code=code_number, message=message)
+    details: list[Message] = [error_details_pb2.ErrorInfo(reason=reason, domain=DOMAIN)]
     if violations:
         fields = [
             error_details_pb2.BadRequest.FieldViolation(field=field, description=description)
             for field, description in violations
         ]
-        found.append(error_details_pb2.BadRequest(field_violations=fields))
-    if code in _BUSY:
-        found.append(error_details_pb2.RetryInfo(retry_delay=Duration(seconds=RETRY_S)))
-    for detail in found:
+        details.append(error_details_pb2.BadRequest(field_violations=fields))
+    if code in _RETRYABLE_CODES:
+        details.append(error_details_pb2.RetryInfo(retry_delay=Duration(seconds=RETRY_S)))
+    for detail in details:
         status.details.add().Pack(detail)
     return status.SerializeToString()
 
@@ -187,17 +191,20 @@ Context = grpc.aio.ServicerContext[Any, Any]
 Method = Callable[[object, Context], Awaitable[object]]
 Trailers = tuple[tuple[str, str | bytes], ...]
 
+# The keys of the trailing metadata that tell a client where to go, and whether to try again.
 LEADER_KEY = "quorate-leader"
 MEMBERS_KEY = "quorate-members"
 OUTCOME_KEY = "quorate-outcome"
 DEFINITE = "definite"
+"""The outcome of a refused call that did nothing."""
 INDEFINITE = "indefinite"
+"""The outcome of a failed call that may have taken effect."""
 
 
-async def refuse(context: Context, refusal: Refusal, hint: Trailers) -> NoReturn:
+async def refuse(context: Context, refusal: Refusal, trailers: Trailers) -> NoReturn:
     """Abort a call that definitely did nothing."""
     try:
-        await abort(context, refusal, hint, DEFINITE)
+        await abort(context, refusal, trailers, DEFINITE)
     except grpc.aio.AbortError:
         raise
     except Exception:  # noqa: BLE001 - gRPC's own error has no public name
@@ -210,7 +217,7 @@ async def abort(context: Context, refusal: Refusal, trailers: Trailers, outcome:
     try:
         await context.abort(refusal.code, str(refusal), trailing_metadata=metadata)
     except grpc.aio.AbortError as error:
-        error.args = (refusal.code, outcome)
+        error.args = (refusal.code, outcome)  # for `abort_status`
         raise
     raise AssertionError  # `abort` always raises, but its type does not say so
 

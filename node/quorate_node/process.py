@@ -4,8 +4,7 @@ import asyncio
 import logging
 import signal
 import time
-from collections.abc import Sequence
-from contextlib import AsyncExitStack
+from collections.abc import Coroutine, Sequence
 
 from quorate_common.process import prepare_process
 from quorate_node.application.voting import Application
@@ -58,9 +57,15 @@ from quorate_replication.state.ballot_box.sealed import CastBatch
 
 log = logging.getLogger(__name__)
 
-GRACE_S = 5.0  # for calls in progress at shutdown
-DRAIN_S = 0.5  # new calls are redirected first: a closed connection tells clients less
+GRACE_S = 5.0
+"""How long calls that are in progress may take at shutdown."""
+DRAIN_S = 0.5
+"""How long a stopping node refuses new calls before it closes its ports.
+
+A refusal tells a client that nothing was done, which a closed connection cannot.
+"""
 READINESS_POLL_S = 0.1
+_GROUP_AND_OTHER_BITS = 0o077  # of a file's mode
 
 
 def clock_us() -> int:
@@ -68,7 +73,8 @@ def clock_us() -> int:
     return time.time_ns() // 1000
 
 
-# Operators send SIGHUP out of habit, and systemd would not restart a node that it killed.
+# The answer to SIGHUP. Operators send it out of habit, and systemd would not restart a node that
+# the signal had killed.
 _NO_RELOAD = (
     "SIGHUP changes nothing: new certificates and secrets are taken without it, new settings at the"
     " next start"
@@ -77,9 +83,11 @@ _NO_RELOAD = (
 
 def check_setup(config: NodeConfig) -> tuple[tuple[ClusterSecret, ...], Credentials]:
     """Return the cluster's secrets and this node's credentials. Raises SetupError."""
-    if config.tls.key.exists() and config.tls.key.stat().st_mode & 0o077:
+    if config.tls.key.exists() and config.tls.key.stat().st_mode & _GROUP_AND_OTHER_BITS:
         raise SetupError(f"others can read this node's private key: run chmod 600 {config.tls.key}")
-    return read_secrets(config.secret_file), load_credentials(config.tls, config.name)
+    secrets = read_secrets(config.secret_file)
+    credentials = load_credentials(config.tls, config.name)
+    return secrets, credentials
 
 
 async def serve(config: NodeConfig, *, replace: bool = False) -> None:
@@ -91,133 +99,201 @@ async def serve(config: NodeConfig, *, replace: bool = False) -> None:
         SetupError: a file, certificate, setting or port is wrong; nothing was started.
     """
     stop = asyncio.Event()
-    for number in (signal.SIGTERM, signal.SIGINT):
-        asyncio.get_running_loop().add_signal_handler(number, stop.set)
-    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, log.info, _NO_RELOAD)
+    loop = asyncio.get_running_loop()
+    for signal_number in (signal.SIGTERM, signal.SIGINT):
+        loop.add_signal_handler(signal_number, stop.set)
+    loop.add_signal_handler(signal.SIGHUP, log.info, _NO_RELOAD)
+
     secrets, credentials = check_setup(config)
     certificates = CertificateReloader(config.tls, config.name, credentials)
     options = _raft_options(config, certificates, replace=replace)
     prepare_process()
+
     with lock_data_dir(config.data_dir):
-        async with AsyncExitStack() as stack:
-            await _run(config, options, (secrets, certificates), stop, stack)
+        check_bindable(config.listen.peer, "peers")
+        await _Node(config, options, secrets, certificates).run(stop)
     log.info("stopped")
 
 
-async def _run(
-    config: NodeConfig,
-    options: RaftOptions,
-    checked: tuple[tuple[ClusterSecret, ...], CertificateReloader],
-    stop: asyncio.Event,
-    stack: AsyncExitStack,
-) -> None:
-    secrets, certificates = checked
-    check_bindable(config.listen.peer, "peers")
-    inquiries = RpcChannel()
+class _Node:
+    """The components of a node, wired together. Create it in the event loop."""
 
-    def others() -> list[ClusterMember]:
+    def __init__(
+        self,
+        config: NodeConfig,
+        options: RaftOptions,
+        secrets: tuple[ClusterSecret, ...],
+        certificates: CertificateReloader,
+    ) -> None:
+        self._config = config
+        self._secrets = secrets
+        self._certificates = certificates
+        rpc_channel = RpcChannel()
+
+        # The clocks come first, because every proposal of the replica carries a reading.
+        self._peers = PeerMonitor(
+            self._other_members,
+            rpc_channel.ask,
+            clock_us,
+            int(config.max_clock_offset_s * 1e6),
+            keys=PeerKeys(config.data_dir / RECEIPTS, config.cluster_id),
+            silent_s=rpc_channel.silent_s,
+        )
+        self._clock = NodeClock(
+            self._peers,
+            leap_wait_s=config.clock_leap_wait_s,
+            start_wait_s=config.clock_start_wait_s,
+        )
+
+        self._metrics = Metrics()
+        machine = ElectionMachine(on_cast=self._on_cast)
+        self._replica = Replica(
+            lambda on_applied: RaftEngine(
+                options, machine, on_applied, rpc=rpc_channel, metrics=self._metrics
+            ),
+            config.name,
+            self._clock.batch_reading_us,
+            self._metrics,
+        )
+        self._reporter = StatusReporter(config, self._replica, self._clock, clock_us)
+        self._sealed = self._create_sealed_services(PeerRpc(rpc_channel, self._reporter.answer))
+
+        authorities = (None,) if config.lab else certificates.current.authorities
+        self._tokens = TokenIssuer(secrets, config.cluster_id, *authorities)
+        self._connect_reporter()
+
+        self._application = Application(
+            self._replica, self._tokens, self._clock, course_login=config.course_login
+        )
+        self._application.on_outcome = self._metrics.rejected
+        self._application.results.record_store = self._sealed.record_store
+        self._servers = Servers(
+            config,
+            certificates,
+            self._application,
+            self._reporter,
+            self._peers,
+            self._sealed,
+            self._metrics.call_observer,
+        )
+
+    def _create_sealed_services(self, rpc: PeerRpc) -> SealedServices:
+        config = self._config
+        record_store = RecordStore(
+            config.name,
+            config.data_dir,
+            self._replica,
+            rpc,
+            lambda: self._certificates.current.ca,
+            self._clock.reading_us,
+        )
+        node_info = NodeInfo(config.name, lambda: self._certificates.current.authorities)
+        backups = ScheduledBackups(config.data_dir, config.backup_recipient)
+        return SealedServices(
+            self._replica, rpc, record_store, node_info, self._peers.clock_is_sane, backups
+        )
+
+    def _connect_reporter(self) -> None:
+        """Let the status reporter read the components that were created after it."""
+        reporter = self._reporter
+        backups = self._sealed.backups
+        reporter.backup_recipient = lambda: str(backups.recipient() or "")
+        reporter.last_backup = lambda: backups.last
+        reporter.secret_fingerprint = lambda: self._tokens.fingerprint(clock_us())
+        reporter.certificates = self._certificates.report
+        reporter.certificate_problem = self._certificates.problem
+
+    async def run(self, stop: asyncio.Event) -> None:
+        """Start the node, serve until `stop` is set, and shut down. Raises SetupError."""
+        await _start_replica(self._replica)
+        try:
+            self._open_sealed_services()  # only now is the folder known to be this node's
+            await self._servers.start()
+            freeze_gc()
+            _log_startup(self._config)
+
+            async with asyncio.TaskGroup() as task_group:
+                tasks = [
+                    task_group.create_task(job, name=getattr(job, "__qualname__", None))
+                    for job in self._background_jobs()
+                ]
+                await stop.wait()
+                await self._stop_serving()
+                for task in tasks:
+                    task.cancel()
+        finally:
+            await self._replica.stop()
+
+    def _open_sealed_services(self) -> None:
+        """Load the receipt key and the signed log, and add the key to this node's status."""
+        data_dir = self._config.data_dir
+        self._sealed.open(data_dir)
+        receipt_key = self._sealed.receipts.public_key
+        self._reporter.receipt_key = receipt_key
+        self._reporter.receipt_key_exported = lambda: was_exported(data_dir, receipt_key)
+
+    def _background_jobs(self) -> list[Coroutine[object, object, None]]:
+        """Return the coroutines that run beside the calls. If one fails, the node stops."""
+        config = self._config
+        replica = self._replica
+        peers = self._peers
+        clock = self._clock
+        tokens = self._tokens
+        results = self._application.results
         return [
-            member for member in replica.status.configuration.members if member.name != config.name
+            announce_members(replica, peers),
+            init_creators(replica, voters_create=config.voters_create),
+            publish_own_addresses(replica, own_member(config)),
+            log_format_upgrades(replica, peers.last_statuses),
+            close_on_time(replica, config.name, clock),
+            hand_over_if_stuck(replica, config.name, clock),
+            results.counter.run(),
+            RetentionTask(replica, config.name, clock, results).run(),
+            self._sealed.run(),
+            peers.run(),
+            clock.run(replica),
+            reload_secrets(config.secret_file, self._secrets, tokens.set_secrets),
+            self._certificates.run(self._on_certificates_reloaded),
+            compare_secrets(
+                peers.poll, lambda fingerprint: tokens.accepts(fingerprint, clock_us())
+            ),
+            _publish_readiness(self._reporter, self._servers),
+            serve_monitoring(
+                config,
+                self._metrics,
+                replica=replica,
+                reporter=self._reporter,
+                peers=peers,
+                servers=self._servers,
+            ),
         ]
 
-    peers = PeerMonitor(
-        others,
-        inquiries.ask,
-        clock_us,
-        int(config.max_clock_offset_s * 1e6),
-        keys=PeerKeys(config.data_dir / RECEIPTS, config.cluster_id),
-        silent_s=inquiries.silent_s,
-    )
-    clock = NodeClock(
-        peers, leap_wait_s=config.clock_leap_wait_s, start_wait_s=config.clock_start_wait_s
-    )
-    metrics = Metrics()
-
-    def on_cast(entry_ballots: CastBatch, later: int) -> Sequence[str]:
-        return sealed.eager_signer.applied(entry_ballots, later)
-
-    machine = ElectionMachine(on_cast=on_cast)
-    replica = Replica(
-        lambda applied: RaftEngine(options, machine, applied, rpc=inquiries, metrics=metrics),
-        config.name,
-        clock.batch_reading_us,
-        metrics,
-    )
-    own = StatusReporter(config, replica, clock, clock_us)
-    rpc = PeerRpc(inquiries, own.answer)
-    record_store = RecordStore(
-        config.name,
-        config.data_dir,
-        replica,
-        rpc,
-        lambda: certificates.current.ca,
-        clock.reading_us,
-    )
-    node_info = NodeInfo(config.name, lambda: certificates.current.authorities)
-    backups = ScheduledBackups(config.data_dir, config.backup_recipient)
-    own.backup_recipient = lambda: str(backups.recipient() or "")
-    own.last_backup = lambda: backups.last
-    sealed = SealedServices(replica, rpc, record_store, node_info, peers.clock_is_sane, backups)
-    authorities = (None,) if config.lab else certificates.current.authorities
-    tokens = TokenIssuer(secrets, config.cluster_id, *authorities)
-    own.secret_fingerprint = lambda: tokens.fingerprint(clock_us())
-    own.certificates = certificates.report
-    own.certificate_problem = certificates.problem
-
-    application = Application(replica, tokens, clock, course_login=config.course_login)
-    application.on_outcome = metrics.rejected
-    application.results.record_store = record_store
-    servers = Servers(config, certificates, application, own, peers, sealed, metrics.call_observer)
-    await _start(replica)
-    stack.push_async_callback(replica.stop)
-    sealed.open(config.data_dir)  # only now is the folder known to be this node's
-    own.receipt_key = sealed.receipts.public_key
-    own.receipt_key_exported = lambda: was_exported(config.data_dir, own.receipt_key)
-    await servers.start()
-    freeze_gc()
-    _log_startup(config)
-
-    async def on_reload(previous: Credentials) -> None:
-        if not config.lab:
-            tokens.set_authorities(*certificates.current.authorities)
-            if not previous.has_same_tls_files(certificates.current):
-                await servers.reload_tls()
-
-    async with asyncio.TaskGroup() as tasks:
-        running = [
-            tasks.create_task(task, name=getattr(task, "__qualname__", None))
-            for task in (
-                announce_members(replica, peers),
-                init_creators(replica, voters_create=config.voters_create),
-                publish_own_addresses(replica, own_member(config)),
-                log_format_upgrades(replica, peers.last_statuses),
-                close_on_time(replica, config.name, clock),
-                hand_over_if_stuck(replica, config.name, clock),
-                application.results.counter.run(),
-                RetentionTask(replica, config.name, clock, application.results).run(),
-                sealed.run(),
-                peers.run(),
-                clock.run(replica),
-                reload_secrets(config.secret_file, secrets, tokens.set_secrets),
-                certificates.run(on_reload),
-                compare_secrets(peers.poll, lambda other: tokens.accepts(other, clock_us())),
-                _publish_readiness(own, servers),
-                serve_monitoring(
-                    config, metrics, replica=replica, own=own, peers=peers, servers=servers
-                ),
-            )
-        ]
-        await stop.wait()
+    async def _stop_serving(self) -> None:
+        """Refuse new calls, then close the ports and let the running calls finish."""
         log.info("stopping: no new calls, %g s for those under way", GRACE_S)
-        own.stopping = True
-        servers.set_ready(ready=False)
+        self._reporter.stopping = True
+        self._servers.set_ready(ready=False)
         await asyncio.sleep(DRAIN_S)
-        await servers.stop(GRACE_S)
-        for task in running:
-            task.cancel()
+        await self._servers.stop(GRACE_S)
+
+    def _other_members(self) -> list[ClusterMember]:
+        members = self._replica.status.configuration.members
+        return [member for member in members if member.name != self._config.name]
+
+    def _on_cast(self, entry_ballots: CastBatch, lag: int) -> Sequence[str]:
+        """Pass an applied entry's sealed ballots on for signing. This runs in the Raft thread."""
+        return self._sealed.eager_signer.applied(entry_ballots, lag)
+
+    async def _on_certificates_reloaded(self, previous: Credentials) -> None:
+        if self._config.lab:  # its clients use no TLS, and its tokens name no CA
+            return
+        self._tokens.set_authorities(*self._certificates.current.authorities)
+        if not previous.has_same_tls_files(self._certificates.current):
+            await self._servers.reload_tls()
 
 
-async def _start(replica: Replica) -> None:
+async def _start_replica(replica: Replica) -> None:
+    """Start the replica. Raises the SetupError whose exit status fits a failure."""
     try:
         with gc_paused():
             await replica.start()
@@ -231,14 +307,15 @@ async def _start(replica: Replica) -> None:
         raise setup_error(str(error), error.__cause__) from None
 
 
-async def _publish_readiness(own: StatusReporter, servers: Servers) -> None:
-    reported: str | None = None
+async def _publish_readiness(reporter: StatusReporter, servers: Servers) -> None:
+    """Log each change of readiness and pass it to the health service, until cancelled."""
+    published_reason: str | None = None
     while True:
-        reason = own.not_ready_reason()
-        if reason != reported:
+        reason = reporter.not_ready_reason()
+        if reason != published_reason:
             log.info("ready" if not reason else f"not ready: {reason}")
             servers.set_ready(ready=not reason)
-            reported = reason
+            published_reason = reason
         await next_tick(READINESS_POLL_S)
 
 

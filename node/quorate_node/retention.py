@@ -1,7 +1,8 @@
 """Applies the retention period: deletes each finished election's ballots when its time has come.
 
-Every node sends its clock reading once that has passed an election's time. The leader proposes the
-deletion once the cluster clock has passed it too. So an idle cluster writes nothing meanwhile.
+Every node proposes a clock reading once its own clock has passed the end of an election's retention
+period. The leader proposes the deletion once the cluster clock has passed it too. So an idle
+cluster writes nothing before then.
 """
 
 import asyncio
@@ -18,16 +19,24 @@ from quorate_replication.state.commands.deletion import check_deletion, expire_u
 log = logging.getLogger(__name__)
 
 POLL_S = 1.0
-"""Once a time has come, and between two scans of the elections."""
+"""The shortest time between two scans of the elections, and the pause before another attempt."""
 MAX_SLEEP_S = 60.0  # the clock may be adjusted
 COUNT_TIMEOUT_S = 60.0  # a longer count goes on, and the next attempt finds it
 
 
+class _Expiry(NamedTuple):
+    """The end of a finished election's retention period."""
+
+    due_us: int
+    election_name: str
+
+
 class _Schedule(NamedTuple):
-    """The finished elections with the ends of their retention periods, the earliest first."""
+    """The expiries of all finished elections, the earliest first."""
 
     version: object
-    due: list[tuple[int, str]]
+    """Identifies the state from which they were read."""
+    expiries: list[_Expiry]
 
 
 class RetentionTask:
@@ -39,7 +48,7 @@ class RetentionTask:
         self._clock = clock
         self._results = results
         self._schedule = _Schedule(None, [])
-        self._too_large = set[str]()
+        self._too_large = set[str]()  # the elections whose results cannot replace their ballots
 
     async def run(self) -> None:
         """Run until cancelled."""
@@ -50,47 +59,66 @@ class RetentionTask:
             except (ClusterError, OSError) as error:
                 log.debug("the retention period has to wait: %s", error)
                 sleep_s = POLL_S
+
             await asyncio.sleep(POLL_S)
-            await wait_for_change(self._replica, since, sleep_s and max(sleep_s - POLL_S, 0.0))
+            remaining_s = None if sleep_s is None else max(sleep_s - POLL_S, 0.0)
+            await wait_for_change(self._replica, since, remaining_s)
 
     async def _advance(self) -> float | None:
-        """Do what is due. Return the seconds until more may be, or None if nothing is scheduled."""
+        """Do what is due. Return the seconds until the next check, or None if nothing expires."""
         now_us = self._clock.reading_us()
-        cluster_us, sent_us = await self._replica.read(self._refresh)
-        due = [each for each in self._schedule.due if each[1] not in self._too_large]
-        if not due:
+        cluster_us, sent_us = await self._replica.read(self._refresh_schedule)
+        expiries = [
+            expiry
+            for expiry in self._schedule.expiries
+            if expiry.election_name not in self._too_large
+        ]
+        if not expiries:
             return None
-        if self._clock.clock_is_sane():  # every proposal carries a clock reading
-            if any(max(cluster_us, sent_us) < due_us <= now_us for due_us, _ in due):
-                await self._replica.send_clock(TIMEOUT_S)
-            for due_us, name in due:
-                if due_us <= cluster_us and self._replica.status.leader == self._member:
-                    await self._expire(name)
-        return min(max((due[0][0] - now_us) / 1e6, POLL_S), MAX_SLEEP_S)
 
-    def _refresh(self, state: Elections) -> tuple[int, int]:
-        """Update the schedule, and return the cluster clock and this member's last reading."""
+        if self._clock.clock_is_sane():  # every proposal carries a clock reading
+            # A reading helps only if neither the cluster clock nor the last reading is that far.
+            logged_us = max(cluster_us, sent_us)
+            if any(logged_us < expiry.due_us <= now_us for expiry in expiries):
+                await self._replica.send_clock(TIMEOUT_S)
+            for expiry in expiries:
+                if expiry.due_us <= cluster_us and self._replica.status.leader == self._member:
+                    await self._expire(expiry.election_name)
+
+        until_first_s = (expiries[0].due_us - now_us) / 1e6
+        return min(max(until_first_s, POLL_S), MAX_SLEEP_S)
+
+    def _refresh_schedule(self, state: Elections) -> tuple[int, int]:
+        """Update the schedule, and return the cluster clock and this node's last reading."""
         version = state.version, state.next_end_us()  # an election may also end by the clock
         if version != self._schedule.version:
-            self._schedule = _Schedule(version, _due(state) if state.retention_s else [])
+            expiries = _list_expiries(state) if state.retention_s else []
+            self._schedule = _Schedule(version, expiries)
         return state.clock.now_us, state.clock.readings.get(self._member, NEVER_US)
 
     async def _expire(self, name: str) -> None:
+        """Propose to replace an election's ballots by its result."""
         try:
-            kept = await self._results.to_keep(name, COUNT_TIMEOUT_S)
+            kept_result = await self._results.to_keep(name, COUNT_TIMEOUT_S)
         except (ClusterError, OSError) as error:  # the other elections need not wait for it
             log.debug("the deletion of %r has to wait: %s", name, error)
             return
-        if kept is Outcome.RESULT_TOO_LARGE:
+        if kept_result is Outcome.RESULT_TOO_LARGE:
             log.warning("the ballots of %r stay: its result is too large to keep instead", name)
             self._too_large.add(name)
-        elif isinstance(kept, pb.KeptResult):
-            command = pb.Command(expire_election=pb.ExpireElection(name=name, kept=kept))
+        elif isinstance(kept_result, pb.KeptResult):
+            command = pb.Command(expire_election=pb.ExpireElection(name=name, kept=kept_result))
             if await self._replica.propose(command, TIMEOUT_S) is Outcome.ACCEPTED:
                 log.info("deleted the ballots of %r after the retention period", name)
 
 
-def _due(state: Elections) -> list[tuple[int, str]]:
-    finished = (e for e in state.in_order() if check_deletion(state, e) is Outcome.ACCEPTED)
-    ends = ((expire_us(state, election), election.name) for election in finished)
-    return sorted((due_us, name) for due_us, name in ends if due_us is not None)
+def _list_expiries(state: Elections) -> list[_Expiry]:
+    """Return the expiries of the elections whose ballots may be deleted, the earliest first."""
+    expiries: list[_Expiry] = []
+    for election in state.in_order():
+        if check_deletion(state, election) is not Outcome.ACCEPTED:
+            continue
+        due_us = expire_us(state, election)
+        if due_us is not None:
+            expiries.append(_Expiry(due_us, election.name))
+    return sorted(expiries)

@@ -6,7 +6,8 @@ them.
 Every node sets a timer for the next opening or end and then proposes its clock reading. So an
 election opens and closes within one commit of its time, and an idle cluster writes nothing.
 
-That takes a majority's readings. A leader that cannot gather them hands over.
+The cluster clock advances only with the readings of a majority. A leader that cannot gather them
+hands the leadership over.
 """
 
 import asyncio
@@ -45,9 +46,11 @@ log = logging.getLogger(__name__)
 MAX_SLEEP_S = 1.0  # short, because the clock may be adjusted
 RETRY_S = 0.05
 TIMEOUT_S = 5.0
-AHEAD_US = 1_000_000  # more than NTP ever steps a clock back
+AHEAD_US = 1_000_000
+"""A reading this far in the future is wrong: NTP never steps a clock back by so much."""
 HANDOVER_TICK_S = 1.0
-HANDOVER_TICKS = 3  # more than sane clocks differ by default
+HANDOVER_TICKS = 3
+"""How many ticks a leader may be stuck at first: more than sane clocks differ by default."""
 MAX_HANDOVER_TICKS = 300
 
 
@@ -80,10 +83,10 @@ async def announce_members(replica: Replica, clock: Clock) -> None:
 
 
 def _knows_members(state: Elections, replica: Replica) -> bool:
-    return (
-        state.cluster_config is not None
-        or state.clock.members == replica.status.configuration.names
-    )
+    """Return whether the state knows the members whose readings make up the cluster clock."""
+    if state.cluster_config is not None:
+        return True
+    return state.clock.members == replica.status.configuration.names
 
 
 async def close_on_time(replica: Replica, member: str, clock: Clock) -> None:
@@ -96,16 +99,24 @@ async def close_on_time(replica: Replica, member: str, clock: Clock) -> None:
         since = replica.changes
         end_us, sent_us = await replica.read(lambda state: _next_end(state, member))
         now_us = clock.reading_us()
-        due = end_us is not None and now_us >= end_us > sent_us
-        if (due or sent_us > now_us + AHEAD_US) and clock.clock_is_sane():
+        has_ended = end_us is not None and now_us >= end_us
+        is_reading_due = end_us is not None and has_ended and sent_us < end_us
+        has_sent_future_time = sent_us > now_us + AHEAD_US
+        if (is_reading_due or has_sent_future_time) and clock.clock_is_sane():
             try:
                 await replica.send_clock(TIMEOUT_S)
             except ClusterError as error:
                 log.debug("could not send the clock: %s", error)
                 await asyncio.sleep(RETRY_S)
             continue
-        left_s = (end_us - now_us) / 1e6 if end_us is not None and now_us < end_us else MAX_SLEEP_S
-        await wait_for_change(replica, since, RETRY_S if due else min(left_s, MAX_SLEEP_S))
+
+        if is_reading_due:  # but this node's clock is off
+            timeout_s = RETRY_S
+        elif end_us is None or has_ended:
+            timeout_s = MAX_SLEEP_S
+        else:
+            timeout_s = min((end_us - now_us) / 1e6, MAX_SLEEP_S)
+        await wait_for_change(replica, since, timeout_s)
 
 
 async def hand_over_if_stuck(replica: Replica, member: str, clock: Clock) -> None:
@@ -114,28 +125,31 @@ async def hand_over_if_stuck(replica: Replica, member: str, clock: Clock) -> Non
     A leader stays as long as it reaches a majority, but not all of that majority may have good
     clocks. Another member may reach enough that do. If none does, the handovers become rare.
     """
-    patience_ticks = HANDOVER_TICKS
+    allowed_ticks = HANDOVER_TICKS
     stuck_ticks = 0
     while True:
         await next_tick(HANDOVER_TICK_S)
         end_us, sent_us = await replica.read(lambda state: _next_end(state, member))
+        # The end is overdue if this node has sent a later reading, yet the cluster clock is short.
         is_overdue = end_us is not None and sent_us >= end_us
         if clock.clock_is_sane() and not is_overdue:
-            patience_ticks = HANDOVER_TICKS
+            allowed_ticks = HANDOVER_TICKS
             stuck_ticks = 0
             continue
+
         status = replica.status
         can_hand_over = status.leader == member and len(status.configuration.voters) > 1
         stuck_ticks = stuck_ticks + 1 if can_hand_over else 0
-        if stuck_ticks > patience_ticks:
-            why = "too few members' clocks confirm an end" if is_overdue else "its clock is off"
-            log.warning("this node hands the leadership over: %s", why)
+        if stuck_ticks > allowed_ticks:
+            reason = "too few members' clocks confirm an end" if is_overdue else "its clock is off"
+            log.warning("this node hands the leadership over: %s", reason)
             replica.hand_over()
-            patience_ticks = min(2 * patience_ticks, MAX_HANDOVER_TICKS)
+            allowed_ticks = min(2 * allowed_ticks, MAX_HANDOVER_TICKS)
             stuck_ticks = 0
 
 
 def _next_end(state: Elections, member: str) -> tuple[int | None, int]:
+    """Return the next time that the cluster clock must pass, and a member's last reading."""
     ends = (state.next_end_us(), state.office.next_end_us(state.clock.now_us))
-    first = min((end_us for end_us in ends if end_us is not None), default=None)
-    return first, state.clock.readings.get(member, NEVER_US)
+    first_end_us = min((end_us for end_us in ends if end_us is not None), default=None)
+    return first_end_us, state.clock.readings.get(member, NEVER_US)

@@ -1,4 +1,7 @@
-"""The installed version. It is a separate module because the lookup is slow for health checks."""
+"""The installed version of Quorate.
+
+Looking it up is slow. It has its own module so that the health check need not import it.
+"""
 
 from importlib.metadata import version
 

@@ -1,1 +1,1 @@
-"""A node's part in running the cluster: status, membership, timers and state export."""
+"""A node's part in running the cluster: status, membership, clocks, peer requests, state export."""

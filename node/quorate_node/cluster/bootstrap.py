@@ -3,8 +3,8 @@
 `quorate init` writes who may create elections into every initial member's settings, and each
 proposes it. The state accepts it once, and only if no officer has set it before.
 
-Configured addresses apply only to the first start; later those in the log count. Each node
-adds the addresses that its entry lacks, as after an upgrade from a version that stored none.
+The addresses in the settings apply only to the first start. After that, those in the log count.
+Each node adds the addresses that its entry lacks, as after an upgrade from a version without them.
 """
 
 import asyncio
@@ -30,17 +30,17 @@ async def init_creators(replica: Replica, *, voters_create: bool) -> None:
     if voters_create:
         return
     command = pb.SetCreators(request_id=REQUEST_ID, officers_alone=True, at_first=True)
-    while not await replica.read(_is_set):
+    while not await replica.read(_are_creators_set):
         with suppress(ClusterError):
             await replica.barrier(TIMEOUT_S)
-            if replica.status.configuration.format >= DataFormat.V4 and not await replica.read(
-                _is_set
-            ):
+            # Older data formats lack the command.
+            has_command = replica.status.configuration.format >= DataFormat.V4
+            if has_command and not await replica.read(_are_creators_set):
                 await replica.propose(pb.Command(set_creators=command), TIMEOUT_S)
         await asyncio.sleep(CREATORS_RETRY_S)
 
 
-def _is_set(state: Elections) -> bool:
+def _are_creators_set(state: Elections) -> bool:
     return bool(state.creators.request_ids)
 
 
@@ -51,60 +51,66 @@ _WILDCARD_HOSTS = {"0.0.0.0", "::"}  # noqa: S104 - compared, not bound
 
 
 def listed_members(config: NodeConfig) -> ClusterConfig:
-    """Return the members in the settings."""
-    return ClusterConfig(
-        tuple(_from_config(member) for member in sorted(config.members, key=lambda m: m.name))
-    )
+    """Return the members that the settings list, sorted by name."""
+    members = sorted(config.members, key=lambda member: member.name)
+    return ClusterConfig(tuple(_to_cluster_member(member) for member in members))
 
 
 def own_member(config: NodeConfig) -> ClusterMember:
-    """Return this node's addresses according to its settings."""
-    own = next(member for member in config.members if member.name == config.name)
-    member = _from_config(own)
+    """Return this node's addresses according to its settings.
+
+    If `members` gives it no address for officers, that is derived from `listen.officer`.
+    """
+    settings = next(member for member in config.members if member.name == config.name)
+    member = _to_cluster_member(settings)
     if member.officer or config.listen.officer is None:
         return member
     host, port = split_address(config.listen.officer)
-    if host in _WILDCARD_HOSTS:
-        host, _ = split_address(own.client)
+    if host in _WILDCARD_HOSTS:  # nobody can dial a wildcard
+        host, _ = split_address(settings.client)
     return replace(member, officer=format_address(host, port))
 
 
-async def publish_own_addresses(replica: Replica, own: ClusterMember) -> None:
+async def publish_own_addresses(replica: Replica, configured: ClusterMember) -> None:
     """Add this node's missing addresses to the configuration, and warn about differing ones."""
     while True:
         config = await replica.read(lambda state: state.cluster_config)
-        known = None if config is None else config.get(own.name)
-        # Otherwise the configuration may be stale.
-        if known is not None and replica.status.caught_up:
-            if known.with_defaults(own) == known:
-                _warn_of_mismatch(known, own)
+        entry = None if config is None else config.get(configured.name)
+        # The configuration may be stale until the node has caught up.
+        if entry is not None and replica.status.caught_up:
+            if entry.with_defaults(configured) == entry:
+                _warn_of_mismatch(entry, configured)
                 return
             with suppress(ClusterError):
-                await replica.change_members(lambda now: _add_addresses(now, own), TIMEOUT_S)
+                await replica.change_members(
+                    lambda latest: _add_addresses(latest, configured), TIMEOUT_S
+                )
         await asyncio.sleep(ADDRESSES_RETRY_S)
 
 
-def _add_addresses(config: ClusterConfig, own: ClusterMember) -> ClusterConfig:
-    known = config.get(own.name)
-    if known is None or known.with_defaults(own) == known:
+def _add_addresses(config: ClusterConfig, configured: ClusterMember) -> ClusterConfig:
+    """Return the configuration with the addresses that this node's entry lacks filled in."""
+    entry = config.get(configured.name)
+    if entry is None or entry.with_defaults(configured) == entry:
         return config
-    return config.with_member(known.with_defaults(own))
+    return config.with_member(entry.with_defaults(configured))
 
 
-def _warn_of_mismatch(known: ClusterMember, own: ClusterMember) -> None:
+def _warn_of_mismatch(entry: ClusterMember, configured: ClusterMember) -> None:
+    """Warn of each address that differs between this node's entry in the log and its settings."""
     for kind in ("peer", "client", "officer"):
-        listed = getattr(known, kind)
-        here = getattr(own, kind)
-        if listed != here:
+        logged_address = getattr(entry, kind)
+        configured_address = getattr(configured, kind)
+        if logged_address != configured_address:
             log.warning(
                 "the members' list has %s for this node's %s address, its settings say %s: if it"
                 " has moved, tell the others with `quorate member move %s`",
-                listed or "none",
+                logged_address or "none",
                 kind,
-                here or "none",
-                own.name,
+                configured_address or "none",
+                configured.name,
             )
 
 
-def _from_config(member: MemberConfig) -> ClusterMember:
+def _to_cluster_member(member: MemberConfig) -> ClusterMember:
     return ClusterMember(member.name, member.peer, member.client, member.officer or "")

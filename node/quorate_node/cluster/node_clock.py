@@ -38,8 +38,10 @@ class ClockWait:
     """A leap that is not believed yet."""
 
     leap_us: int
+    """How far the machine's clock is ahead of the trusted time."""
     ends_at_uptime_us: int
     at_start: bool = False
+    """Whether this is the wait of rule 2, rather than of rule 1."""
 
     @property
     def left_us(self) -> int:
@@ -55,11 +57,12 @@ class _LogTimes(NamedTuple):
     next_close_us: int | None
 
     @classmethod
-    def of(cls, state: Elections) -> "_LogTimes":
+    def from_state(cls, state: Elections) -> "_LogTimes":
         newest_us = max((state.clock.now_us, *state.clock.readings.values()))
         return cls(state.clock.now_us, newest_us, state.next_close_us())
 
     def would_close(self, reading_us: int) -> bool:
+        """Return whether a reading is late enough to close an election."""
         return self.next_close_us is not None and reading_us >= self.next_close_us
 
 
@@ -76,11 +79,12 @@ class NodeClock:
         self.peers = peers
         self._leap_wait_us = int(leap_wait_s * SECOND_US)
         self._start_ends_at_uptime_us = uptime_us() + int(start_wait_s * SECOND_US)
-        self._trusted_boot_us: int | None = None  # the trusted time, less the uptime
+        # The trusted time less the uptime: when the machine booted, by the trusted clock.
+        self._trusted_boot_us: int | None = None
         self._wait: ClockWait | None = None
         self.start_checked = asyncio.Event()
         """Set once the node knows whether rule 2 applies. It proposes nothing before."""
-        if not start_wait_s or is_synchronised() is not False:
+        if not start_wait_s or is_synchronised() is not False:  # None: the system does not say
             self.start_checked.set()
 
     def reading_us(self) -> int:
@@ -88,11 +92,11 @@ class NodeClock:
         machine_us = self.peers.reading_us()
         if not self.peers.clock_is_known:  # the comparison may still correct it by any amount
             return machine_us
-        uptime = uptime_us()
-        self._follow(machine_us - uptime)
+        current_uptime_us = uptime_us()
+        self._follow_machine_clock(machine_us - current_uptime_us)
         if self._wait is None or self._trusted_boot_us is None:
             return machine_us
-        return self._trusted_boot_us + uptime
+        return self._trusted_boot_us + current_uptime_us  # rule 3
 
     def batch_reading_us(self) -> int | None:
         """Return the reading for a batch, or None while the node must not propose."""
@@ -122,22 +126,23 @@ class NodeClock:
             self.start_checked.set()
         while True:
             if self.wait is not None:
-                self._end_needless_wait(await replica.read(_LogTimes.of))
+                self._end_needless_wait(await replica.read(_LogTimes.from_state))
             await next_tick(POLL_S)
 
-    def _follow(self, boot_us: int) -> None:
+    def _follow_machine_clock(self, boot_us: int) -> None:
         """Trust the machine's clock, or wait. `boot_us` is that clock less the uptime."""
         leap_us = 0 if self._trusted_boot_us is None else boot_us - self._trusted_boot_us
         wait = self._wait
         known_leap_us = 0 if wait is None else wait.leap_us
-        if leap_us > known_leap_us + LEAP_US and self._leap_wait_us:
-            self._begin(ClockWait(leap_us, uptime_us() + self._leap_wait_us))
+        is_new_leap = leap_us > known_leap_us + LEAP_US
+        if is_new_leap and self._leap_wait_us:  # rule 1
+            self._begin_wait(ClockWait(leap_us, uptime_us() + self._leap_wait_us))
         elif wait is None:
             self._trusted_boot_us = boot_us
         elif not wait.left_us:
-            self._believe("the wait is over")
+            self._believe_machine_clock("the wait is over")
         elif leap_us <= LEAP_US and not wait.at_start:
-            self._believe("it was corrected")
+            self._believe_machine_clock("it was corrected")
         else:
             self._wait = replace(wait, leap_us=leap_us)
 
@@ -146,40 +151,45 @@ class NodeClock:
         while uptime_us() < self._start_ends_at_uptime_us:
             if self.peers.clock_is_known:
                 with suppress(NotCommitted):
-                    times = await replica.read_latest(_LogTimes.of, READ_TIMEOUT_S)
+                    times = await replica.read_latest(_LogTimes.from_state, READ_TIMEOUT_S)
                     self._wait_if_closing(times)
                     return
             await asyncio.sleep(START_POLL_S)
 
     def _wait_if_closing(self, times: _LogTimes) -> None:
+        """Begin the wait of rule 2 if the clock is past the log and would close an election."""
         reading_us = self.reading_us()
-        if times.would_close(reading_us) and NEVER_US < times.newest_us < reading_us:
+        is_ahead_of_log = NEVER_US < times.newest_us < reading_us
+        if times.would_close(reading_us) and is_ahead_of_log:
             self._trusted_boot_us = times.newest_us - uptime_us()
             leap_us = reading_us - times.newest_us
-            self._begin(ClockWait(leap_us, self._start_ends_at_uptime_us, at_start=True))
+            self._begin_wait(ClockWait(leap_us, self._start_ends_at_uptime_us, at_start=True))
 
     def _end_needless_wait(self, times: _LogTimes) -> None:
+        """End a wait early if the clock is synchronised or does no harm (rules 2 and 4)."""
         wait = self.wait
         if wait is None:
             return
-        closes = times.would_close(self.peers.reading_us())
+        closes_election = times.would_close(self.peers.reading_us())
         if wait.at_start and is_synchronised():
-            self._believe("it is synchronised")
-        elif not closes and (wait.at_start or is_ahead(times.cluster_us, self.reading_us())):
-            self._believe("it closes no election")
+            self._believe_machine_clock("it is synchronised")
+        elif closes_election:
+            return
+        elif wait.at_start or is_ahead(times.cluster_us, self.reading_us()):
+            self._believe_machine_clock("it closes no election")
 
-    def _begin(self, wait: ClockWait) -> None:
+    def _begin_wait(self, wait: ClockWait) -> None:
         self._wait = wait
-        why = "is not synchronised, and is" if wait.at_start else "has leapt, and is"
+        problem = "is not synchronised, and is" if wait.at_start else "has leapt, and is"
         log.warning(
             "this machine's clock %s %.0f s past the last trusted time: it is not believed for up "
             "to %.0f s; correct it now if it is wrong",
-            why,
+            problem,
             wait.leap_us / SECOND_US,
             wait.left_us / SECOND_US,
         )
 
-    def _believe(self, reason: str) -> None:
+    def _believe_machine_clock(self, reason: str) -> None:
         self._wait = None
         self._trusted_boot_us = self.peers.reading_us() - uptime_us()
         log.warning("this machine's clock is believed again: %s", reason)

@@ -3,8 +3,8 @@
 Rule 1: a key is stored only as its own member reported it, over their authenticated connection. The
 keys are not replicated, because a dishonest leader could then put a second key of its own in place
 of a silent member's, and sign as a majority.
-Rule 2: a key belongs to one membership in one cluster. That of a replaced member is not used again.
-Rule 3: the file is only a memory. If it is lost or damaged, the next poll fills it again.
+Rule 2: a key belongs to one membership in one cluster. A replaced member's key is not used again.
+Rule 3: the file is only a cache. If it is lost or damaged, the next poll fills it again.
 """
 
 import asyncio
@@ -24,17 +24,17 @@ KEY_BYTES = 32
 MAX_FILE_BYTES = 1 << 20
 
 _Keys = dict[str, tuple[int, bytes]]
-"""Each member's `since` and key, by name."""
+"""Each member's `ClusterMember.since` and key, by name. `since` identifies the membership."""
 
 
 class PeerKeys:
-    """The keys that the members of a cluster have reported to this node, in `folder`."""
+    """The keys that the members of a cluster have reported to this node, stored in `folder`."""
 
     def __init__(self, folder: Path, cluster_id: str) -> None:
         self._folder = folder
         self._cluster_id = cluster_id
         self._keys = self._load()
-        self._saved = self._keys.copy()
+        self._saved = self._keys.copy()  # as they are in the file
         self._lock = asyncio.Lock()
         self._has_warned = False
 
@@ -48,9 +48,11 @@ class PeerKeys:
         if len(key) == KEY_BYTES:  # a node that is starting has none yet
             self._keys[member.name] = member.since, key
         if self._keys != self._saved:
-            await asyncio.shield(self._save())  # or two threads might write at once
+            # A cancellation would release the lock while the thread still writes.
+            await asyncio.shield(self._save())
 
     async def _save(self) -> None:
+        """Write the keys to the file. Of several failures in a row, only the first is logged."""
         async with self._lock:
             keys = self._keys.copy()
             if keys == self._saved:
@@ -68,10 +70,15 @@ class PeerKeys:
                 self._has_warned = False
 
     def _load(self) -> _Keys:
+        """Return the keys in the file, or none if it is missing, damaged or another cluster's."""
         with suppress(OSError, ValueError, LookupError, TypeError, AttributeError):
             stored = json.loads(read_bytes(self._folder / NAME, MAX_FILE_BYTES))
-            if stored["cluster"] == self._cluster_id:
-                members = stored["members"].items()
-                keys: _Keys = {name: (since, bytes.fromhex(key)) for name, (since, key) in members}
-                return {name: each for name, each in keys.items() if len(each[1]) == KEY_BYTES}
+            if stored["cluster"] != self._cluster_id:
+                return {}
+            keys: _Keys = {}
+            for name, (since, key_hex) in stored["members"].items():
+                key = bytes.fromhex(key_hex)
+                if len(key) == KEY_BYTES:
+                    keys[name] = since, key
+            return keys
         return {}

@@ -5,6 +5,9 @@ Requests use the connections between members, so a flood at the voters' port can
 A node whose clock is too far from the members' median is not ready and accepts no ballots. Learners
 are polled too, but their clocks do not count.
 
+Clocks are compared by their deltas. A clock's delta is its time minus this machine's uptime, which
+no adjustment of a clock moves. So a delta stays the same until that clock jumps or drifts.
+
 A member that has hung for a while is only polled in the background, so it delays no officer's page.
 
 The Raft layer enables a new data format once every member can read it. This module logs that.
@@ -14,6 +17,7 @@ import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from google.protobuf.message import DecodeError
 
@@ -29,9 +33,9 @@ log = logging.getLogger(__name__)
 INTERVAL_S = 1.0
 STARTUP_INTERVAL_S = 0.1  # until a majority has reported its time
 TIMEOUT_S = 0.8
-HUNG_S = 3.0
+HUNG_S = 3.0  # a member that was asked in vain for this long counts as hanging
 LOW_DISK_BYTES = 1_000_000_000  # as in the officers' warnings
-JITTER_US = 1000  # between reading two clocks; far below any limit
+JITTER_US = 1000  # the delta varies by this much as two clocks are read; far below any limit
 DISPUTE_US = 3_000_000  # how long startup waits for more clocks if the first ones disagree
 Ask = Callable[[str, bytes, float], Awaitable[bytes | None]]
 """Returns a member's response, or None after the timeout."""
@@ -43,16 +47,28 @@ def own_offset_us(peer_offsets_us: Iterable[int]) -> int:
     `peer_offsets_us` has each peer's clock minus this one. Of two middle values the one closer to
     this clock counts, since there is no telling which is right.
     """
-    clocks = sorted((0, *peer_offsets_us))
-    middle = clocks[(len(clocks) - 1) // 2], clocks[len(clocks) // 2]
-    return -min(middle, key=abs)
+    offsets_us = sorted((0, *peer_offsets_us))
+    lower_median_us = offsets_us[(len(offsets_us) - 1) // 2]
+    upper_median_us = offsets_us[len(offsets_us) // 2]
+    return -min(lower_median_us, upper_median_us, key=abs)
 
 
 @dataclass(slots=True)
 class _PeerState:
+    """The latest that this node knows of another member."""
+
     status: pb.NodeStatus
-    clock_delta_us: int | None = None  # its clock minus our monotonic clock
-    timed_out: bool = False  # at the last poll; asking a member without a connection takes no time
+    clock_delta_us: int | None = None
+    """The delta of the member's clock, once it has reported its time."""
+    timed_out: bool = False
+    """Whether the last poll waited in vain. Without a connection a poll fails at once instead."""
+
+
+class _Verdict(NamedTuple):
+    """Whether this machine's clock was sane when it had a certain delta."""
+
+    delta_us: int
+    is_sane: bool
 
 
 class PeerMonitor:
@@ -83,13 +99,12 @@ class PeerMonitor:
         self._limit_us = limit_us
         self._ask_one = ask_one
         self._others = others
-        self._known: dict[str, _PeerState] = {}
+        self._peers_by_name: dict[str, _PeerState] = {}
         self._logged_skew = False
-        self._trusted_us: int | None = None  # wall minus monotonic clock, when last sane
-        self._polled_us: int | None = None  # the same, when the last finished poll began
-        self._disputed_until_us = 0  # monotonic; 0 until a majority has reported
-        # The clock's distance from the monotonic clock, and whether that was sane.
-        self._cached_verdict: tuple[int, bool] | None = None
+        self._trusted_delta_us: int | None = None  # this clock's delta when it was last sane
+        self._polled_delta_us: int | None = None  # its delta when the last finished poll began
+        self._disputed_until_us = 0  # an uptime; 0 until a majority has reported
+        self._cached_verdict: _Verdict | None = None
         self.clock_is_known = False
         """Whether a majority of the members, including this one, has reported its time."""
 
@@ -97,19 +112,21 @@ class PeerMonitor:
     def _peers(self) -> list[_PeerState]:
         """The other current members. Removed ones are forgotten."""
         others = self._others()
-        if self._known.keys() != {member.name for member in others}:
-            self._known = {
-                member.name: self._known.get(member.name, _PeerState(self._unreachable(member)))
+        if self._peers_by_name.keys() != {member.name for member in others}:
+            previous = self._peers_by_name
+            self._peers_by_name = {
+                member.name: previous.get(member.name, _PeerState(self._unreachable_status(member)))
                 for member in others
             }
-        return list(self._known.values())
+        return list(self._peers_by_name.values())
 
     @property
     def _voters(self) -> list[_PeerState]:
         """The other voting members."""
-        peers = self._peers
-        voting = {member.name for member in self._others() if member.votes}
-        return [peer for name, peer in zip(self._known, peers, strict=True) if name in voting]
+        peers = self._peers  # this brings `_peers_by_name` up to date
+        voter_names = {member.name for member in self._others() if member.votes}
+        names_and_peers = zip(self._peers_by_name, peers, strict=True)
+        return [peer for name, peer in names_and_peers if name in voter_names]
 
     @property
     def offset_us(self) -> int:
@@ -128,47 +145,68 @@ class PeerMonitor:
         member's later one.
         """
         monotonic_us = uptime_us()
-        own_us = self._clock_us() - monotonic_us  # read once: the clock may jump
-        if self._is_sane(own_us):
-            self._trusted_us = own_us
-        if self._trusted_us is None:  # never sane so far: use the median, if known
-            return monotonic_us + own_us - self._offset_of(own_us)
-        return monotonic_us + self._trusted_us
+        own_delta_us = self._clock_us() - monotonic_us  # read once: the clock may jump
+        if self._is_sane(own_delta_us):
+            self._trusted_delta_us = own_delta_us
+        if self._trusted_delta_us is None:  # never sane so far: use the median, if known
+            return monotonic_us + own_delta_us - self._offset_of(own_delta_us)
+        return monotonic_us + self._trusted_delta_us
 
     async def majority_agrees(self) -> bool:
         """Ask the members for the time, and return whether a majority reads what this one does."""
         await self.statuses()
-        own_us = self._clock_us() - uptime_us()
+        own_delta_us = self._clock_us() - uptime_us()
         voters = self._voters
-        agreeing = 1
+        agreeing = 1  # this node itself
         for peer in voters:
-            if peer.status.reachable and peer.clock_delta_us is not None:
-                agreeing += abs(peer.clock_delta_us - own_us) <= self._limit_us
+            if not peer.status.reachable or peer.clock_delta_us is None:
+                continue
+            if abs(peer.clock_delta_us - own_delta_us) <= self._limit_us:
+                agreeing += 1
         return 2 * agreeing > len(voters) + 1
 
-    def _is_sane(self, own_us: int) -> bool:
-        """Return the verdict, cached while no clock moves, since every ballot needs it."""
-        if self._cached_verdict is not None and abs(self._cached_verdict[0] - own_us) <= JITTER_US:
-            return self._cached_verdict[1]
-        # After a jump, only a new poll can vouch for the clock: an old report may be from a
-        # member whose clock was just as wrong, and has been corrected since.
-        is_checked = self._polled_us is None or any(
-            known_us is not None and abs(own_us - known_us) <= self._limit_us
-            for known_us in (self._polled_us, self._trusted_us)
-        )
-        sane = self.clock_is_known and is_checked and abs(self._offset_of(own_us)) <= self._limit_us
-        self._cached_verdict = own_us, sane
-        return sane
+    def _is_sane(self, own_delta_us: int) -> bool:
+        """Return whether a clock with this delta is known to be close enough to the median.
 
-    def _offset_of(self, own_us: int) -> int:
-        """Return the offset from the median of a clock that is `own_us` ahead of the monotonic one.
-
-        Peers' clocks are stored relative to the monotonic clock, so a local jump is noticed at
-        once. An unreachable member keeps its last value; otherwise a skewed clock would pass as
-        soon as its node was isolated.
+        Every ballot needs the verdict, so it is cached while no clock moves.
         """
-        reported = (peer.clock_delta_us for peer in self._voters)
-        return own_offset_us(theirs_us - own_us for theirs_us in reported if theirs_us is not None)
+        verdict = self._cached_verdict
+        if verdict is not None and abs(verdict.delta_us - own_delta_us) <= JITTER_US:
+            return verdict.is_sane
+
+        is_sane = (
+            self.clock_is_known
+            and not self._has_unchecked_jump(own_delta_us)
+            and abs(self._offset_of(own_delta_us)) <= self._limit_us
+        )
+        self._cached_verdict = _Verdict(own_delta_us, is_sane)
+        return is_sane
+
+    def _has_unchecked_jump(self, own_delta_us: int) -> bool:
+        """Return whether this clock has jumped since the last poll, and not back to a sane time.
+
+        After a jump, only a new poll can vouch for the clock. An old report may be from a member
+        whose clock was just as wrong, and has been corrected since.
+        """
+        if self._polled_delta_us is None:
+            return False
+        for known_delta_us in (self._polled_delta_us, self._trusted_delta_us):
+            if known_delta_us is not None and abs(own_delta_us - known_delta_us) <= self._limit_us:
+                return False
+        return True
+
+    def _offset_of(self, own_delta_us: int) -> int:
+        """Return the offset from the members' median of a clock with this delta.
+
+        The peers' deltas do not depend on this clock, so a local jump is noticed at once. An
+        unreachable member keeps its last delta. Otherwise a skewed clock would pass as soon as its
+        node was isolated.
+        """
+        return own_offset_us(
+            peer.clock_delta_us - own_delta_us
+            for peer in self._voters
+            if peer.clock_delta_us is not None
+        )
 
     async def run(self) -> None:
         """Poll until cancelled."""
@@ -179,17 +217,17 @@ class PeerMonitor:
 
     async def poll(self, *, digest_within_s: float | None = None) -> list[pb.NodeStatus]:
         """Return every peer's current status, waiting up to `digest_within_s` for its digest."""
-        own_us = self._clock_us() - uptime_us()
+        own_delta_us = self._clock_us() - uptime_us()
         statuses = await asyncio.gather(
             *(self._poll_one(peer, digest_within_s) for peer in self._peers)
         )
-        if digest_within_s is None:
-            self._polled_us = own_us
+        if digest_within_s is None:  # only such a poll compares the clocks
+            self._polled_delta_us = own_delta_us
             self._cached_verdict = None
         return statuses
 
     async def statuses(self, *, digest_within_s: float | None = None) -> list[pb.NodeStatus]:
-        """Return what `poll` does, without waiting for members that hang."""
+        """Return every peer's status like `poll`, but the last known one of a member that hangs."""
 
         async def status_of(peer: _PeerState) -> pb.NodeStatus:
             if peer.timed_out and self._silent_s(peer.status.name) >= HUNG_S:
@@ -203,40 +241,54 @@ class PeerMonitor:
         return [peer.status for peer in self._peers]
 
     async def _poll_one(self, peer: _PeerState, digest_within_s: float | None) -> pb.NodeStatus:
+        """Ask one member for its status, and record the status, its clock and its receipt key."""
         before_us = uptime_us()
         request = pb.GetNodeStatusRequest(include_digest=digest_within_s is not None)
         timeout_s = TIMEOUT_S if digest_within_s is None else digest_within_s
         answer = await self._ask_one(peer.status.name, request.SerializeToString(), timeout_s)
         after_us = uptime_us()
-        reported = None if answer is None else _decoded(answer)
-        peer.timed_out = answer is None and after_us - before_us > timeout_s / 2 * 1e6
-        name = peer.status.name  # it may have moved or left since
-        member = next((each for each in self._others() if each.name == name), ClusterMember(name))
-        if reported is None:
-            peer.status = self._unreachable(member, peer.status)
-            return peer.status
-        if digest_within_s is None:  # computing a digest takes time, which would look like skew
-            theirs_us = reported.clock.ToMicroseconds()
-            peer.clock_delta_us = theirs_us - (before_us + after_us) // 2
-            self._cached_verdict = None
-        peer.status = reported
-        if self._keys is not None:
-            await self._keys.put(member, reported.receipt_key)
-        return reported
+        status = None if answer is None else _decode_status(answer)
+        half_timeout_us = timeout_s / 2 * 1e6
+        peer.timed_out = answer is None and after_us - before_us > half_timeout_us
 
-    def _unreachable(
+        member = self._find_member(peer.status.name)  # it may have moved or left meanwhile
+        if status is None:
+            peer.status = self._unreachable_status(member, peer.status)
+            return peer.status
+
+        if digest_within_s is None:  # computing a digest takes time, which would look like skew
+            midway_us = (before_us + after_us) // 2  # about when the member read its clock
+            peer.clock_delta_us = status.clock.ToMicroseconds() - midway_us
+            self._cached_verdict = None
+        peer.status = status
+        if self._keys is not None:
+            await self._keys.put(member, status.receipt_key)
+        return status
+
+    def _find_member(self, name: str) -> ClusterMember:
+        """Return another member's entry, or one without addresses if it has left."""
+        for member in self._others():
+            if member.name == name:
+                return member
+        return ClusterMember(name)
+
+    def _unreachable_status(
         self, member: ClusterMember, last: pb.NodeStatus | None = None
     ) -> pb.NodeStatus:
-        """Return a silent member's status. It keeps a disk that was filling up: a likely cause."""
-        last = last or pb.NodeStatus()
-        is_low = last.HasField("disk") and last.disk.free_bytes < LOW_DISK_BYTES
+        """Return the status of a member that does not answer.
+
+        If its `last` status showed a nearly full disk, that is kept as the likely cause.
+        """
+        if last is None:
+            last = pb.NodeStatus()
+        is_disk_low = last.HasField("disk") and last.disk.free_bytes < LOW_DISK_BYTES
         return pb.NodeStatus(
             name=member.name,
             client_endpoint=member.client,
             officer_endpoint=member.officer,
             learner=not member.votes,
             last_receipt_key=b"" if self._keys is None else self._keys.get(member),
-            disk=last.disk if is_low else None,
+            disk=last.disk if is_disk_low else None,
             reachable=False,
         )
 
@@ -245,34 +297,38 @@ class PeerMonitor:
 
         If two clocks disagree, a third may be about to settle it.
         """
-        own_us = self._clock_us() - uptime_us()
+        own_delta_us = self._clock_us() - uptime_us()
         voters = self._voters
-        reported = [peer.clock_delta_us for peer in voters if peer.clock_delta_us is not None]
-        if 2 * (len(reported) + 1) <= len(voters) + 1:
+        deltas_us = [peer.clock_delta_us for peer in voters if peer.clock_delta_us is not None]
+        has_majority = 2 * (len(deltas_us) + 1) > len(voters) + 1  # this node counts too
+        if not has_majority:
             return False
-        agreed = all(abs(theirs_us - own_us) <= self._limit_us for theirs_us in reported)
-        self._disputed_until_us = self._disputed_until_us or uptime_us() + DISPUTE_US
-        all_reported = len(reported) == len(voters)
-        return agreed or all_reported or uptime_us() >= self._disputed_until_us
+
+        if not self._disputed_until_us:
+            self._disputed_until_us = uptime_us() + DISPUTE_US
+        all_agree = all(abs(delta_us - own_delta_us) <= self._limit_us for delta_us in deltas_us)
+        all_reported = len(deltas_us) == len(voters)
+        return all_agree or all_reported or uptime_us() >= self._disputed_until_us
 
     def _check_clock(self) -> None:
+        """Update `clock_is_known` after a poll, and log when a skew begins or ends."""
         self.clock_is_known = self.clock_is_known or self._has_clock_quorum()
         self._cached_verdict = None
         if not self.clock_is_known:
             return
-        skewed = not self.clock_is_sane()
-        if skewed and not self._logged_skew:
+        is_skewed = not self.clock_is_sane()
+        if is_skewed and not self._logged_skew:
             log.error(
                 "this machine's clock is %.1f s off the members' median: no ballots are taken "
                 "here until it is corrected",
                 self.offset_us / 1e6,
             )
-        elif self._logged_skew and not skewed:
+        elif self._logged_skew and not is_skewed:
             log.warning("this machine's clock agrees with the members' again")
-        self._logged_skew = skewed
+        self._logged_skew = is_skewed
 
 
-def _decoded(answer: bytes) -> pb.NodeStatus | None:
+def _decode_status(answer: bytes) -> pb.NodeStatus | None:
     try:
         return pb.NodeStatus.FromString(answer)
     except DecodeError:  # an incompatible program
@@ -285,19 +341,24 @@ UPGRADE_POLL_S = 1.0
 async def log_format_upgrades(
     replica: Replica, last_statuses: Callable[[], Iterable[pb.NodeStatus]]
 ) -> None:
-    """Log each new format, and once each member that holds it back, until cancelled."""
-    previous = replica.status.configuration.format
-    logged = set[str]()
+    """Log each newly enabled data format, until cancelled.
+
+    A member whose old version keeps the latest format from being enabled is logged once.
+    """
+    previous_format = replica.status.configuration.format
+    logged_names = set[str]()
     while True:
-        current = replica.status.configuration.format
-        if current > previous:
+        current_format = replica.status.configuration.format
+        if current_format > previous_format:
             log.info(
                 "format %d is switched on: an older program can't read this node's data any more",
-                current,
+                current_format,
             )
-        previous = current
-        for node in filter(_is_behind, last_statuses() if current < LATEST_FORMAT else ()):
-            if node.name not in logged:
+        previous_format = current_format
+
+        statuses = last_statuses() if current_format < LATEST_FORMAT else ()
+        for node in statuses:
+            if _lacks_latest_format(node) and node.name not in logged_names:
                 log.info(
                     "%s runs %s, which can't read format %d: it is switched on once %s is updated",
                     node.name,
@@ -305,9 +366,11 @@ async def log_format_upgrades(
                     LATEST_FORMAT,
                     node.name,
                 )
-                logged.add(node.name)
+                logged_names.add(node.name)
         await asyncio.sleep(UPGRADE_POLL_S)
 
 
-def _is_behind(node: pb.NodeStatus) -> bool:
-    return node.reachable and (node.reads_format or DataFormat.V2) < LATEST_FORMAT
+def _lacks_latest_format(node: pb.NodeStatus) -> bool:
+    """Return whether a node answers, and its program cannot read the latest data format."""
+    readable_format = node.reads_format or DataFormat.V2  # the oldest programs report none
+    return node.reachable and readable_format < LATEST_FORMAT

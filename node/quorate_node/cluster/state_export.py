@@ -4,7 +4,6 @@ The Raft thread only freezes the state. Other threads read it and free it, while
 """
 
 import asyncio
-from collections import deque
 from collections.abc import AsyncGenerator, Callable, Iterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
@@ -23,11 +22,11 @@ class StateCopy:
     """The state at one point in the log."""
 
     index: int
-    """The index of its last log entry."""
+    """The index of the last log entry that it includes."""
     term: int
-    """The term in which it was read: that entry's or a later one."""
+    """The term in which the copy was made. That is the term of its last entry, or a later one."""
     made_us: int
-    """When it was made, by this machine's clock."""
+    """When the copy was made, by this machine's clock."""
     state: FrozenElections
 
     @property
@@ -42,9 +41,13 @@ class StateCopy:
 
     @property
     def has_open_plain_election(self) -> bool:
-        """Whether it holds running counts, from which a second copy could tell a vote."""
+        """Whether an election without sealed ballots is open.
+
+        The copy then holds running counts, and comparing two copies could reveal a vote.
+        """
+        now_us = self.state.clock.now_us
         return any(
-            not (election.box.is_sealed or election.is_over(self.state.clock.now_us))
+            not election.box.is_sealed and not election.is_over(now_us)
             for _, election in self.state.elections.in_order()
         )
 
@@ -74,6 +77,7 @@ async def current_state(
 
 
 def _next_chunk(frames: Iterator[bytes]) -> bytes:
+    """Join frames until they reach `CHUNK_BYTES`. Return b"" when there are none left."""
     chunk = bytearray()
     for frame in frames:
         chunk += frame
@@ -83,7 +87,9 @@ def _next_chunk(frames: Iterator[bytes]) -> bytes:
 
 
 def _release(state: FrozenElections) -> None:
-    deque(state.dismantle(), maxlen=0)
+    """Free a copy in steps, since freeing it at once would hold the interpreter lock for long."""
+    for _ in state.dismantle():
+        pass
 
 
 INTERVAL_S = 1.0  # between two digests; otherwise constant polling would occupy a core
@@ -98,10 +104,10 @@ class StateDigest:
 
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
-        self._index = -1
+        self._index = -1  # the log index of `_digest`
         self._digest = b""
         self._task: asyncio.Task[None] | None = None
-        self._due = 0.0
+        self._next_allowed_at = 0.0
 
     async def get(self, timeout_s: float) -> tuple[int, bytes] | None:
         """Return a log index and the state's digest at that index, or None on timeout.
@@ -119,6 +125,6 @@ class StateDigest:
         return self._index, self._digest
 
     async def _compute(self) -> None:
-        await asyncio.sleep(max(0.0, self._due - monotonic()))
+        await asyncio.sleep(max(0.0, self._next_allowed_at - monotonic()))
         self._index, self._digest = await self._replica.digest()
-        self._due = monotonic() + INTERVAL_S
+        self._next_allowed_at = monotonic() + INTERVAL_S

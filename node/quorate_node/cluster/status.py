@@ -21,8 +21,9 @@ from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 STUCK_S = 1.0  # a lagging node that applies nothing for this long is not ready
 CONNECT_S = 10.0  # a node that has found no leader by then is no longer just starting
 
+# Why a member without a vote is not ready.
 _NEW_DISK = "its disk is new: it is catching up before it votes"
-_WITHOUT_VOTE = {
+_REASONS_BY_STANDING = {
     "asking": "its disk is empty: it is asking every other member whether it is known with another",
     "learner": "it has caught up, and will vote in a moment",
 }
@@ -44,28 +45,31 @@ class StatusReporter:
         self._clock = clock
         self._peers = clock.peers
         self._clock_us = clock_us
-        self._cached_for: ClusterConfig | None = None
+        self._cached_for: ClusterConfig | None = None  # the configuration behind `_endpoints`
         self._endpoints = {"client": "", "officer": ""}
         self._digest = StateDigest(replica)
-        self._current = False  # whether it has caught up with the current leader
-        self._applied = 0
-        self._applied_at = 0.0
+        self._has_caught_up = False  # with the current leader
+        self._last_applied_index = 0
+        self._progressed_at = 0.0
         self._started_at = monotonic()
         self._has_been_ready = False
         self.stopping = False
+        """Set when the node begins to shut down."""
+
+        # `process` fills in the rest, as the components that know the answers are created.
         self.receipt_key = b""
         """The public key for this node's receipts."""
-        self.receipt_key_exported: Callable[[], bool] = bool
+        self.receipt_key_exported: Callable[[], bool] = lambda: False
         """Returns whether that key has been exported."""
-        self.backup_recipient: Callable[[], str] = str
+        self.backup_recipient: Callable[[], str] = lambda: ""
         """Returns the public key for backups, or ""."""
         self.last_backup: Callable[[], pb.LastBackup | None] = lambda: None
         """Returns the last scheduled backup that this node was told of."""
-        self.secret_fingerprint: Callable[[], bytes] = bytes
+        self.secret_fingerprint: Callable[[], bytes] = lambda: b""
         """Returns the fingerprint of the cluster secret in use."""
         self.certificates: Callable[[], pb.NodeCertificates] = pb.NodeCertificates
         """Returns the status of this node's certificates."""
-        self.certificate_problem: Callable[[], str] = str
+        self.certificate_problem: Callable[[], str] = lambda: ""
         """Returns why the certificates are unusable, or ""."""
 
     @property
@@ -92,13 +96,7 @@ class StatusReporter:
         config = self.replica.status.configuration
         if config is not self._cached_for:  # cached: every call needs it
             for kind in self._endpoints:
-                entries = [
-                    f"{member.name}={at}"
-                    for member in config.members
-                    if (at := getattr(member, kind))
-                ]
-                text = " ".join([str(config.number), *entries])
-                self._endpoints[kind] = text if config.number and text.isascii() else ""
+                self._endpoints[kind] = _format_endpoints(config, kind)
             self._cached_for = config
         return self._endpoints[listener]
 
@@ -112,13 +110,14 @@ class StatusReporter:
             return "it is stopping"
         status = self.replica.status
         if not status.leader:
-            self._current = False
-        off = self._peers.clock_is_known and not self._peers.clock_is_sane()
+            self._has_caught_up = False
+        is_clock_off = self._peers.clock_is_known and not self._peers.clock_is_sane()
         # With a skewed clock any certificate may look expired.
-        if not off and (problem := self.certificate_problem()):
-            return problem
+        certificate_problem = "" if is_clock_off else self.certificate_problem()
+        if certificate_problem:
+            return certificate_problem
         if not status.votes:
-            return _WITHOUT_VOTE.get(status.standing, _NEW_DISK)
+            return _REASONS_BY_STANDING.get(status.standing, _NEW_DISK)
         if not status.leader:
             return "it knows no leader"
         if self._is_behind():
@@ -127,7 +126,7 @@ class StatusReporter:
             return "it has not compared its clock with the other members' yet"
         if not self._clock.start_checked.is_set():
             return "it has not compared its clock with the log yet"
-        if off:
+        if is_clock_off:
             return f"its clock is {self._peers.offset_us / 1e6:+.1f} s off the members' median"
         self._has_been_ready = True
         return ""
@@ -147,16 +146,17 @@ class StatusReporter:
         """
         now = monotonic()
         status = self.replica.status
-        self._current |= status.caught_up
-        if status.caught_up or status.applied_index != self._applied:
-            self._applied = status.applied_index
-            self._applied_at = now
-        return not self._current or now - self._applied_at > STUCK_S
+        if status.caught_up:
+            self._has_caught_up = True
+        if status.caught_up or status.applied_index != self._last_applied_index:
+            self._last_applied_index = status.applied_index
+            self._progressed_at = now
+        return not self._has_caught_up or now - self._progressed_at > STUCK_S
 
     async def answer(self, request: bytes, within_s: float) -> bytes:
         """Handle another member's status request."""
-        asked = pb.GetNodeStatusRequest.FromString(request)
-        report = await self.report(digest_within_s=within_s if asked.include_digest else None)
+        wants_digest = pb.GetNodeStatusRequest.FromString(request).include_digest
+        report = await self.report(digest_within_s=within_s if wants_digest else None)
         return report.SerializeToString()
 
     async def report(self, *, digest_within_s: float | None = None) -> pb.NodeStatus:
@@ -165,27 +165,31 @@ class StatusReporter:
         With `digest_within_s` it includes the state's digest and its index, if that is ready in
         time. NotCommitted is then raised if the replica is stopped.
         """
-        made = None if digest_within_s is None else await self._digest.get(digest_within_s)
-        now = self.replica.status
+        index_and_digest = None
+        if digest_within_s is not None:
+            index_and_digest = await self._digest.get(digest_within_s)
+        status = self.replica.status
+        applied_index, digest = index_and_digest or (status.applied_index, b"")
+
         reason = self.not_ready_reason()
-        clock = Timestamp()
-        offset = Duration()
         member = self.member
+        clock = Timestamp()
         clock.FromMicroseconds(self._clock_us())
+        offset = Duration()
         offset.FromMicroseconds(self._peers.offset_us)
         return pb.NodeStatus(
             name=self.name,
             client_endpoint=member.client,
             officer_endpoint=member.officer,
             learner=not member.votes,
-            counts=now.votes,
+            counts=status.votes,
             reachable=True,
             secret_fingerprint=self.secret_fingerprint(),
-            role=_ROLES[now.role],
-            term=now.term,
-            leader_name=now.leader,
-            commit_index=now.commit_index,
-            applied_index=now.applied_index if made is None else made[0],
+            role=_ROLES[status.role],
+            term=status.term,
+            leader_name=status.leader,
+            commit_index=status.commit_index,
+            applied_index=applied_index,
             ready=not reason,
             not_ready_reason=reason,
             starting=self._is_starting(),
@@ -193,18 +197,18 @@ class StatusReporter:
             clock_offset=offset,
             version=VERSION,
             reads_format=LATEST_FORMAT,
-            format=now.configuration.format,
+            format=status.configuration.format,
             receipt_key=self.receipt_key,
             receipt_key_exported=self.receipt_key_exported(),
-            forgotten=now.forgotten,
-            purged=now.purged,
-            purge_pending=now.purge_pending,
+            forgotten=status.forgotten,
+            purged=status.purged,
+            purge_pending=status.purge_pending,
             backup_recipient=self.backup_recipient(),
             last_backup=self.last_backup(),
-            digest=b"" if made is None else made[1],
+            digest=digest,
             certificates=self.certificates(),
             disk=self._disk_space(),
-            slow_sync=_slow_sync(now.slow_sync_s),
+            slow_sync=_to_sync_duration(status.slow_sync_s),
             clock_wait=self._clock_wait(),
             cluster_clock_ahead=self._cluster_clock_ahead(),
         )
@@ -234,7 +238,21 @@ class StatusReporter:
         return pb.DiskSpace(free_bytes=usage.free, total_bytes=usage.total)
 
 
-def _slow_sync(seconds: float) -> Duration | None:
+def _format_endpoints(config: ClusterConfig, kind: str) -> str:
+    """Return the text of `member_endpoints` for one kind of address, `client` or `officer`."""
+    words = [str(config.number)]
+    for member in config.members:
+        address = getattr(member, kind)
+        if address:
+            words.append(f"{member.name}={address}")
+    text = " ".join(words)
+    if not config.number or not text.isascii():  # gRPC allows only ASCII in such a trailer
+        return ""
+    return text
+
+
+def _to_sync_duration(seconds: float) -> Duration | None:
+    """Convert the time of a slow sync of the disk. 0 means that there was none."""
     if not seconds:
         return None
     duration = Duration()

@@ -24,11 +24,13 @@ def main(arguments: list[str]) -> int:
     """Print the new state, and return the exit status."""
     description = "Apply commands to the state on standard input, for `quorate restore`."
     streams.make_parser("quorate-node apply", description, _EPILOG).parse_args(arguments)
-    given = sys.stdin.buffer
-    batch = decode_batch(given.read(int.from_bytes(given.read(_LENGTH_BYTES))))
+    stdin = sys.stdin.buffer
+    batch_length = int.from_bytes(stdin.read(_LENGTH_BYTES))
+    batch = decode_batch(stdin.read(batch_length))
     if batch is None:
         raise SetupError("standard input does not begin with a batch of commands")
-    state = load_state(given)
+
+    state = load_state(stdin)
     state.apply(batch)
     with setup_errors("cannot write to standard output"):
         sys.stdout.buffer.writelines(snapshot.dump(state))

@@ -55,9 +55,10 @@ def main(arguments: list[str]) -> int:
 
 
 def inspect_data_dir(directory: Path) -> FolderReport:
-    """Inspect a data folder, given it or its node's folder. Raises SetupError if there is none."""
-    config = _Config.of(directory)
-    return _compare(_inspect(config.data or directory), config)
+    """Inspect a data folder. `directory` is that folder, or its node's. Raises SetupError."""
+    config = _Config.find(directory)
+    report = _inspect(config.data_dir or directory)
+    return _check_identity(report, config)
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,63 +66,70 @@ class _Config:
     """The few settings that the check needs, read leniently. Missing ones are None."""
 
     path: Path
-    data: Path | None = None
+    data_dir: Path | None = None
     name: str | None = None
     cluster_id: str | None = None
 
     @classmethod
-    def of(cls, directory: Path) -> Self:
+    def find(cls, directory: Path) -> Self:
         """Read the settings in a node's folder, or in the parent of a data folder."""
-        own = cls._read(directory / CONFIG)
-        if own.data is not None:
-            return own
-        around = cls._read(directory.absolute().parent / CONFIG)
-        its_own = around.data is not None and around.data.resolve() == directory.resolve()
-        return replace(around, data=directory) if its_own else cls(directory / CONFIG)
+        inside = cls._read(directory / CONFIG)
+        if inside.data_dir is not None:
+            return inside
+
+        above = cls._read(directory.absolute().parent / CONFIG)
+        # The parent's settings count only if they name this very folder, and not for a copy.
+        if above.data_dir is not None and above.data_dir.resolve() == directory.resolve():
+            return replace(above, data_dir=directory)
+        return cls(directory / CONFIG)
 
     @classmethod
     def _read(cls, path: Path) -> Self:
+        """Read a file of settings. If it is unreadable, assume the default data folder."""
         if not path.exists():
             return cls(path)
         try:
-            args = parse_toml(read_bytes(path))
+            settings = parse_toml(read_bytes(path))
         except (OSError, ValueError):
-            args = {}
-        values = {key: value for key, value in args.items() if isinstance(value, str)}
-        data = path.parent / values.get("data_dir", DEFAULT_DATA)
-        return cls(path, data, values.get("name"), values.get("cluster_id"))
+            settings = {}
+        text_settings = {key: value for key, value in settings.items() if isinstance(value, str)}
+        data_dir = path.parent / text_settings.get("data_dir", DEFAULT_DATA)
+        return cls(path, data_dir, text_settings.get("name"), text_settings.get("cluster_id"))
 
 
 def _inspect(folder: Path) -> FolderReport:
     """Inspect a data folder. Raises SetupError if it is not one, or is unreadable."""
     try:
         disk = OsDisk(folder)
-        names, report = disk.names(), inspect_folder(disk)
+        file_names = disk.names()
+        report = inspect_folder(disk)
     except OSError as error:
         raise SetupError(f"cannot read {error.filename or folder}: {error.strerror}") from None
-    empty = report.member is None and report.snapshot is None and report.journal is None
-    if empty and report.ok and BOOTSTRAP_MARKER not in names:
-        raise _no_data_folder(folder)
+    is_empty = report.member is None and report.snapshot is None and report.journal is None
+    # The folder of a new cluster's node holds only the marker until its first start.
+    if is_empty and report.ok and BOOTSTRAP_MARKER not in file_names:
+        raise _no_data_folder_error(folder)
     return report
 
 
-def _no_data_folder(folder: Path) -> SetupError:
+def _no_data_folder_error(folder: Path) -> SetupError:
     """Return the error, listing the nodes' folders if this is a cluster's folder."""
-    nodes = [config.parent for config in islice(folder.glob(f"nodes/*/{CONFIG}"), MAX_NODES)]
+    config_files = islice(folder.glob(f"nodes/*/{CONFIG}"), MAX_NODES)
+    nodes = [config_file.parent for config_file in config_files]
     if not nodes:
         return SetupError(f"{folder} is not a data folder: it contains no node data")
     names = ", ".join(str(node) for node in sorted(nodes))
     return SetupError(f"{folder} is not a data folder; its nodes are in {names}")
 
 
-def _compare(report: FolderReport, config: _Config) -> FolderReport:
+def _check_identity(report: FolderReport, config: _Config) -> FolderReport:
     """Add a problem if the data belongs to a different node than the settings."""
     member = report.member
     if member is None:
         return report
     name = config.name or member.name
     cluster_id = config.cluster_id or member.cluster_id
-    if (name, cluster_id) == (member.name, member.cluster_id):
+    if name == member.name and cluster_id == member.cluster_id:
         return report
     problem = (
         f"{report.path} belongs to {member.name} of cluster {member.cluster_id}, but {config.path}"

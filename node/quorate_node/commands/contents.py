@@ -33,6 +33,7 @@ from quorate_replication.storage.disk import OsDisk
 
 READ_BYTES = 1 << 20
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+# Matches the messages for data that a newer version has written.
 _TOO_NEW = re.compile(r"\bupdate (it|Quorate)\b|\bnewer (than|version)\b|\bit is too old\b")
 _EPILOG = """\
 exit status:
@@ -52,51 +53,53 @@ def main(arguments: list[str]) -> int:
     )
     parser.add_argument("--to", metavar="FILE", type=Path, help="with --of: write the state there")
     args = parser.parse_args(arguments)
-    summary = (
-        _summary(load_state(sys.stdin.buffer))
-        if args.of is None
-        else _read_data_dir(args.of, args.to)
-    )
+    if args.of is None:
+        summary = _summarize(load_state(sys.stdin.buffer))
+    else:
+        summary = _read_data_dir(args.of, args.to)
     streams.print_result(json.dumps(summary) + "\n")
     return 0
 
 
 def load_state(stream: BinaryIO) -> Elections:
     """Load a backup's state. Raises SetupError."""
+    chunks = iter(lambda: stream.read(READ_BYTES), b"")
     try:
-        return snapshot.load(iter(lambda: stream.read(READ_BYTES), b""))
+        return snapshot.load(chunks)
     except SnapshotError as error:
         raise SetupError(str(error)) from None
 
 
-def _read_data_dir(data: Path, target: Path | None) -> dict[str, object]:
-    if not data.is_dir():
-        raise SetupError(f"{data} is not a folder")
+def _read_data_dir(data_dir: Path, target: Path | None) -> dict[str, object]:
+    """Summarize a stopped node's data folder, and write its state to `target` if that is given."""
+    if not data_dir.is_dir():
+        raise SetupError(f"{data_dir} is not a folder")
     machine = ElectionMachine()
-    with lock_data_dir(data):
+    with lock_data_dir(data_dir):
         try:
-            found = salvage_node(OsDisk(data), machine)
+            salvaged = salvage_node(OsDisk(data_dir), machine)
         except EngineStartError as error:
             if _is_damage(error):
                 streams.print_result(json.dumps({"damaged": True}) + "\n")
             raise SetupError(str(error)) from None
         if target is not None:
-            _write(target, snapshot.dump(machine.state))
-    member = found.member
+            _write_state(target, snapshot.dump(machine.state))
+
+    member = salvaged.member
+    own_entry = member.config.get(member.name) or ClusterMember(member.name)
+    cluster_config = machine.state.cluster_config or EMPTY_CONFIG
     return {
         "cluster_id": member.cluster_id,
         "name": member.name,
-        "counts": found.counts,
-        "index": found.index,
-        "term": found.term,
-        "damage": found.damage,
-        "since": (member.config.get(member.name) or ClusterMember(member.name)).since,
+        "counts": salvaged.counts,
+        "index": salvaged.index,
+        "term": salvaged.term,
+        "damage": salvaged.damage,
+        "since": own_entry.since,
         "incarnation": None if member.standing.is_new_disk else member.incarnation.hex(),
-        "met": {name: known.incarnation.hex() for name, known in member.known.items()},
-        "seats": [
-            asdict(entry) for entry in (machine.state.cluster_config or EMPTY_CONFIG).members
-        ],
-        **_summary(machine.state),
+        "met": {name: peer.incarnation.hex() for name, peer in member.known.items()},
+        "seats": [asdict(entry) for entry in cluster_config.members],
+        **_summarize(machine.state),
     }
 
 
@@ -108,26 +111,28 @@ def _is_damage(error: EngineStartError) -> bool:
     return not _TOO_NEW.search(str(error))
 
 
-def _write(target: Path, stream: Iterator[bytes]) -> None:
+def _write_state(target: Path, stream: Iterator[bytes]) -> None:
     try:
         atomic_write(target, stream, replace=False)
     except OSError as error:
         raise SetupError(f"cannot write {target}: {error.strerror}") from None
 
 
-def _summary(state: Elections) -> dict[str, object]:
+def _summarize(state: Elections) -> dict[str, object]:
+    """Return the fields that a backup's and a data folder's summary have in common."""
     clock = state.clock
     office = state.office.summary
     config = state.cluster_config
+    sealed_boxes = [election.box for election in state.all_sealed()]
     return {
         "data_format": 0 if config is None else config.format,
         "members": clock.members,
-        "cluster_time": _time(clock.now_us),
-        "newest_time": _time(max(clock.readings.values(), default=NEVER_US)),
+        "cluster_time": _format_time(clock.now_us),
+        "newest_time": _format_time(max(clock.readings.values(), default=NEVER_US)),
         "voters": state.roll.groups.of(state.roll.groups.names).voters,
         "names": sum(1 for _ in state.roll),
-        "rights": _rights(state).hex(),
-        "elections": [_election(state, election) for election in state.in_order()],
+        "rights": _hash_rights(state).hex(),
+        "elections": [_summarize_election(state, election) for election in state.in_order()],
         "signing_id": state.signed.log.cluster.hex(),
         "office": {"revision": office.revision, "recovery_key": office.recovery_key.hex()},
         "unfinished_sealed": {
@@ -136,40 +141,53 @@ def _summary(state: Elections) -> dict[str, object]:
             if holds(election, SealedBox) and election.box.last_actions is None
         },
         "unattested": [
-            {
-                "definition": box.definition.decode(),
-                "has_board": box.ballots is not None,
-                "has_outcome": bool(box.outcome),
-                "escrow": box.restored.escrow.hex() if box.restored else "",
-            }
-            for box in (election.box for election in state.all_sealed())
+            _summarize_unattested(box)
+            for box in sealed_boxes
             if Attest.KIND_FINAL not in box.attested
         ],
     }
 
 
-def _rights(state: Elections) -> bytes:
+def _summarize_unattested(box: SealedBox) -> dict[str, object]:
+    """Summarize a sealed election whose final statement the nodes have not signed yet."""
+    return {
+        "definition": box.definition.decode(),
+        "has_board": box.ballots is not None,
+        "has_outcome": bool(box.outcome),
+        "escrow": box.restored.escrow.hex() if box.restored else "",
+    }
+
+
+def _hash_rights(state: Elections) -> bytes:
     """Return a hash of who may vote, with which key and weight, and who may create elections."""
-    hashed = sha256(repr((state.creators.groups, state.creators.officers_alone)).encode())
+    creators = (state.creators.groups, state.creators.officers_alone)
+    hasher = sha256(repr(creators).encode())
     for voter in state.roll:
         rights = (voter.name, voter.group, voter.key_version, voter.registered, voter.weight)
-        hashed.update(repr(rights).encode())
+        hasher.update(repr(rights).encode())
     for electorate in state.electorates:
-        hashed.update(electorate.id + electorate.log.root)
-    return hashed.digest()
+        hasher.update(electorate.id + electorate.log.root)
+    return hasher.digest()
 
 
-def _election(state: Elections, election: Election) -> dict[str, object]:
-    closed = "closed" if state.is_closed(election) else "open"
+def _summarize_election(state: Elections, election: Election) -> dict[str, object]:
+    if election.annulled_because:
+        stage = "annulled"
+    elif state.is_closed(election):
+        stage = "closed"
+    else:
+        stage = "open"
     return {
         "name": election.name,
-        "state": "annulled" if election.annulled_because else closed,
-        "end_time": _time(election.end_us),
+        "state": stage,
+        "end_time": _format_time(election.end_us),
         "ballots": election.voted.voters,
         "is_meetings": bool(election.entitled),
     }
 
 
-def _time(time_us: int) -> str | None:
+def _format_time(time_us: int) -> str | None:
     """Format a time as ISO 8601, or return None if it is not set."""
-    return None if time_us == NEVER_US else (_EPOCH + timedelta(microseconds=time_us)).isoformat()
+    if time_us == NEVER_US:
+        return None
+    return (_EPOCH + timedelta(microseconds=time_us)).isoformat()

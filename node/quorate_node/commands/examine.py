@@ -1,7 +1,7 @@
 """`quorate-node examine DIR...`: check whether nodes could start, for `quorate doctor`.
 
-One process checks all folders, since startup dominates the cost. It prints a line of JSON for each
-result at once: first for all settings, which is quick, then for the data.
+One process checks all folders, since starting it costs the most. It prints a line of JSON as soon
+as it has a result. It checks every folder's settings first, which is quick, and then the data.
 """
 
 import argparse
@@ -17,7 +17,7 @@ from quorate_node.process import check_setup
 
 
 def main(arguments: list[str]) -> int:
-    """Print what is wrong with each folder; return the exit status."""
+    """Print the problems of each folder, and return the exit status."""
     parser = argparse.ArgumentParser(
         prog="quorate-node examine",
         description="Check the settings, the certificates and the data of nodes. Changes nothing; "
@@ -26,7 +26,10 @@ def main(arguments: list[str]) -> int:
     )
     parser.add_argument("folders", metavar="DIR", type=Path, nargs="+", help="a node's folder")
     folders: list[Path] = parser.parse_args(arguments).folders
-    checks: dict[str, Callable[[Path], list[str]]] = {"settings": _settings, "data": _data}
+    checks: dict[str, Callable[[Path], list[str]]] = {
+        "settings": _check_settings,
+        "data": _check_data,
+    }
     for subject, check in checks.items():
         for folder in folders:
             try:
@@ -38,12 +41,12 @@ def main(arguments: list[str]) -> int:
     return 0
 
 
-def _settings(folder: Path) -> list[str]:
-    """Raise SetupError if the settings would prevent a start."""
+def _check_settings(folder: Path) -> list[str]:
+    """Return no problems, or raise SetupError if the settings would prevent a start."""
     check_setup(load_config(folder / CONFIG, {}))
     return []
 
 
-def _data(folder: Path) -> list[str]:
+def _check_data(folder: Path) -> list[str]:
     """Return the problems in the data. Raises SetupError if there is no data."""
     return inspect_data_dir(folder).problems

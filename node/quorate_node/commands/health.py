@@ -1,9 +1,10 @@
 """`quorate-node health`: ask the local node whether it is ready.
 
-Scripts run this in a loop, and so does the health check of a container without metrics, so it
-imports nothing heavy. It calls the health service at the officers' port with the node's
-certificate, so that a flood at the voters' port cannot make the node look unhealthy. Lab mode has
-only one port.
+Scripts run this in a loop, and so does the health check of a container without metrics. So it
+imports nothing heavy.
+
+It calls the health service at the officers' port with the node's certificate, so that a flood at
+the voters' port cannot make the node look unhealthy. Lab mode has only one port.
 """
 
 import os
@@ -24,10 +25,10 @@ from quorate_node.services import READINESS
 
 EXIT_READY = 0
 EXIT_NOT_READY = 1
-EXIT_UNFIT = 6
+EXIT_UNFIT = 6  # the settings or credentials cannot be read
 ADDRESS_VARIABLE = "QUORATE_NODE_LISTEN__{}"
 TIMEOUT_S = 5.0
-# Ignore proxy settings in the environment.
+# The channel options that ignore proxy settings in the environment.
 _DIRECT = (
     ("grpc.enable_http_proxy", 0),
     ("grpc.address_http_proxy_enabled_addresses", ""),
@@ -54,23 +55,20 @@ class _Target:
     credentials: grpc.ChannelCredentials | None  # None: plaintext
 
     @classmethod
-    def of(cls, config: Path) -> Self:
+    def from_config(cls, config_file: Path) -> Self:
         """Read the node's settings. Raises HealthError."""
         try:
-            settings = parse_toml(read_bytes(config))
-            port = "client" if settings.get("lab") else "officer"
-            variable = ADDRESS_VARIABLE.format(port.upper())
-            address = os.environ.get(variable) or _text(settings["listen"][port])
-            credentials = None
-            if not settings.get("lab"):
-                files = (settings["tls"][name] for name in ("ca", "key", "certificate"))
-                pems = (read_bytes(config.parent / _text(file)) for file in files)
-                credentials = grpc.ssl_channel_credentials(*pems)
-            return cls(_dial_address(address), _text(settings["name"]), credentials)
+            settings = parse_toml(read_bytes(config_file))
+            is_lab = settings.get("lab")
+            listener = "client" if is_lab else "officer"
+            variable = ADDRESS_VARIABLE.format(listener.upper())
+            address = os.environ.get(variable) or _require_text(settings["listen"][listener])
+            credentials = None if is_lab else _load_credentials(settings["tls"], config_file.parent)
+            return cls(_dial_address(address), _require_text(settings["name"]), credentials)
         except OSError as error:
             raise HealthError(f"cannot read {error.filename}: {error.strerror}") from None
         except (ValueError, KeyError, TypeError):
-            raise HealthError(f"{config} is not a node's configuration") from None
+            raise HealthError(f"{config_file} is not a node's configuration") from None
 
     def open(self) -> grpc.Channel:
         """Open a channel to the node. Raises OSError if its name does not resolve."""
@@ -83,6 +81,14 @@ class _Target:
         return grpc.secure_channel(target, self.credentials, options)
 
 
+def _load_credentials(tls: dict[str, Any], folder: Path) -> grpc.ChannelCredentials:
+    """Read the files that the `[tls]` table names, relative to `folder`."""
+    ca = read_bytes(folder / _require_text(tls["ca"]))
+    key = read_bytes(folder / _require_text(tls["key"]))
+    certificate = read_bytes(folder / _require_text(tls["certificate"]))
+    return grpc.ssl_channel_credentials(ca, key, certificate)
+
+
 def main(arguments: list[str]) -> int:
     """Print one line, and return the exit status."""
     description = "Ask a node on this machine whether it is ready for ballots."
@@ -90,15 +96,16 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--config", type=Path, required=True, help="the node's TOML file")
     args = parser.parse_args(arguments)
     try:
-        ready, message = _ask(_Target.of(args.config))
+        is_ready, message = _ask_readiness(_Target.from_config(args.config))
     except HealthError as error:
         streams.print_error(f"error: {error}\n")
         return EXIT_UNFIT
     streams.print_result(f"{message}\n")
-    return EXIT_READY if ready else EXIT_NOT_READY
+    return EXIT_READY if is_ready else EXIT_NOT_READY
 
 
-def _ask(target: _Target) -> tuple[bool, str]:
+def _ask_readiness(target: _Target) -> tuple[bool, str]:
+    """Return whether the node is ready, and a line for the operator."""
     try:
         channel = target.open()
     except OSError as error:
@@ -112,12 +119,15 @@ def _ask(target: _Target) -> tuple[bool, str]:
         try:
             reply = check(health_pb2.HealthCheckRequest(service=READINESS), timeout=TIMEOUT_S)
         except grpc.RpcError as error:
-            return False, f"{target.name} does not answer at {target.address}: {_reason(error)}"
-    ready = reply.status == health_pb2.HealthCheckResponse.SERVING
-    return ready, f"{target.name} is {'ready' if ready else 'not ready; its log says why'}"
+            reason = _explain_failure(error)
+            return False, f"{target.name} does not answer at {target.address}: {reason}"
+
+    if reply.status == health_pb2.HealthCheckResponse.SERVING:
+        return True, f"{target.name} is ready"
+    return False, f"{target.name} is not ready; its log says why"
 
 
-def _reason(error: grpc.RpcError) -> str:
+def _explain_failure(error: grpc.RpcError) -> str:
     if "certificate has expired" in (error.details() or ""):  # gRPC has no code for it
         return "its certificate has expired; renew it: quorate certificate renew DIR"
     return str(error.code().name)
@@ -130,7 +140,8 @@ def _dial_address(listen_address: str) -> str:
     return format_address(loopback.get(host, host), port)
 
 
-def _text(value: object) -> str:
+def _require_text(value: object) -> str:
+    """Return a setting's value if it is a string. Raises TypeError."""
     if not isinstance(value, str):
         raise TypeError("not a text")
     return value

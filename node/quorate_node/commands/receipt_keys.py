@@ -19,7 +19,7 @@ from quorate_node.sealed import receipt_key
 from quorate_replication.storage.disk import OsDisk, replace_file
 
 MIN_PASSPHRASE_CHARACTERS = 12
-"""An exported file can be attacked offline."""
+"""The minimum is high, because an exported file can be attacked offline."""
 _EPILOG = """\
 The passphrase is the first line of standard input; `quorate node` asks for it. With
 `import -`, standard input is the output of `quorate backups receipt-key` instead.
@@ -41,30 +41,33 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("action", choices=["export", "import"])
     parser.add_argument("file", type=Path, help="the encrypted key (PEM)")
     parser.add_argument("--config", type=Path, required=True, help="the node's TOML file")
-    given = parser.parse_args(arguments)
-    config = load_config(given.config, {})
-    if given.action == "export":
-        message = _export(config.data_dir, given.file)
+    args = parser.parse_args(arguments)
+    config = load_config(args.config, {})
+    if args.action == "export":
+        message = _export(config.data_dir, args.file)
     else:
         with lock_data_dir(config.data_dir):
-            key = read_piped_key() if str(given.file) == "-" else _read_export(given.file)
+            key = read_piped_key() if str(args.file) == "-" else _read_export(args.file)
             message = import_key(config.data_dir, key)
     streams.print_result(f"{config.name}: {message}\n")
     return 0
 
 
-def _export(data: Path, target: Path) -> str:
-    if not receipt_key.has_key(data):
-        raise SetupError(f"{data} has no receipt key yet: the node creates it on its first start")
+def _export(data_dir: Path, target: Path) -> str:
+    """Write the key to a new, encrypted file, and return a line for the operator."""
+    if not receipt_key.has_key(data_dir):
+        raise SetupError(
+            f"{data_dir} has no receipt key yet: the node creates it on its first start"
+        )
     if target.exists():
         raise SetupError(f"{target} already exists; choose another name")
-    key = receipt_key.load_or_create_key(data)
-    passphrase = _passphrase()
+    key = receipt_key.load_or_create_key(data_dir)
+    passphrase = _read_passphrase()
     try:
         atomic_write(target, receipt_key.to_encrypted_pem(key, passphrase), replace=False)
     except OSError as error:
         raise SetupError(f"cannot write {target}: {error.strerror}") from None
-    _note_exported(data, key)
+    _note_exported(data_dir, key)
     return f"its receipt key is in {target}; keep it away from this machine"
 
 
@@ -73,7 +76,7 @@ def _read_export(source: Path) -> Ed25519PrivateKey:
         pem = read_bytes(source, receipt_key.MAX_KEY_BYTES)
     except OSError as error:
         raise SetupError(f"cannot read {source}: {error.strerror}") from None
-    return receipt_key.from_pem(pem, _passphrase(), str(source))
+    return receipt_key.from_pem(pem, _read_passphrase(), str(source))
 
 
 def read_piped_key() -> Ed25519PrivateKey:
@@ -82,40 +85,47 @@ def read_piped_key() -> Ed25519PrivateKey:
     return receipt_key.from_pem(pem, None, "standard input")
 
 
-def import_key(data: Path, key: Ed25519PrivateKey) -> str:
+def import_key(data_dir: Path, key: Ed25519PrivateKey) -> str:
     """Put a key into a locked data folder, and return what was done. Raises SetupError."""
     try:
-        if receipt_key.has_key(data):
-            present = receipt_key.load_or_create_key(data)
-            if present.private_bytes_raw() == key.private_bytes_raw():
-                _note_exported(data, key)
+        if receipt_key.has_key(data_dir):
+            old_key = receipt_key.load_or_create_key(data_dir)
+            if old_key.private_bytes_raw() == key.private_bytes_raw():
+                _note_exported(data_dir, key)
                 return "it already has this receipt key"
-            former = f"former-{present.public_key().public_bytes_raw().hex()[:16]}.pem"
-            disk = OsDisk(receipt_key.receipts_dir(data))
-            replace_file(disk, former, read_bytes(data / receipt_key.FOLDER / receipt_key.NAME))
-        receipt_key.save_key(data, key)
+            _keep_former_key(data_dir, old_key)
+        receipt_key.save_key(data_dir, key)
     except OSError as error:
-        raise SetupError(f"cannot write in {data}: {error.strerror}") from None
-    _note_exported(data, key)
+        raise SetupError(f"cannot write in {data_dir}: {error.strerror}") from None
+    _note_exported(data_dir, key)
     return "its receipt key is restored"
 
 
-def _note_exported(data: Path, key: Ed25519PrivateKey) -> None:
+def _keep_former_key(data_dir: Path, old_key: Ed25519PrivateKey) -> None:
+    """Copy the file of the key that is about to be replaced (rule 2). Raises OSError."""
+    public_hex = old_key.public_key().public_bytes_raw().hex()
+    folder = receipt_key.receipts_dir(data_dir)
+    pem = read_bytes(folder / receipt_key.NAME)
+    replace_file(OsDisk(folder), f"former-{public_hex[:16]}.pem", pem)
+
+
+def _note_exported(data_dir: Path, key: Ed25519PrivateKey) -> None:
+    """Record that a copy of the key exists elsewhere. A failure is only a warning."""
     try:
-        receipt_key.mark_exported(data, key.public_key().public_bytes_raw())
+        receipt_key.mark_exported(data_dir, key.public_key().public_bytes_raw())
     except OSError as error:  # the export itself succeeded
         streams.print_error(
-            f"warning: cannot record in {data} that a copy exists: {error.strerror}\n"
+            f"warning: cannot record in {data_dir} that a copy exists: {error.strerror}\n"
         )
 
 
-def _passphrase() -> str:
+def _read_passphrase() -> str:
     """Read the passphrase from standard input. Raises SetupError."""
-    given = sys.stdin.readline(MIB + 1).rstrip("\n")
-    if len(given) > MIB:
+    passphrase = sys.stdin.readline(MIB + 1).rstrip("\n")
+    if len(passphrase) > MIB:
         raise SetupError(f"the passphrase is longer than {format_size(MIB)}")
-    if len(given) < MIN_PASSPHRASE_CHARACTERS:
+    if len(passphrase) < MIN_PASSPHRASE_CHARACTERS:
         raise SetupError(
             f"the passphrase must have at least {MIN_PASSPHRASE_CHARACTERS} characters"
         )
-    return given
+    return passphrase

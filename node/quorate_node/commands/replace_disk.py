@@ -40,27 +40,26 @@ def main(arguments: list[str]) -> int:
         "read its receipt key from standard input, as `quorate backups receipt-key` prints it"
     )
     parser.add_argument("--with-receipt-key", action="store_true", help=key_help)
-    given = parser.parse_args(arguments)
-    config = load_config(given.config, {})
+    args = parser.parse_args(arguments)
+    config = load_config(args.config, {})
     check_setup(config)
-    key = receipt_keys.read_piped_key() if given.with_receipt_key else None
+    key = receipt_keys.read_piped_key() if args.with_receipt_key else None
     with lock_data_dir(config.data_dir):
-        _mark(config)
+        _mark_as_replacement(config)
         if key is not None:
-            streams.print_result(
-                f"{config.name}: {receipt_keys.import_key(config.data_dir, key)}\n"
-            )
+            message = receipt_keys.import_key(config.data_dir, key)
+            streams.print_result(f"{config.name}: {message}\n")
     streams.print_result(f"{config.name} has a new disk: it will catch up before it votes\n")
     return 0
 
 
-def _mark(config: NodeConfig) -> None:
+def _mark_as_replacement(config: NodeConfig) -> None:
     """Mark the folder. Raises SetupError if it already holds a member's data."""
     disk = OsDisk(config.data_dir)
     if BOOTSTRAP_MARKER in disk.names():
         raise SetupError(f"{config.data_dir} is new and replaces no disk: just start {config.name}")
     try:
-        membership = NodeIdentity.open(
+        identity = NodeIdentity.open(
             disk,
             cluster_id=config.cluster_id,
             name=config.name,
@@ -70,7 +69,7 @@ def _mark(config: NodeConfig) -> None:
         )
     except EngineStartError as error:
         raise SetupError(str(error)) from None
-    if membership.standing is not Standing.REPLACING:
+    if identity.standing is not Standing.REPLACING:
         raise SetupError(
             f"{config.data_dir} is not empty: it holds the data of {config.name}; nothing was"
             " changed"

@@ -1,9 +1,9 @@
 """Counts each election when it ends, and caches the results.
 
 Rule 1: every node counts independently. The first committed result is authoritative. A node that
-counts a different one stops with status 70 rather than answer.
-Rule 2: one election is counted at a time: a small one (see `work`) in a thread, any other in a
-child process. 100,000 rankings take seconds. Both run `result_of`.
+counts a different one stops with exit status 70 rather than answer.
+Rule 2: one election is counted at a time. A small one (see `work`) is counted in a thread, and any
+other in a child process, since 100,000 rankings take seconds. Both run `result_of`.
 Rule 3: the state holds only the hashes of results. After a restart a node recounts on demand.
 Once the ballots are deleted, the state holds the result itself.
 """
@@ -20,6 +20,8 @@ from functools import partial
 from hashlib import sha256
 from typing import NamedTuple, TypeVar
 
+from quorate_counting.answers import Profile
+from quorate_counting.questions import Question
 from quorate_node.counting.child import LENGTH, result_of
 from quorate_node.counting.work import is_small
 from quorate_node.timers import wait_for_change
@@ -40,6 +42,7 @@ COUNT_TIMEOUT_S = 3600.0
 PAUSE_S = 1.0  # after a child process failed
 RETRY_S = 0.25
 TIMEOUT_S = 5.0
+# The program of a child process. `{}` stands for the module with its `main`.
 _CHILD = """\
 from quorate_common.startup import importing
 with importing():
@@ -47,7 +50,7 @@ with importing():
 main()"""
 
 
-class _Frozen(NamedTuple):
+class _FrozenElection(NamedTuple):
     """An immutable copy of a finished election."""
 
     request_id: bytes
@@ -79,15 +82,22 @@ class ResultCache:
             frozen = await self._replica.read(lambda state: _freeze(state, name))
             if frozen is None:
                 return None
-            known = self._results.get(frozen.request_id)
-            if known is None:
-                known = self._results[frozen.request_id] = await _count(frozen)
-                while len(self._results) > MAX_CACHED_RESULTS:
-                    del self._results[next(iter(self._results))]
-        committed = frozen.contest.result
-        if committed and committed != sha256(known).digest():
+            result = self._results.get(frozen.request_id)
+            if result is None:
+                result = await _count(frozen)
+                self._remember(frozen.request_id, result)
+
+        committed_hash = frozen.contest.result
+        if committed_hash and committed_hash != sha256(result).digest():
             _stop_on_mismatch(name)
-        return known
+        return result
+
+    def _remember(self, request_id: bytes, result: bytes) -> None:
+        """Cache a result, and drop the oldest ones beyond `MAX_CACHED_RESULTS`."""
+        self._results[request_id] = result
+        while len(self._results) > MAX_CACHED_RESULTS:
+            oldest_id = next(iter(self._results))
+            del self._results[oldest_id]
 
     async def _commit_hash(self, name: str) -> None:
         """Propose a result's hash, which the state compares with the other nodes'."""
@@ -102,49 +112,62 @@ class ResultCache:
 
 
 def _stop_on_mismatch(name: str) -> None:
+    """Stop the process, because this node's result differs from the committed one (rule 1)."""
     fail_stop(
         FailStop(f"this node has counted another result of {name!r} than the cluster has committed")
     )
 
 
-def _freeze(state: Elections, name: str) -> _Frozen | None:
+def _freeze(state: Elections, name: str) -> _FrozenElection | None:
+    """Return a copy of an election to count, or None if it is unknown, sealed, annulled or open."""
     election = state.elections.get(name)
     if not holds(election, ContestBox) or election.annulled_because:
         return None
     if not election.box.closed:
         return None
     facts = state.count_facts(election)
-    return _Frozen(election.request_id, election.box.copy(), facts, election.deletion)
+    return _FrozenElection(election.request_id, election.box.copy(), facts, election.deletion)
 
 
-async def _count(frozen: _Frozen) -> bytes:
-    """Count where rule 2 says, retrying until it succeeds."""
-    if frozen.deletion is not None:
+async def _count(frozen: _FrozenElection) -> bytes:
+    """Return an election's result, from a thread or a child process (rule 2).
+
+    A count that fails is repeated until it succeeds.
+    """
+    if frozen.deletion is not None:  # rule 3
         return zlib.decompress(frozen.deletion.result)
+
     box = frozen.contest
-    if _is_small(frozen):
-        profiles = [
-            {packed.encode("latin-1"): votes for packed, votes in profile.in_order()}
-            for profile in box.profiles
-        ]
+    if _fits_in_thread(frozen):
+        profiles = [_to_profile(stored.in_order()) for stored in box.profiles]
         count = partial(result_of, box.definition, box.terms, profiles, frozen.facts)
-        if (counted := await try_in_thread(count)) is not None:
-            return counted
+        result = await try_in_thread(count)
+        if result is not None:
+            return result
+
     while True:
         async with child_process("quorate_node.counting.child", COUNT_TIMEOUT_S) as child:
-            result, _ = await asyncio.gather(_read(child), _feed(child, frozen))
+            result, _ = await asyncio.gather(_read_output(child), _write_input(child, frozen))
             if await child.wait() == 0:
                 return result
         log.warning("counting an election failed with status %s: trying again", child.returncode)
         await asyncio.sleep(PAUSE_S)
 
 
-def _is_small(frozen: _Frozen) -> bool:
+def _to_profile(answers: Iterable[tuple[str, int]]) -> Profile:
+    """Convert answers and their weights from the state, which keeps the bytes as Latin-1 text."""
+    return {packed.encode("latin-1"): weight for packed, weight in answers}
+
+
+def _fits_in_thread(frozen: _FrozenElection) -> bool:
+    """Return whether the count is estimated to be small enough for a thread."""
     box = frozen.contest
-    terms = frozen.contest.terms
-    layout = zip(profile_layout(terms), box.profiles, strict=True)
-    sizes = ((terms.questions[place], len(profile)) for (place, _), profile in layout)
-    return is_small(sizes, max(box.weight, frozen.facts.voted.voters))
+    definition = box.terms
+    answer_counts: list[tuple[Question, int]] = []
+    for (question_index, _), profile in zip(profile_layout(definition), box.profiles, strict=True):
+        answer_counts.append((definition.questions[question_index], len(profile)))
+    total_weight = max(box.weight, frozen.facts.voted.voters)
+    return is_small(answer_counts, total_weight)
 
 
 async def try_in_thread(work: Callable[[], _T]) -> _T | None:
@@ -161,7 +184,10 @@ async def try_in_thread(work: Callable[[], _T]) -> _T | None:
 
 @asynccontextmanager
 async def child_process(module: str, timeout_s: float) -> AsyncGenerator[Process]:
-    """Run a module's `main` with pipes for a block, which a timeout ends silently."""
+    """Run a module's `main` in a child process, with pipes, for the duration of a block.
+
+    After the timeout the block ends without an exception. The child is killed when the block ends.
+    """
     child = await asyncio.create_subprocess_exec(
         sys.executable, "-P", "-c", _CHILD.format(module), stdin=PIPE, stdout=PIPE, stderr=DEVNULL
     )
@@ -175,22 +201,24 @@ async def child_process(module: str, timeout_s: float) -> AsyncGenerator[Process
         await child.wait()
 
 
-async def _read(child: Process) -> bytes:
+async def _read_output(child: Process) -> bytes:
     assert child.stdout is not None  # noqa: S101 - it is a pipe
     return await child.stdout.read()
 
 
-async def _feed(child: Process, frozen: _Frozen) -> None:
+async def _write_input(child: Process, frozen: _FrozenElection) -> None:
+    """Send an election to the child. If the child has died, its exit status will show that."""
     assert child.stdin is not None  # noqa: S101 - it is a pipe
     with suppress(ConnectionError):
-        for part in _parts(frozen):
+        for part in _input_parts(frozen):
             child.stdin.write(LENGTH.pack(len(part)) + part)
             await child.stdin.drain()
             await asyncio.sleep(0)  # yield to other tasks: `drain` rarely blocks
     child.stdin.close()
 
 
-def _parts(frozen: _Frozen) -> Iterable[bytes]:
+def _input_parts(frozen: _FrozenElection) -> Iterable[bytes]:
+    """Yield the parts of the child's input, as `counting.child` describes them."""
     yield frozen.contest.definition
     yield json.dumps(frozen.facts).encode()
     for chunk in frozen.contest.profile_chunks():

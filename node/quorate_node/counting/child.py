@@ -33,77 +33,97 @@ def result_of(
 ) -> bytes:
     """Count every question of an election. `terms` is the parsed `definition`.
 
-    `profiles` are those of `profile_layout`.
+    `profiles` are the distinct answers with their weights, in the order of `profile_layout`.
 
     Lots are seeded with the hash of the definition, which is fixed, and the hash of all answers,
     which nobody knows before the last ballot.
     """
-    named = sha256(definition).digest()
-    by_question = [list[Profile]() for _ in terms.questions]
-    for (place, _), profile in zip(profile_layout(terms), profiles, strict=True):
-        by_question[place].append(profile)
-    counted = [
-        facts.count_question(terms, question, own, named).as_json(question)
-        for question, own in zip(terms.questions, by_question, strict=True)
-    ]
-    return encode_result(named, terms, counted, facts.voted, facts.electorate, facts.paper)
+    definition_hash = sha256(definition).digest()
+    profiles_by_question = [list[Profile]() for _ in terms.questions]
+    for (question_index, _), profile in zip(profile_layout(terms), profiles, strict=True):
+        profiles_by_question[question_index].append(profile)
+
+    question_results: list[Mapping[str, object]] = []
+    for question, question_profiles in zip(terms.questions, profiles_by_question, strict=True):
+        count = facts.count_question(terms, question, question_profiles, definition_hash)
+        question_results.append(count.as_json(question))
+    return encode_result(
+        definition_hash, terms, question_results, facts.voted, facts.electorate, facts.paper
+    )
 
 
 def encode_result(  # noqa: PLR0913, PLR0917 - one for each part
-    named: bytes,
+    definition_hash: bytes,
     terms: Definition,
-    counted: Sequence[Mapping[str, object]],
+    question_results: Sequence[Mapping[str, object]],
     voted: Headcount,
     electorate: Headcount,
     paper: PaperTotals | None = None,
 ) -> bytes:
-    """Return the result of the election whose definition has the hash `named`.
+    """Return an election's result as canonical JSON. `terms` is its parsed definition.
 
     Only a definition of version 2 states the electorate. If it uses no weights, all of them are 1.
     """
-    fields = {"definition": to_base64(named), "questions": list(counted), "voted": voted.voters}
+    fields = {
+        "definition": to_base64(definition_hash),
+        "questions": list(question_results),
+        "voted": voted.voters,
+    }
     if paper is not None:
         fields["paper"] = paper._asdict()
     if terms.version == 1:
         return to_json(fields)
     if not terms.uses_weights:
-        voted, electorate = (Headcount(each.voters, each.voters) for each in (voted, electorate))
+        voted = Headcount(voted.voters, voted.voters)
+        electorate = Headcount(electorate.voters, electorate.voters)
     return to_json(fields | {"electorate": electorate._asdict(), "voted_weight": voted.weight})
 
 
 LENGTH = Struct("<I")
+"""The length prefix of each part of the input."""
 NICE = 10
+"""How far a child process lowers its scheduling priority."""
 
 
 def main() -> None:
     """Count the election on standard input."""
     with suppress(OSError):  # a sandbox may forbid it
         os.nice(NICE)
-    parts = _parts(sys.stdin.buffer)
+    parts = _read_parts(sys.stdin.buffer)
     definition = next(parts)
     facts = _read_facts(next(parts))
+
     terms = parse_definition(definition)
     profiles = [dict[bytes, int]() for _ in profile_layout(terms)]
     for part in parts:
         chunk = ProfileChunk.FromString(part)
-        profiles[chunk.question].update((each.packed, each.weight) for each in chunk.entries)
+        profiles[chunk.question].update((entry.packed, entry.weight) for entry in chunk.entries)
     sys.stdout.buffer.write(result_of(definition, terms, profiles, facts))
 
 
-def _read_facts(written: bytes) -> CountFacts:
+def _read_facts(encoded: bytes) -> CountFacts:
+    """Parse the `CountFacts` that the node has sent, in the form of any release."""
     # A running node of release 0.2 starts this module once its package is upgraded. It sends only
     # the number of ballots, which is all that its elections need.
-    if written.isdigit():
-        return CountFacts(Headcount(int(written), int(written)), Headcount(), {})
-    voted, electorate, withdrawn, attendance, *rest = json.loads(written)
-    presence = Presence(*(Headcount(*each) for each in attendance)) if attendance else None
-    paper = PaperTotals(*rest[0]) if rest and rest[0] else None  # release 0.3 sends no `rest`
+    if encoded.isdigit():
+        ballots = int(encoded)
+        return CountFacts(Headcount(ballots, ballots), Headcount(), {})
+
+    voted, electorate, withdrawn, attendance, *newer_fields = json.loads(encoded)
+    presence = None
+    if attendance:
+        headcounts = [Headcount(*fields) for fields in attendance]
+        presence = Presence(*headcounts)
+    paper = None
+    if newer_fields and newer_fields[0]:  # release 0.3 sends no paper totals
+        paper = PaperTotals(*newer_fields[0])
     return CountFacts(Headcount(*voted), Headcount(*electorate), withdrawn, presence, paper)
 
 
-def _parts(stream: BinaryIO) -> Iterator[bytes]:
-    while head := stream.read(LENGTH.size):
-        yield stream.read(LENGTH.unpack(head)[0])
+def _read_parts(stream: BinaryIO) -> Iterator[bytes]:
+    while prefix := stream.read(LENGTH.size):
+        (length,) = LENGTH.unpack(prefix)
+        yield stream.read(length)
 
 
 if __name__ == "__main__":

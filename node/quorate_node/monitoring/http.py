@@ -1,4 +1,4 @@
-"""The HTTP server for `/metrics`, `/livez` and `/readyz`: one GET or HEAD a connection.
+"""The HTTP server for `/metrics`, `/livez` and `/readyz`. It answers one request a connection.
 
 `/livez` and `/readyz` mirror the gRPC health service.
 
@@ -75,28 +75,31 @@ class HttpServer:
                 connection.cancel()
 
     async def _listen(self) -> asyncio.Server:
+        """Bind the address, retrying until that succeeds (rule 3)."""
         host, port = split_address(self._address)
         # asyncio makes an IPv6 socket IPv6-only. Without a host it listens on IPv4 as well.
-        bind = None if host == "::" else host
-        logged = False
+        bind_host = None if host == "::" else host
+        has_warned = False
         while True:
             try:
                 return await asyncio.start_server(
-                    self._accept, bind, port, limit=MAX_HEAD_BYTES, backlog=MAX_CONNECTIONS
+                    self._accept, bind_host, port, limit=MAX_HEAD_BYTES, backlog=MAX_CONNECTIONS
                 )
             except OSError as error:
-                if not logged:
-                    why = error.strerror or error
-                    log.warning("no metrics yet at %s: %s; trying again", self._address, why)
-                logged = True
+                if not has_warned:
+                    reason = error.strerror or error
+                    log.warning("no metrics yet at %s: %s; trying again", self._address, reason)
+                has_warned = True
             await asyncio.sleep(RETRY_S)
 
     def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Serve a new connection in its own task, and evict the oldest at the limit (rule 2)."""
         task = asyncio.create_task(self._serve(reader, writer), name="monitor")
         self._connections.add(task)
         task.add_done_callback(self._connections.discard)
         task.add_done_callback(self._limiter.release)
-        if (overflow := self._limiter.admit(task)) and overflow.evicted:
+        overflow = self._limiter.admit(task)
+        if overflow and overflow.evicted:
             overflow.evicted.cancel()
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -110,34 +113,42 @@ class HttpServer:
             writer.transport.abort()
 
     async def _answer(self, reader: asyncio.StreamReader) -> bytes:
+        """Read a request, and return the bytes of the response."""
         try:
             head = await reader.readuntil(b"\r\n\r\n")
         except asyncio.LimitOverrunError:
             too_long = text_response(
                 "the request is too long", HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
             )
-            return _head(too_long) + too_long.body
-        method, target, version = [*head.split(b"\r\n")[0].split(b" "), b"", b""][:3]
-        page = await self._dispatch(method, target, version)
-        return _head(page) + (b"" if method == b"HEAD" else page.body)
+            return _format_head(too_long) + too_long.body
+
+        request_line = head.split(b"\r\n")[0]
+        words = [*request_line.split(b" "), b"", b""]  # padded, in case it has too few
+        method, target, version = words[:3]
+        response = await self._dispatch(method, target, version)
+        if method == b"HEAD":
+            return _format_head(response)
+        return _format_head(response) + response.body
 
     async def _dispatch(self, method: bytes, target: bytes, version: bytes) -> Response:
         if not version.startswith(b"HTTP/1."):
             return text_response("not an HTTP/1.1 request", HTTPStatus.BAD_REQUEST)
         if method not in (b"GET", b"HEAD"):
             return text_response("only GET and HEAD are answered", HTTPStatus.METHOD_NOT_ALLOWED)
+        path, _, _query = target.partition(b"?")
         try:
-            return await self._page(target.partition(b"?")[0].decode("latin-1"))
+            return await self._page(path.decode("latin-1"))
         except Exception:
             log.exception("a monitoring request failed")
             return text_response("internal error: see the log", HTTPStatus.INTERNAL_SERVER_ERROR)
 
 
-def _head(page: Response) -> bytes:
-    allow = "Allow: GET, HEAD\r\n" if page.status is HTTPStatus.METHOD_NOT_ALLOWED else ""
+def _format_head(response: Response) -> bytes:
+    """Return a response's status line and headers."""
+    allow = "Allow: GET, HEAD\r\n" if response.status is HTTPStatus.METHOD_NOT_ALLOWED else ""
     head = (
-        f"HTTP/1.1 {page.status.value} {page.status.phrase}\r\n"
-        f"Content-Type: {page.content_type}\r\nContent-Length: {len(page.body)}\r\n{allow}"
+        f"HTTP/1.1 {response.status.value} {response.status.phrase}\r\n"
+        f"Content-Type: {response.content_type}\r\nContent-Length: {len(response.body)}\r\n{allow}"
         "Cache-Control: no-store\r\nConnection: close\r\n\r\n"
     )
     return head.encode()
@@ -158,8 +169,8 @@ class MonitoringEndpoints:
         self._registry = registry
         self._alive = alive
         self._not_ready_reason = not_ready_reason
-        self._made_at = 0.0
-        self._making: asyncio.Future[bytes] | None = None
+        self._rendered_at = 0.0
+        self._rendering: asyncio.Future[bytes] | None = None
 
     async def page(self, path: str) -> Response:
         """Return the response for a path."""
@@ -167,25 +178,31 @@ class MonitoringEndpoints:
             case "/metrics":
                 return Response(await self._metrics(), content_type=CONTENT_TYPE_PLAIN_0_0_4)
             case "/livez":
-                return _health("" if self._alive() else "it is starting", "alive")
+                return _health_response("" if self._alive() else "it is starting", "alive")
             case "/readyz":
-                return _health(self._not_ready_reason(), "ready")
+                return _health_response(self._not_ready_reason(), "ready")
             case _:
                 return text_response(
                     "not found: try /metrics, /livez or /readyz", HTTPStatus.NOT_FOUND
                 )
 
     async def _metrics(self) -> bytes:
-        """Render the metrics in a thread, so that a hanging disk blocks only the scrape."""
+        """Render the metrics in a thread, so that a hanging disk blocks only the scrape.
+
+        Scrapes share a rendering while it is under way, or newer than `METRICS_CACHE_S`.
+        """
         now = monotonic()
-        if self._making is None or (self._making.done() and now - self._made_at > METRICS_CACHE_S):
-            self._made_at = now
-            made = asyncio.to_thread(generate_latest, self._registry)
-            self._making = asyncio.ensure_future(made)
-        return await asyncio.shield(self._making)
+        is_old = now - self._rendered_at > METRICS_CACHE_S
+        if self._rendering is None or (self._rendering.done() and is_old):
+            self._rendered_at = now
+            self._rendering = asyncio.create_task(
+                asyncio.to_thread(generate_latest, self._registry)
+            )
+        return await asyncio.shield(self._rendering)
 
 
-def _health(problem: str, healthy: str) -> Response:
+def _health_response(problem: str, healthy: str) -> Response:
+    """Return status 200 with the word `healthy`, or 503 if there is a problem."""
     if problem:
         return text_response(f"not {healthy}: {problem}", HTTPStatus.SERVICE_UNAVAILABLE)
     return text_response(healthy)
@@ -199,7 +216,7 @@ async def serve_monitoring(  # noqa: PLR0913 - the whole node
     metrics: Metrics,
     *,
     replica: Replica,
-    own: StatusReporter,
+    reporter: StatusReporter,
     peers: PeerMonitor,
     servers: Servers,
 ) -> None:
@@ -207,30 +224,29 @@ async def serve_monitoring(  # noqa: PLR0913 - the whole node
     if config.listen.metrics is None:
         return
 
-    def view() -> NodeSample:
+    def take_sample() -> NodeSample:
         return NodeSample(
             status=replica.status,
             ready=servers.is_serving(READINESS),
             clock_offset_s=peers.offset_us / 1e6 if peers.clock_is_known else None,
             reachable={peer.name: peer.reachable for peer in peers.last_statuses()},
             connections=dict(servers.connections),
-            last_backup=own.last_backup(),
+            last_backup=reporter.last_backup(),
         )
 
     def why_not_ready() -> str:
         if servers.is_serving(READINESS):
             return ""
-        return own.not_ready_reason() or "it is about to be"
+        return reporter.not_ready_reason() or "it is about to be"
 
-    collector = NodeCollector(config, view)
+    collector = NodeCollector(config, take_sample)
     metrics.registry.register(collector)
     endpoints = MonitoringEndpoints(
         metrics.registry, lambda: servers.is_serving(LIVENESS), why_not_ready
     )
+    server = HttpServer(config.listen.metrics, endpoints.page)
     async with asyncio.TaskGroup() as tasks:
-        tasks.create_task(
-            HttpServer(config.listen.metrics, endpoints.page).run(), name="monitoring server"
-        )
+        tasks.create_task(server.run(), name="monitoring server")
         tasks.create_task(_poll(collector), name="leaders")
 
 

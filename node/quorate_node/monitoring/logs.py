@@ -44,5 +44,5 @@ def start_logging(level: str, log_format: LogFormat, node: str) -> None:
     handler.addFilter(RateLimitFilter())
     handler.setFormatter(make_formatter(log_format, {"node": node}))
     logging.basicConfig(level=level.upper(), handlers=[handler])
-    for noisy in ("asyncio", "grpc", "pysyncobj"):
-        logging.getLogger(noisy).setLevel(logging.WARNING)
+    for library in ("asyncio", "grpc", "pysyncobj"):
+        logging.getLogger(library).setLevel(logging.WARNING)

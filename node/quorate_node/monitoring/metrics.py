@@ -36,9 +36,27 @@ from quorate_replication import EngineStatus, Outcome, Role
 from quorate_replication.runtime import MetricsHooks
 from quorate_replication.storage.disk import SNAPSHOT
 
-SECONDS = (1e-4, 2.5e-4, 5e-4, 1e-3, 2.5e-3, 5e-3, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10)
-CALL_SECONDS = (0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10)
-COMMANDS = (1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000)
+# The upper bounds of the histograms' buckets.
+LOG_BUCKETS_S = (
+    1e-4,
+    2.5e-4,
+    5e-4,
+    1e-3,
+    2.5e-3,
+    5e-3,
+    0.01,
+    0.025,
+    0.05,
+    0.1,
+    0.25,
+    0.5,
+    1,
+    2.5,
+    5,
+    10,
+)
+CALL_BUCKETS_S = (0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10)
+BATCH_BUCKETS = (1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000)
 
 
 _disable_created_metrics = cast(Callable[[], None], disable_created_metrics)  # not typed
@@ -51,15 +69,17 @@ class Metrics(MetricsHooks):
         _disable_created_metrics()  # they would reveal when each kind of call first came
         self.registry = CollectorRegistry()
         self._sync = self._histogram(
-            "quorate_log_sync_seconds", "Syncs of the log to the disk.", SECONDS
+            "quorate_log_sync_seconds", "Syncs of the log to the disk.", LOG_BUCKETS_S
         )
         self._commit = self._histogram(
             "quorate_commit_seconds",
             "Time from proposing a batch until it is applied on this node.",
-            SECONDS,
+            LOG_BUCKETS_S,
         )
         self._batch = self._histogram(
-            "quorate_batch_commands", "Commands in each batch that this node proposes.", COMMANDS
+            "quorate_batch_commands",
+            "Commands in each batch that this node proposes.",
+            BATCH_BUCKETS,
         )
         self._calls = Counter(
             "quorate_calls",
@@ -72,7 +92,7 @@ class Metrics(MetricsHooks):
             "Calls that were answered, from their headers on.",
             ("method",),
             registry=self.registry,
-            buckets=CALL_SECONDS,
+            buckets=CALL_BUCKETS_S,
         )
         self._rejections = Counter(
             "quorate_rejections",
@@ -105,22 +125,25 @@ class Metrics(MetricsHooks):
     def call_observer(self, listener: str) -> CallObserver:
         """Return the observer for one listener's calls."""
 
-        @cache  # bounded by the number of methods
-        def counter(method: str, result: CallOutcome) -> Callable[[], None]:
-            return self._calls.labels(listener, method, result.value).inc
+        # Looking up a metric by its labels is slow, so each lookup is cached. The caches are
+        # bounded by the number of methods.
+        @cache
+        def find_counter(method: str, outcome: CallOutcome) -> Counter:
+            return self._calls.labels(listener, method, outcome.value)
 
         @cache
-        def timer(method: str) -> Callable[[float], None]:
-            return self._call_seconds.labels(method).observe
+        def find_histogram(method: str) -> Histogram:
+            return self._call_seconds.labels(method)
 
-        def count(method: str, result: CallOutcome, seconds: float) -> None:
-            counter(method, result)()
-            if result is CallOutcome.ANSWERED:
-                timer(method)(seconds)
+        def observe(method: str, outcome: CallOutcome, seconds: float) -> None:
+            find_counter(method, outcome).inc()
+            if outcome is CallOutcome.ANSWERED:
+                find_histogram(method).observe(seconds)
 
-        return count
+        return observe
 
 
+# Sizes are rounded down to multiples of these.
 DISK_STEP_BYTES = 16 << 20
 MEMORY_STEP_BYTES = 4 << 20
 
@@ -138,18 +161,18 @@ def process_metrics() -> Iterable[Metric]:
         yield GaugeMetricFamily(metric.name, metric.documentation, size)
 
 
-def disk_metrics(data: Path) -> Iterable[Metric]:
+def disk_metrics(data_dir: Path) -> Iterable[Metric]:
     """Return the free space at the data folder, and the time of its snapshot."""
     with suppress(OSError):
-        disk = os.statvfs(data)
+        disk = os.statvfs(data_dir)
         free = _round_down(disk.f_bavail * disk.f_frsize, DISK_STEP_BYTES)
         size = disk.f_blocks * disk.f_frsize
         yield GaugeMetricFamily("quorate_disk_free_bytes", "Free space at the data folder.", free)
         yield GaugeMetricFamily("quorate_disk_size_bytes", "Size of that file system.", size)
     with suppress(OSError):
-        when = (data / SNAPSHOT).stat().st_mtime
+        written_at = (data_dir / SNAPSHOT).stat().st_mtime
         help_text = "When the snapshot in force was written, or came from the leader."
-        yield GaugeMetricFamily("quorate_snapshot_timestamp_seconds", help_text, when)
+        yield GaugeMetricFamily("quorate_snapshot_timestamp_seconds", help_text, written_at)
 
 
 def _round_down(size: float, step: int) -> float:
@@ -159,14 +182,16 @@ def _round_down(size: float, step: int) -> float:
 def certificate_expiries(tls: TlsConfig) -> Mapping[tuple[str, ...], float]:
     """Return when the certificates on disk expire, in seconds since 1970 UTC.
 
-    Of several CAs the latest expiry counts. An unreadable file is left out.
+    The keys are the metric's labels. Of several CAs the latest expiry counts. An unreadable file is
+    left out.
     """
-    found: dict[tuple[str, ...], float] = {}
+    expiries: dict[tuple[str, ...], float] = {}
     for name, path in (("node", tls.certificate), ("ca", tls.ca)):
         with suppress(OSError, ValueError):
             certificates = x509.load_pem_x509_certificates(read_bytes(path))
-            found[name,] = max(one.not_valid_after_utc.timestamp() for one in certificates)
-    return found
+            expiry = max(certificate.not_valid_after_utc for certificate in certificates)
+            expiries[(name,)] = expiry.timestamp()
+    return expiries
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,22 +212,23 @@ class NodeSample:
 class NodeCollector(Collector):
     """Exposes the latest sample as metrics.
 
-    `view` takes a sample in the event loop. The metrics are rendered in another thread.
+    `take_sample` runs in the event loop. The metrics are rendered in another thread.
     """
 
-    def __init__(self, config: NodeConfig, view: Callable[[], NodeSample]) -> None:
+    def __init__(self, config: NodeConfig, take_sample: Callable[[], NodeSample]) -> None:
         self._config = config
-        self._sample = view
-        self._view = view()
-        self._last_leader = (0, "")
+        self._take_sample = take_sample
+        self._sample = take_sample()
+        self._last_leader = (0, "")  # its term and name
         self._leader_changes = 0
 
     def poll(self) -> None:
         """Take a sample. Call this often, or a leader change may be missed."""
-        self._view = self._sample()
-        status = self._view.status
-        if status.leader and (status.term, status.leader) != self._last_leader:
-            self._last_leader = (status.term, status.leader)
+        self._sample = self._take_sample()
+        status = self._sample.status
+        leader = (status.term, status.leader)
+        if status.leader and leader != self._last_leader:
+            self._last_leader = leader
             self._leader_changes += 1
 
     def describe(self) -> Iterable[Metric]:
@@ -211,41 +237,41 @@ class NodeCollector(Collector):
 
     def collect(self) -> Iterable[Metric]:
         """Return the current metrics."""
-        view = self._view
-        yield from self._node_metrics(view)
-        yield from self._raft_metrics(view.status)
-        yield from self._peer_metrics(view)
-        yield from _backup_metrics(view.last_backup or LastBackup())
+        sample = self._sample
+        yield from self._node_metrics(sample)
+        yield from self._raft_metrics(sample.status)
+        yield from self._peer_metrics(sample)
+        yield from _backup_metrics(sample.last_backup or LastBackup())
         yield from process_metrics()
         yield from disk_metrics(self._config.data_dir)
 
-    def _node_metrics(self, view: NodeSample) -> Iterable[Metric]:
+    def _node_metrics(self, sample: NodeSample) -> Iterable[Metric]:
         config = self._config
-        yield _labelled(
+        yield _labelled_gauge(
             "quorate_node_info",
             "This node and its program; always 1.",
             {(config.name, config.cluster_id, VERSION): 1},
             ("node", "cluster_id", "version"),
         )
-        yield _gauge("quorate_ready", "Whether this node should get ballots now.", view.ready)
-        if view.clock_offset_s is not None:
+        yield _gauge("quorate_ready", "Whether this node should get ballots now.", sample.ready)
+        if sample.clock_offset_s is not None:
             help_text = "This machine's clock minus the members' median."
-            yield _gauge("quorate_clock_offset_seconds", help_text, view.clock_offset_s)
+            yield _gauge("quorate_clock_offset_seconds", help_text, sample.clock_offset_s)
         yield _gauge(
             "quorate_clock_offset_limit_seconds",
             "The clock offset beyond which this node accepts no ballots.",
             config.max_clock_offset_s,
         )
-        yield _labelled(
+        yield _labelled_gauge(
             "quorate_certificate_end_timestamp_seconds",
             "When this node's certificate or its CA expires.",
             certificate_expiries(config.tls),
             ("certificate",),
         )
-        yield _labelled(
+        yield _labelled_gauge(
             "quorate_connections",
             "Connections that are open.",
-            {(name,): now for name, (now, _) in view.connections.items()},
+            {(name,): open_count for name, (open_count, _) in sample.connections.items()},
             ("listener",),
         )
         evicted = CounterMetricFamily(
@@ -253,12 +279,12 @@ class NodeCollector(Collector):
             "Connections closed by the connection limit.",
             labels=("listener",),
         )
-        for name, (_, count) in view.connections.items():
-            evicted.add_metric((name,), count)
+        for name, (_, evicted_count) in sample.connections.items():
+            evicted.add_metric((name,), evicted_count)
         yield evicted
 
     def _raft_metrics(self, status: EngineStatus) -> Iterable[Metric]:
-        yield _labelled(
+        yield _labelled_gauge(
             "quorate_raft_role",
             "1 for this member's Raft role, 0 for the others.",
             {(role.value,): status.role is role for role in Role},
@@ -269,41 +295,51 @@ class NodeCollector(Collector):
             "Leader changes seen by this member.",
             self._leader_changes,
         )
-        for name, help_text, value in (
-            ("raft_term", "The current term.", status.term),
-            ("raft_leader_known", "Whether this member knows a leader.", status.leader != ""),
-            ("raft_full_member", "Whether it votes; 0 while a new disk catches up.", status.votes),
-            ("raft_commit_index", "The last entry known to be committed.", status.commit_index),
-            ("raft_applied_index", "The last entry in the state.", status.applied_index),
-            (
-                "purge_pending",
-                "Whether the disk still holds data that the state has forgotten.",
-                status.purge_pending,
-            ),
-            (
-                "log_entries",
-                "Committed entries in the log; those before are in the snapshot.",
-                status.commit_index - status.first_index + 1,
-            ),
-        ):
-            yield _gauge(f"quorate_{name}", help_text, value)
+        yield _gauge("quorate_raft_term", "The current term.", status.term)
+        yield _gauge(
+            "quorate_raft_leader_known", "Whether this member knows a leader.", status.leader != ""
+        )
+        yield _gauge(
+            "quorate_raft_full_member",
+            "Whether it votes; 0 while a new disk catches up.",
+            status.votes,
+        )
+        yield _gauge(
+            "quorate_raft_commit_index",
+            "The last entry known to be committed.",
+            status.commit_index,
+        )
+        yield _gauge(
+            "quorate_raft_applied_index", "The last entry in the state.", status.applied_index
+        )
+        yield _gauge(
+            "quorate_purge_pending",
+            "Whether the disk still holds data that the state has forgotten.",
+            status.purge_pending,
+        )
+        yield _gauge(
+            "quorate_log_entries",
+            "Committed entries in the log; those before are in the snapshot.",
+            status.commit_index - status.first_index + 1,
+        )
 
-    def _peer_metrics(self, view: NodeSample) -> Iterable[Metric]:
-        yield _labelled(
+    def _peer_metrics(self, sample: NodeSample) -> Iterable[Metric]:
+        yield _labelled_gauge(
             "quorate_peer_reachable",
             "Whether another member answers, asked once a second.",
-            {(name,): answers for name, answers in view.reachable.items()},
+            {(name,): is_reachable for name, is_reachable in sample.reachable.items()},
             ("peer",),
         )
-        # A reachable peer is about to report.
-        yield _labelled(
+
+        lags: dict[tuple[str, ...], float] = {}
+        for name, match_index in sample.status.match_indexes:
+            if match_index == 0 and sample.reachable.get(name):
+                continue  # it is about to report its index, and is not really that far behind
+            lags[(name,)] = max(0, sample.status.commit_index - match_index)
+        yield _labelled_gauge(
             "quorate_peer_lag_entries",
             "Committed entries that another member is not known to have; on the leader only.",
-            {
-                (name,): max(0, view.status.commit_index - match)
-                for name, match in view.status.match_indexes
-                if match or not view.reachable.get(name)
-            },
+            lags,
             ("peer",),
         )
 
@@ -313,21 +349,22 @@ def _backup_metrics(last: LastBackup) -> Iterable[Metric]:
     yield _gauge("quorate_backup_timestamp_seconds", help_text, last.time.seconds)
     help_text = "The time between scheduled backups."
     yield _gauge("quorate_backup_interval_seconds", help_text, last.interval.seconds)
-    copy = last.off_site
+    off_site = last.off_site
     help_text = "When the newest off-site backup was made; 0 if this node knows of none."
-    yield _gauge("quorate_backup_off_site_timestamp_seconds", help_text, copy.time.seconds)
+    yield _gauge("quorate_backup_off_site_timestamp_seconds", help_text, off_site.time.seconds)
     help_text = "1 if the last attempt to copy backups off-site failed."
-    yield _gauge("quorate_backup_off_site_failing", help_text, bool(copy.problem))
+    yield _gauge("quorate_backup_off_site_failing", help_text, bool(off_site.problem))
 
 
 def _gauge(name: str, help_text: str, value: float) -> Metric:
     return GaugeMetricFamily(name, help_text, float(value))
 
 
-def _labelled(
+def _labelled_gauge(
     name: str, help_text: str, values: Mapping[tuple[str, ...], float], labels: tuple[str, ...]
 ) -> Metric:
+    """Return a gauge with one sample for each key of `values`, a tuple of label values."""
     family = GaugeMetricFamily(name, help_text, labels=labels)
-    for names, value in values.items():
-        family.add_metric(names, float(value))
+    for label_values, value in values.items():
+        family.add_metric(label_values, float(value))
     return family
