@@ -3,7 +3,7 @@
 import re
 from hashlib import sha256
 
-from quorate_client.api.base import ClientBase
+from quorate_client.api.base import ANY_SUBJECT, ClientBase
 from quorate_client.errors import Untrusted
 from quorate_common.attachments import MAX_ATTACHMENT_BYTES
 from quorate_proto.v1.attachment_pb2 import GetAttachmentRequest, PutAttachmentRequest
@@ -13,7 +13,7 @@ ATTEMPT_TIMEOUT_S = 10.0  # the node may have to exchange the file with the othe
 
 
 class AttachmentApi(ClientBase):
-    """Files that definitions name by their SHA-256."""
+    """Stores and fetches attachments, which are files that definitions name by their SHA-256."""
 
     async def put_attachment(self, content: bytes) -> str:
         """Store a photo or a long statement on a majority of the nodes (registrar).
@@ -35,12 +35,17 @@ class AttachmentApi(ClientBase):
         """Return the file with this hash (hexadecimal), verified. Raises NotFound and Untrusted."""
         if not re.fullmatch("[0-9a-f]{64}", digest):
             raise ValueError("digest must be a SHA-256 in lower-case hexadecimal")
-        answer = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
-            self._listing_route()[0],
+        call = self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S)
+        route, _ = self._listing_route()
+        request = GetAttachmentRequest(
+            sha256=bytes.fromhex(digest), read_token=self._read_token(ANY_SUBJECT)
+        )
+        response = await call.run(
+            route,
             lambda channel: AttachmentServiceStub(channel).GetAttachment,
-            GetAttachmentRequest(sha256=bytes.fromhex(digest), read_token=self._read_token("")),
+            request,
             mutates=False,
         )
-        if sha256(answer.content).hexdigest() != digest:
+        if sha256(response.content).hexdigest() != digest:
             raise Untrusted("a node sent a file that does not match its hash; tell the operator")
-        return answer.content
+        return response.content

@@ -21,7 +21,7 @@ from quorate_client.api.base import ClientBase
 from quorate_client.errors import LocalError
 from quorate_client.keys import ROLE_URI
 from quorate_client.profile import FORMER_CAS
-from quorate_client.validation import from_microseconds
+from quorate_client.validation import MAX_PAGE_SIZE, from_microseconds
 from quorate_proto.signing.actions import action_message
 from quorate_proto.signing.encoding import from_base64, from_json, to_base64, to_json
 from quorate_proto.signing.merkle import MerkleTree
@@ -32,7 +32,7 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
 from quorate_record.audit.officers import certificate_uris
 
-_NAME_URI = "urn:quorate:officer-name:"
+_NAME_URI = "urn:quorate:officer-name:"  # in a certificate, the officer's name follows this prefix
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +46,7 @@ class AuditLogEntry:
         object: the action's fields.
         signed: whether the entry has a signature.
         flaw: the same as `error`.
-        officer: the person for whom the certificate acted, on its holder's word; often empty.
+        officer: the person for whom the certificate's holder says that it acted; often empty.
     """
 
     at: datetime
@@ -59,7 +59,7 @@ class AuditLogEntry:
 
     @property
     def who(self) -> str:
-        """`by`, or `officer` together with the certificate that vouches for them."""
+        """The name to show: `by`, or `officer` with the certificate that vouches for them."""
         return f"{self.officer} (via {self.by})" if self.officer else self.by
 
     @property
@@ -90,43 +90,53 @@ class AuditLog:
 
 def sealed_names(elections: Iterable[Election]) -> dict[str, str]:
     """Return the names of the sealed elections in a list, for `with_election_names`."""
-    return {to_base64(each.sealed): each.name for each in elections if each.sealed}
+    sealed_elections = [election for election in elections if election.sealed]
+    return {to_base64(election.sealed): election.name for election in sealed_elections}
 
 
 def with_election_names(log: AuditLog, names: Mapping[str, str]) -> AuditLog:
     """Add names to the entries of sealed elections. `names` maps base64url hashes to names."""
 
-    def with_name(action: AuditLogEntry) -> AuditLogEntry:
-        e = str(action.object.get("election", ""))
-        return replace(action, object={**action.object, "name": names.get(e, e)}) if e else action
+    def add_name(action: AuditLogEntry) -> AuditLogEntry:
+        election_hash = str(action.object.get("election", ""))
+        if not election_hash:
+            return action
+        name = names.get(election_hash, election_hash)
+        return replace(action, object={**action.object, "name": name})
 
-    return replace(log, actions=[with_name(action) for action in log.actions])
+    return replace(log, actions=[add_name(action) for action in log.actions])
 
 
 def log_to_json(log: AuditLog, shown: Sequence[AuditLogEntry]) -> dict[str, object]:
     """Return the entries in `shown` as JSON, with the verification result of the whole log."""
+    has_bad_signature = any(action.error for action in log.actions)
     return {
         "actions": [_entry_to_json(action) for action in shown],
         "count": len(log.actions),
         "root": to_base64(log.root),
-        "proven": log.is_complete and not any(action.error for action in log.actions),
+        "proven": log.is_complete and not has_bad_signature,
     }
 
 
 def _entry_to_json(action: AuditLogEntry) -> dict[str, object]:
-    signed = {name: value for name, value in action.object.items() if name != "name"}
-    return {
+    signed_fields = dict(action.object)
+    if "election" in signed_fields:
+        signed_fields.pop("name", None)  # `with_election_names` added it, and nobody signed it
+    entry: dict[str, object] = {
         "at": action.at.isoformat().replace("+00:00", "Z"),
         "by": action.by,
         "what": action.what,
-        "object": signed if "election" in signed else dict(action.object),
+        "object": signed_fields,
         "signed": action.signed,
         "flaw": action.error,
-    } | ({"officer": action.officer} if action.officer else {})
+    }
+    if action.officer:
+        entry["officer"] = action.officer
+    return entry
 
 
 class AuditLogApi(ClientBase):
-    """Reading the audit log."""
+    """Reads and verifies the audit log."""
 
     async def read_audit_log(self, *, former_ids: Collection[str] = ()) -> AuditLog:
         """Return the audit log, verified on this machine (any officer).
@@ -135,27 +145,30 @@ class AuditLogApi(ClientBase):
         knows as `former_ids`, so that older signatures verify.
         """
         profile = self._profile
-        first = (await self._signing_cluster_id(self._new_call())).hex()
-        clusters = dict.fromkeys((first, profile.cluster_id, *profile.former_ids, *former_ids))
-        return await self._read_audit_log(AuditLogReader(profile.all_cas, tuple(clusters)))
+        signing_id = await self._signing_cluster_id(self._new_call())
+        cluster_ids = [signing_id.hex(), profile.cluster_id, *profile.former_ids, *former_ids]
+        distinct_ids = tuple(dict.fromkeys(cluster_ids))
+        return await self._read_audit_log(AuditLogReader(profile.all_cas, distinct_ids))
 
     async def _read_audit_log(self, reader: "AuditLogReader") -> AuditLog:
+        """Fetch every page, verify each row (rule 1), and compare the Merkle root (rule 2)."""
         tree = MerkleTree()
         actions = list[AuditLogEntry]()
-        token = ""
+        page_token = ""
         while True:
             page = await self._query(
                 lambda channel: OfficeServiceStub(channel).ListActions,
-                office_pb2.ListActionsRequest(page_size=1000, page_token=token),
+                office_pb2.ListActionsRequest(page_size=MAX_PAGE_SIZE, page_token=page_token),
                 as_officer=True,
             )
             reader.add_certificates(page.certificates)
             for row in page.rows:
                 tree.append(row)
                 actions.append(reader.read(row))
-            token = page.next_page_token
-            if not token:
-                is_complete = (tree.count, tree.root) == (page.count, page.root)
+
+            page_token = page.next_page_token
+            if not page_token:
+                is_complete = tree.count == page.count and tree.root == page.root
                 return AuditLog(actions, page.root, is_complete)
 
     # Names of earlier releases.
@@ -163,30 +176,32 @@ class AuditLogApi(ClientBase):
 
 
 class AuditLogReader:
-    """Parses rows and verifies their signatures."""
+    """Parses the audit log's rows and verifies their signatures.
+
+    `authorities` are the trusted CA certificates (PEM). `clusters` are the ids, in hexadecimal, for
+    which an action may have been signed.
+    """
 
     def __init__(self, authorities: bytes | None, clusters: Sequence[str]) -> None:
-        known = load_authorities(authorities)
-        self._authorities = known
-        self._clusters = [bytes.fromhex(each) for each in clusters]
-        self._certificates: dict[bytes, x509.Certificate] = {}
+        self._authorities = load_authorities(authorities)
+        self._cluster_ids = [bytes.fromhex(cluster_id) for cluster_id in clusters]
+        self._certificates: dict[bytes, x509.Certificate] = {}  # by a row's field `by`
 
     def add_certificates(self, certificates: Sequence[bytes]) -> None:
         """Remember the certificates (DER) that the next rows refer to."""
         for der in certificates:
-            if (by := signer_of(der)) not in self._certificates:
-                self._certificates[by] = x509.load_der_x509_certificate(der)
+            signer = signer_of(der)
+            if signer not in self._certificates:
+                self._certificates[signer] = x509.load_der_x509_certificate(der)
 
     @property
     def unknown_signers(self) -> list[str]:
         """The officers seen so far whose certificates no known CA issued."""
-        return sorted(
-            {
-                _officer_name(each)
-                for each in self._certificates.values()
-                if not self._has_known_issuer(each)
-            }
-        )
+        names = set[str]()
+        for certificate in self._certificates.values():
+            if not self._has_known_issuer(certificate):
+                names.add(_officer_name(certificate))
+        return sorted(names)
 
     def _has_known_issuer(self, certificate: x509.Certificate) -> bool:
         return any(has_issued(authority, certificate) for authority in self._authorities)
@@ -195,20 +210,28 @@ class AuditLogReader:
         """Parse a row and verify its signature."""
         fields = cast("dict[str, Any]", from_json(row))
         certificate = self._certificates.get(from_base64(fields["by"]))
-        signed = bool(fields["signature"])
+        if certificate is not None:
+            signer_name = _officer_name(certificate)
+        elif fields["id"]:
+            signer_name = "anybody"  # a caller without a certificate, in lab mode
+        else:
+            signer_name = ""  # the cluster itself
+
+        is_signed = bool(fields["signature"])
         return AuditLogEntry(
             at=from_microseconds(fields["at"]),
-            by=_officer_name(certificate) if certificate else "anybody" if fields["id"] else "",
+            by=signer_name,
             what=fields["what"],
             object=fields["object"],
-            signed=signed,
-            flaw=self._signature_error(fields, certificate) if signed else "",
+            signed=is_signed,
+            flaw=self._find_signature_error(fields, certificate) if is_signed else "",
             officer=fields.get("officer", ""),
         )
 
-    def _signature_error(
+    def _find_signature_error(
         self, fields: Mapping[str, Any], certificate: x509.Certificate | None
     ) -> str:
+        """Return why a row's signature is invalid, or "" if it is valid."""
         if certificate is None:
             return "its certificate is missing"
         if not self._has_known_issuer(certificate):
@@ -217,9 +240,12 @@ class AuditLogReader:
         signature = from_base64(fields["signature"])
         if not isinstance(key, EllipticCurvePublicKey):
             return "its certificate has no key of this kind"
-        action = from_base64(fields["id"]), fields["what"], to_json(fields["object"])
-        for cluster in self._clusters:
-            message = action_message(cluster, *action, fields.get("officer", ""))
+
+        action_id = from_base64(fields["id"])
+        action_fields = to_json(fields["object"])
+        officer = fields.get("officer", "")
+        for cluster_id in self._cluster_ids:
+            message = action_message(cluster_id, action_id, fields["what"], action_fields, officer)
             try:
                 key.verify(signature, message, ECDSA(SHA256()))
             except InvalidSignature:
@@ -230,10 +256,13 @@ class AuditLogReader:
 
 def load_authorities(pem: bytes | None) -> list[x509.Certificate]:
     """Parse a profile's CA certificates, without duplicates. Raises LocalError."""
+    if not pem:
+        return []
     try:
-        return list(dict.fromkeys(x509.load_pem_x509_certificates(pem))) if pem else []
+        certificates = x509.load_pem_x509_certificates(pem)
     except ValueError as error:
         raise LocalError(f"ca.pem or {FORMER_CAS} is damaged: get a new copy") from error
+    return list(dict.fromkeys(certificates))
 
 
 def _officer_name(certificate: x509.Certificate) -> str:

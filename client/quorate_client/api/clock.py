@@ -1,4 +1,4 @@
-"""The cluster clock, by which elections open and end."""
+"""Detecting and correcting a cluster clock that has run ahead. Elections open and end by it."""
 
 from datetime import UTC, datetime, timedelta
 
@@ -8,17 +8,20 @@ from quorate_client.models import ActionResult, ElectionState
 from quorate_common.data_format import DataFormat
 from quorate_proto.v1.election_pb2 import Election
 
-_ENDED = (ElectionState.CLOSED, ElectionState.PUBLISHED)
-_CLOCKS_DIFFER = timedelta(seconds=10)  # the node that closed it is not the one that gave `now`
+_ENDED_STATES = (ElectionState.CLOSED, ElectionState.PUBLISHED)
+# The node that closed an election may not be the one that reported the time.
+_CLOCK_TOLERANCE = timedelta(seconds=10)
 
 
 def has_ended_early(election: Election, now: datetime) -> bool:
-    """Return whether an election is closed although its end has not come."""
-    return election.state in _ENDED and election.end_time.ToDatetime(UTC) - now > _CLOCKS_DIFFER
+    """Return whether an election is closed although its end time has not come."""
+    if election.state not in _ENDED_STATES:
+        return False
+    return election.end_time.ToDatetime(UTC) - now > _CLOCK_TOLERANCE
 
 
 class ClockApi(AdminApi):
-    """A node's `cluster_clock_ahead` in `cluster_status` shows whether that clock is wrong."""
+    """Corrects the cluster clock. `cluster_clock_ahead` in `cluster_status` shows the need."""
 
     async def set_clock_back(self, *, act_id: bytes | None = None) -> ActionResult:
         """Set the cluster clock back to what a majority of the nodes reads now (registrar).

@@ -1,4 +1,4 @@
-"""Operators' calls: membership changes and backups."""
+"""Operators' calls: membership changes and backups. A member here is a node of the cluster."""
 
 import os
 from collections.abc import Callable, Sequence
@@ -47,7 +47,7 @@ HEDGE_DELAY_S = 4.0
 
 
 class ClusterApi(StatusApi):
-    """Cluster membership and backups."""
+    """Changes the cluster's membership, and takes backups."""
 
     async def list_members(self) -> Sequence[Member]:
         """Return the members in name order, and which of them are voting members (operator).
@@ -57,18 +57,21 @@ class ClusterApi(StatusApi):
         members = await self._list_members()
         if reaches_majority(members):
             return members
-        view = await self._majority_view()  # the next call goes to that view's node
-        return await self._list_members() if reaches_majority(view.nodes) else members
+        # The node that answered may be cut off. This makes the next call go to a better one.
+        view = await self._majority_view()
+        if reaches_majority(view.nodes):
+            return await self._list_members()
+        return members
 
     async def _list_members(self) -> Sequence[Member]:
-        answer = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
+        response = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
             self._routes.officers("operator"),
             lambda channel: MemberServiceStub(channel).ListMembers,
             pb.ListMembersRequest(),
             mutates=False,
             hedge_delay_s=HEDGE_DELAY_S,
         )
-        return tuple(answer.members)
+        return tuple(response.members)
 
     async def put_member(  # noqa: PLR0913 - a member has that many addresses
         self,
@@ -95,7 +98,7 @@ class ClusterApi(StatusApi):
             peer_endpoint=peer,
         )
         call = self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S)
-        answer = await call.run(
+        response = await call.run(
             self._routes.officers("operator"),
             lambda channel: MemberServiceStub(channel).PutMember,
             pb.PutMemberRequest(
@@ -107,8 +110,8 @@ class ClusterApi(StatusApi):
             mutates=True,
             hedge_delay_s=HEDGE_DELAY_S,
         )
-        outcome = parse_outcome(PutMemberOutcome, answer.outcome, call.request_id)
-        return PutMember(outcome, answer.members, answer.reason)
+        outcome = parse_outcome(PutMemberOutcome, response.outcome, call.request_id)
+        return PutMember(outcome, response.members, response.reason)
 
     async def remove_member(
         self, name: str, *, even_without_majority: bool = False
@@ -119,7 +122,7 @@ class ClusterApi(StatusApi):
         that with `even_without_majority`, no ballot is accepted until a majority is back.
         """
         call = self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S)
-        answer = await call.run(
+        response = await call.run(
             self._routes.officers("operator"),
             lambda channel: MemberServiceStub(channel).RemoveMember,
             pb.RemoveMemberRequest(
@@ -130,8 +133,8 @@ class ClusterApi(StatusApi):
             mutates=True,
             hedge_delay_s=HEDGE_DELAY_S,
         )
-        outcome = parse_outcome(RemoveMemberOutcome, answer.outcome, call.request_id)
-        return RemovedMember(outcome, answer.members, answer.reason)
+        outcome = parse_outcome(RemoveMemberOutcome, response.outcome, call.request_id)
+        return RemovedMember(outcome, response.members, response.reason)
 
     async def backup(
         self, file: str | os.PathLike[str], *, progress: Callable[[int], None] | None = None
@@ -143,7 +146,7 @@ class ClusterApi(StatusApi):
         """
         path = validation.path(file, "file")
         self._check_open()
-        self._routes.officers("operator")  # without the certificate, touch no file
+        self._routes.officers("operator")  # fail without the certificate, before creating a file
         with BackupWriter(path, self._profile.former_ids) as writer:
             await self.stream_backup(writer, progress=progress)
             return writer.finish()
@@ -155,6 +158,7 @@ class ClusterApi(StatusApi):
         self._check_open()
 
         def on_part(part: GetBackupResponse) -> bool:
+            """Pass a part to the encoder, and return whether it was the last."""
             match part.WhichOneof("part"):
                 case "header":
                     part.header.authorities = self._profile.all_cas
@@ -184,10 +188,10 @@ class ClusterApi(StatusApi):
 
         A node encrypts its key to the public key in its own `backup.pub`.
         """
-        answers = await self._ask_each(
+        responses = await self._ask_each(
             lambda channel: BackupServiceStub(channel).GetReceiptKey, GetReceiptKeyRequest()
         )
-        by_name = {answer.node_name: answer for answer in answers}
+        by_name = {response.node_name: response for response in responses}  # one for each node
         return [by_name[name] for name in sorted(by_name)]
 
     async def record_backup(self, interval: timedelta, receipt_keys: Sequence[bytes]) -> None:

@@ -13,7 +13,10 @@ SECOND = timedelta(seconds=1)
 
 
 class DeletionApi(AdminApi):
-    """An election's `finish_time`, `expire_time` and `delete_time` show where it stands."""
+    """Calls that delete ballots.
+
+    An election's `finish_time`, `expire_time` and `delete_time` show how near it is to deletion.
+    """
 
     async def delete_election(self, name: str, *, act_id: bytes | None = None) -> ActionResult:
         """Delete a finished election's ballots and participation for good (registrar).
@@ -28,18 +31,18 @@ class DeletionApi(AdminApi):
 
     async def get_retention(self) -> timedelta | None:
         """Return how long a finished election's ballots are kept. None means for ever."""
-        answer = await self._query(
+        response = await self._query(
             lambda channel: ElectionServiceStub(channel).GetRetention, GetRetentionRequest()
         )
-        return answer.period.ToTimedelta() if answer.HasField("period") else None
+        return response.period.ToTimedelta() if response.HasField("period") else None
 
     async def set_retention(
         self, period: timedelta | None, *, act_id: bytes | None = None
     ) -> ActionResult:
         """Delete every election's ballots this long after it has finished (registrar).
 
-        This applies to past elections too, and deletes those at once whose `finish_time` is longer
-        ago. `period` is from a second to 100 years. None switches it off.
+        This applies to past elections too. If an election's `finish_time` is longer ago, its
+        ballots are deleted at once. `period` is from a second to 100 years. None switches it off.
         """
         fields = {"seconds": retention_seconds(period)}
         async with self._needing_format_5():

@@ -1,10 +1,14 @@
 """General meetings: officers' actions, check-ins and queries.
 
-An opened vote is an ordinary election. Cast, close and read it by its name.
+An opened vote is an ordinary election. Cast, close and read it by its name. Opening it fixes its
+entitled set: the members and proxies who may vote in it.
+
+A proxy's holder casts the absent member's ballot with a voting card. That is an entry of its own on
+the roll or in the meeting's electorate, with its own keys.
 """
 
 import secrets
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import lru_cache, partial
 from itertools import count, islice
 from unicodedata import normalize
@@ -13,7 +17,7 @@ from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
 from quorate_client.api.roll import RollApi, RollChange
-from quorate_client.errors import LocalError, NotDone, NotFound, Unauthenticated, Unknown
+from quorate_client.errors import LocalError, NotDone, NotFound, Unknown
 from quorate_client.meeting_models import (
     AttendanceEvent,
     AttendanceKind,
@@ -34,6 +38,7 @@ from quorate_client.meeting_models import (
 )
 from quorate_client.models import ActionOutcome, PutRollBatchOutcome
 from quorate_client.tokens import Credential, VoterKey
+from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat
 from quorate_counting.answer_words import misplaced
 from quorate_counting.definition import MEMBERS
@@ -62,7 +67,7 @@ from quorate_record.meetings import (
 )
 from quorate_record.offline_votes import Hands
 
-MAX_ATTEMPTS = 5  # of an action that another officer's change has outdated
+MAX_ATTEMPTS = 5  # how often an action is tried if other officers' changes outdate it
 FIRST_CARD = 10**12
 """Cards have 13 digits, one more than the numbers that a roll import gives to people."""
 
@@ -73,7 +78,7 @@ _read_entitled = lru_cache(8)(EntitledSet.read)
 
 
 def card_details(change: Act, code: str) -> VoterDetails:
-    """Return what lets a login find a voting card's new code in its meeting's electorate."""
+    """Return the details with which a login finds a voting card by its new code."""
     version = change.version if isinstance(change, Reissue) else 1
     return VoterDetails(number=change.number, code_lookup=derive_lookup(code), key_pairs=version)
 
@@ -88,13 +93,13 @@ class MeetingsApi(RollApi, AdminApi):
 
         With `numbers`, it also says who is present, represented and entitled to the current vote.
         """
-        answer = await self._read(
+        response = await self._read(
             lambda channel: MeetingServiceStub(channel).GetMeeting,
             pb.GetMeetingRequest(name=validation.text(name, "name"), numbers=numbers),
             name,
         )
         try:
-            return _meeting(name, answer)
+            return _parse_meeting(name, response)
         except ValueError as error:
             raise LocalError(f"{name}: {error}; a newer quorate may know it") from error
 
@@ -103,44 +108,46 @@ class MeetingsApi(RollApi, AdminApi):
     ) -> Listing[MeetingSummary]:
         """Return the meetings, in name order.
 
-        Those for members only are listed for an officer, or for the member `by`.
+        Meetings for members only are listed for an officer, or for the member `by`.
         """
-        size = validation.page_size(page_size)
+        page_size = validation.page_size(page_size)
 
-        async def fetch(token: str) -> tuple[Sequence[MeetingSummary], str]:
+        async def fetch(page_token: str) -> tuple[Sequence[MeetingSummary], str]:
             call = self._new_call()
-            request = pb.ListMeetingsRequest(page_size=size)
-            request.page_token, route = token, self._routes.clients()
+            request = pb.ListMeetingsRequest(page_size=page_size, page_token=page_token)
+            route = self._routes.clients()
             if by is None:
-                route, request.include_members_only = self._listing_route()
+                route, is_officer = self._listing_route()
+                request.include_members_only = is_officer
             else:
-                request.token = by if isinstance(by, bytes) else await self._tokens.get(call, by)
+                request.token = await self._get_token(call, by)
             page = await call.run(
                 route,
                 lambda channel: MeetingServiceStub(channel).ListMeetings,
                 request,
                 mutates=False,
             )
-            return list(map(_summary, page.meetings)), page.next_page_token
+            return [_parse_summary(meeting) for meeting in page.meetings], page.next_page_token
 
         return Listing(fetch)
 
     async def get_entitled(self, meeting: str, vote: str, *, held_us: int = 0) -> EntitledSet:
-        """Return a vote's entitled set; before its opening, as it would be now. Raises NotFound.
+        """Return the members and proxies that may vote in a vote. Raises NotFound.
 
-        With `held_us`, return it as it would have been with the attendance of that time.
+        Before the vote has opened, the set is based on the present attendance. With `held_us`, it
+        is based on the attendance at that time, in microseconds since 1970.
         """
-        answer = await self._get_entitled(meeting, vote, current=bool(held_us), held_us=held_us)
-        return _read_entitled(answer.entitled)
+        response = await self._get_entitled(meeting, vote, current=bool(held_us), held_us=held_us)
+        return _read_entitled(response.entitled)
 
     def list_roll_call(self, vote: str) -> Listing[pb.RollCallVote]:
-        """Return who gave which answer in a roll call that is closed, by member (any officer)."""
+        """Return each member's answer in a roll call that has closed (any officer)."""
         name = validation.text(vote, "vote")
 
-        async def fetch(token: str) -> tuple[Sequence[pb.RollCallVote], str]:
+        async def fetch(page_token: str) -> tuple[Sequence[pb.RollCallVote], str]:
             page = await self._query(
                 lambda channel: MeetingServiceStub(channel).ListRollCall,
-                pb.ListRollCallRequest(vote=name, page_size=1000, page_token=token),
+                pb.ListRollCallRequest(vote=name, page_size=MAX_PAGE_SIZE, page_token=page_token),
                 as_officer=True,
             )
             return page.votes, page.next_page_token
@@ -150,15 +157,15 @@ class MeetingsApi(RollApi, AdminApi):
     def list_attendance(self, meeting: str, *, page_size: int = 1000) -> Listing[AttendanceEvent]:
         """Return every arrival, departure and change of a proxy, oldest first (any officer)."""
         name = validation.text(meeting, "meeting")
-        size = validation.page_size(page_size)
+        page_size = validation.page_size(page_size)
 
-        async def fetch(token: str) -> tuple[Sequence[AttendanceEvent], str]:
+        async def fetch(page_token: str) -> tuple[Sequence[AttendanceEvent], str]:
             page = await self._query(
                 lambda channel: MeetingServiceStub(channel).ListAttendance,
-                pb.ListAttendanceRequest(meeting=name, page_size=size, page_token=token),
+                pb.ListAttendanceRequest(meeting=name, page_size=page_size, page_token=page_token),
                 as_officer=True,
             )
-            return list(map(_event, page.events)), page.next_page_token
+            return [_parse_event(event) for event in page.events], page.next_page_token
 
         return Listing(fetch)
 
@@ -167,25 +174,13 @@ class MeetingsApi(RollApi, AdminApi):
     async def my_meeting(self, meeting: str, by: Credential) -> MyMeeting:
         """Return a voter's attendance, proxies and ballots. Raises NotFound and Unauthenticated."""
         name = validation.text(meeting, "meeting")
-        call = self._new_call()
-
-        async def send(token: bytes) -> pb.GetMyMeetingResponse | Unauthenticated:
-            try:
-                return await call.run(
-                    self._routes.clients(),
-                    lambda channel: MeetingServiceStub(channel).GetMyMeeting,
-                    pb.GetMyMeetingRequest(meeting=name, token=token),
-                    mutates=False,
-                )
-            except Unauthenticated as refusal:
-                return refusal
-
-        answer = await self._tokens.send_as(
-            by, call, send, lambda answer: isinstance(answer, Unauthenticated)
+        response = await self._query_as(
+            by,
+            self._new_call(),
+            lambda channel: MeetingServiceStub(channel).GetMyMeeting,
+            pb.GetMyMeetingRequest(meeting=name),
         )
-        if isinstance(answer, Unauthenticated):
-            raise answer
-        return _mine(answer.mine)
+        return _parse_my_meeting(response.mine)
 
     async def check_in(
         self,
@@ -195,8 +190,8 @@ class MeetingsApi(RollApi, AdminApi):
         present: bool = True,
         request_id: bytes | None = None,
     ) -> CheckInResult:
-        """Check a member in with their own login, or out. Arriving takes their proxy back."""
-        outcome, answer = await self._send_as(
+        """Check a member in or out with their own login. Checking in ends a proxy they gave."""
+        outcome, response = await self._send_as(
             by,
             self._new_call(request_id),
             lambda channel: MeetingServiceStub(channel).CheckIn,
@@ -206,7 +201,8 @@ class MeetingsApi(RollApi, AdminApi):
             ),
             CheckInOutcome,
         )
-        return CheckInResult(outcome, _mine(answer.mine) if answer.HasField("mine") else None)
+        mine = _parse_my_meeting(response.mine) if response.HasField("mine") else None
+        return CheckInResult(outcome, mine)
 
     async def set_attendance(
         self, meeting: str, number: int, *, present: bool = True, request_id: bytes | None = None
@@ -240,19 +236,21 @@ class MeetingsApi(RollApi, AdminApi):
             "replaces": to_base64(replaces),
             "terms": to_base64(terms.digest),
         }
-        is_hidden = terms.audience == MEMBERS  # the nodes keep the meeting's first token
-        read_token = secrets.token_bytes(READ_TOKEN_BYTES) if is_hidden else b""
+        # The nodes keep the first read token that they get for a meeting, and ignore later ones.
+        is_members_only = terms.audience == MEMBERS
+        read_token = secrets.token_bytes(READ_TOKEN_BYTES) if is_members_only else b""
         return await self._act("meeting", fields, act_id, terms.written, read_token)
 
     async def delete_meeting(self, name: str) -> MeetingResult:
         """Delete a meeting in which no vote has opened (registrar)."""
-        if (found := await self._find_meeting(name)) is None:
+        meeting = await self._find_meeting(name)
+        if meeting is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
-        fields = {"name": name, "replaces": to_base64(found.terms.digest), "terms": ""}
+        fields = {"name": name, "replaces": to_base64(meeting.terms.digest), "terms": ""}
         return await self._act("meeting", fields)
 
     async def begin_meeting(self, name: str, *, act_id: bytes | None = None) -> MeetingResult:
-        """Let members check in, and votes open (registrar)."""
+        """Begin a meeting, so that members can check in and votes can open (registrar)."""
         return await self._act_on_meeting("meeting-begin", name, act_id)
 
     async def end_meeting(self, name: str, *, act_id: bytes | None = None) -> MeetingResult:
@@ -277,39 +275,52 @@ class MeetingsApi(RollApi, AdminApi):
         the agenda, from 1. With 0, a new vote comes last and a reworded one stays.
         """
         validation.answer_order(draft.questions)
-        if (found := await self._find_meeting(meeting, act_id)) is None:
+        stored_meeting = await self._find_meeting(meeting, act_id)
+        if stored_meeting is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
         if draft.needs_format_6:  # an older node would call the draft invalid
             await self._check_format(DataFormat.V6)
-        if not draft.questions:
+        if not draft.questions:  # an agenda item without a vote
             await self._check_format(DataFormat.V7)
-        written = normalize("NFC", draft.written.decode()).encode()  # as a sealed record needs it
-        fields = _naming(meeting, found.terms.meeting_id) | {
-            "draft": to_base64(digest(written)),
+
+        # The record of a sealed election needs its texts in NFC.
+        encoded_draft = normalize("NFC", draft.written.decode()).encode()
+        fields = {
+            **_meeting_fields(meeting, stored_meeting.terms.meeting_id),
+            "draft": to_base64(digest(encoded_draft)),
             "position": position,
             "replaces": to_base64(replaces),
         }
-        numbered = (f"{meeting}-{number}" for number in count(len(found.agenda) + 1))
-        free = (each for each in numbered if found.item(each) is None)
-        for vote in [name] if name else islice(free, MAX_ATTEMPTS):
-            result = await self._act("meeting-vote", fields | {"vote": vote}, act_id, written)
-            if not name and result.outcome is ActionOutcome.ID_TAKEN:  # by an earlier attempt?
-                same = [each for each in found.agenda if each.draft.written == written]
-                if same:
-                    return VoteResult(ActionOutcome.DONE, name=same[-1].name)
+        # A generated name may turn out to be taken, by an election or another officer's vote.
+        vote_names = [name] if name else islice(_generate_vote_names(stored_meeting), MAX_ATTEMPTS)
+        for vote_name in vote_names:
+            fields["vote"] = vote_name
+            result = await self._act("meeting-vote", fields, act_id, encoded_draft)
+            if not name and result.outcome is ActionOutcome.ID_TAKEN:
+                # An earlier attempt may have added the vote, under the name that was free then.
+                for item in reversed(stored_meeting.agenda):
+                    if item.draft.written == encoded_draft:
+                        return VoteResult(ActionOutcome.DONE, name=item.name)
             if result.outcome is not ActionOutcome.NAME_TAKEN:
-                return VoteResult(result.outcome, warnings=result.warnings, name=vote)
+                return VoteResult(result.outcome, warnings=result.warnings, name=vote_name)
         return VoteResult(ActionOutcome.NAME_TAKEN, name=name)
 
     async def delete_vote(self, meeting: str, name: str) -> MeetingResult:
         """Delete a vote that has not opened (registrar)."""
-        if (found := await self._find_meeting(meeting)) is None:
+        stored_meeting = await self._find_meeting(meeting)
+        if stored_meeting is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
-        if (vote := found.item(name)) is None:
+        vote = stored_meeting.item(name)
+        if vote is None:
             return MeetingResult(ActionOutcome.DRAFT_NOT_FOUND)
-        fields = {"draft": "", "position": 0, "replaces": to_base64(vote.draft.digest)}
-        named = _naming(meeting, found.terms.meeting_id)
-        return await self._act("meeting-vote", named | fields | {"vote": name})
+        fields = {
+            **_meeting_fields(meeting, stored_meeting.terms.meeting_id),
+            "draft": "",
+            "position": 0,
+            "replaces": to_base64(vote.draft.digest),
+            "vote": name,
+        }
+        return await self._act("meeting-vote", fields)
 
     async def open_vote(self, meeting: str, name: str, *, draft: bytes = b"") -> OpenResult:
         """Fix who is entitled to a vote, and open it (registrar).
@@ -318,10 +329,10 @@ class MeetingsApi(RollApi, AdminApi):
         afterwards, until its sealed election is announced. It is safe to repeat: the outcome is
         VOTE_OPENED if this or another officer has opened it.
         """
-        return await self._fix_entitled("meeting-open", meeting, name, draft, _opening)
+        return await self._fix_entitled("meeting-open", meeting, name, draft, _opening_fields)
 
     async def show_vote(self, meeting: str, name: str) -> MeetingResult:
-        """Put an unopened vote on the projector and the phones, or none with "" (registrar)."""
+        """Show an unopened vote on the projector and the phones, or none with "" (registrar)."""
         await self._check_format(DataFormat.V6)
         return await self._act_on_meeting("meeting-show", meeting, None, vote=name)
 
@@ -330,14 +341,16 @@ class MeetingsApi(RollApi, AdminApi):
     ) -> OpenResult:
         """Enter the show of hands of an unopened vote, which closes it too (registrar).
 
-        With `held_us`, the attendance of that time counts. The rest is as in `open_vote`.
+        With `held_us`, the attendance at that time counts. `draft` is as in `open_vote`.
         """
         await self._check_format(DataFormat.V6)
-        fields = partial(_show_of_hands, hands, held_us)
-        return await self._fix_entitled("meeting-hands", meeting, name, draft, fields, held_us)
+        build_fields = partial(_show_of_hands_fields, hands, held_us)
+        return await self._fix_entitled(
+            "meeting-hands", meeting, name, draft, build_fields, held_us
+        )
 
     async def record_shown_code(self, meeting: str, member: int) -> MeetingResult:
-        """Note in the audit log that the door shows this number's code (registrar)."""
+        """Note in the audit log that this member's code is shown at the door (registrar)."""
         await self._check_format(DataFormat.V6)
         return await self._act_on_meeting("meeting-code", meeting, None, member=member)
 
@@ -361,56 +374,76 @@ class MeetingsApi(RollApi, AdminApi):
             ),
             mutates=False,
         )
-        if not check.card and check.outcome != ActionOutcome.DONE:
+        proxy_exists = bool(check.card)
+        if not proxy_exists and check.outcome != ActionOutcome.DONE:
             return ProxyResult(ActionOutcome(check.outcome))
-        cluster = (await self.get_roll_head()).cluster
-        derived = bool(holder_code) and (
-            VoterKey.from_code(check.holder_name, holder_code, cluster).public_bytes
-            == check.holder_key
-        )
-        card = check.card or FIRST_CARD + secrets.randbelow(9 * FIRST_CARD)
-        code = derive_card_code(read_code(holder_code), card) if derived else ""
-        if check.card:
-            if code:
-                await self._renew_card(
-                    VoterKey.from_code(card_name(card), code, cluster), code, check
-                )
-            return ProxyResult(ActionOutcome.DONE, card=card, code=code, derived=derived)
-        code = code or make_code(secrets.token_bytes(RANDOM_BYTES))
-        await self._add_card(VoterKey.from_code(card_name(card), code, cluster), code, card, check)
-        fields = {"card": card, "holder": holder, "member": member}
-        result = await self._act("meeting-proxy", _naming(meeting, check.meeting_id) | fields)
-        if not result:
+
+        cluster_id = (await self.get_roll_head()).cluster
+        card = check.card or _draw_card_number()
+        code = ""
+        if holder_code:
+            holder_keys = VoterKey.from_code(check.holder_name, holder_code, cluster_id)
+            if holder_keys.public_bytes == check.holder_key:
+                code = derive_card_code(read_code(holder_code), card)
+        is_derived = bool(code)
+
+        if proxy_exists:
+            if is_derived:
+                card_keys = VoterKey.from_code(card_name(card), code, cluster_id)
+                await self._renew_card(card_keys, code, check)
+            return ProxyResult(ActionOutcome.DONE, card=card, code=code, derived=is_derived)
+
+        if not is_derived:
+            code = make_code(secrets.token_bytes(RANDOM_BYTES))
+        card_keys = VoterKey.from_code(card_name(card), code, cluster_id)
+        await self._add_card(card_keys, code, card, check)
+        fields = {
+            **_meeting_fields(meeting, check.meeting_id),
+            "card": card,
+            "holder": holder,
+            "member": member,
+        }
+        result = await self._act("meeting-proxy", fields)
+        if result.outcome is not ActionOutcome.DONE:
             return ProxyResult(result.outcome)
-        return ProxyResult(result.outcome, card=card, code=code, derived=derived)
+        return ProxyResult(result.outcome, card=card, code=code, derived=is_derived)
 
     async def revoke_proxy(self, meeting: str, member: int) -> MeetingResult:
         """End a member's proxy (registrar). Its holder keeps the ballot of an open vote."""
         try:
-            found = await self.get_meeting(meeting, numbers=True)
+            stored_meeting = await self.get_meeting(meeting, numbers=True)
         except NotFound:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
-        card = next((each.card for each in found.proxies if each.member == member), None)
-        if card is None:
+        proxy = next((proxy for proxy in stored_meeting.proxies if proxy.member == member), None)
+        if proxy is None:
             return MeetingResult(ActionOutcome.PROXY_NOT_FOUND)
-        named = _naming(meeting, found.terms.meeting_id)
-        return await self._act("meeting-revoke", named | {"card": card, "member": member})
+        fields = {
+            **_meeting_fields(meeting, stored_meeting.terms.meeting_id),
+            "card": proxy.card,
+            "member": member,
+        }
+        return await self._act("meeting-revoke", fields)
 
     async def _add_card(
         self, keys: VoterKey, code: str, card: int, check: pb.CheckProxyResponse
     ) -> None:
-        name = hash_name(keys.name, card, bytes(SALT_BYTES))  # a card's name is no secret
-        entry = Add(card, card_group(check.meeting_id), check.weight, *keys.public_pair, name)
+        """Add a new voting card, with the weight of the member whom it represents."""
+        salt = bytes(SALT_BYTES)  # zeros, since a card's name is no secret
+        name_hash = hash_name(keys.name, card, salt)
+        entry = Add(card, card_group(check.meeting_id), check.weight, *keys.public_pair, name_hash)
         await self._put_card(check.electorate, RollChange(entry, keys.name), code)
 
     async def _renew_card(self, keys: VoterKey, code: str, check: pb.CheckProxyResponse) -> None:
+        """Give an existing voting card these keys, unless it has them."""
         if keys.public_bytes != check.card_key:
             renewal = Reissue(check.card, check.card_key_pairs + 1, *keys.public_pair)
             await self._put_card(check.electorate, RollChange(renewal, keys.name), code)
 
     async def _put_card(self, electorate: bytes, change: RollChange, code: str) -> None:
+        """Submit a card's change to the electorate, or else to the roll. Raises NotDone."""
         details = card_details(change.act, code) if electorate else None
-        outcome = (await self._change(electorate, [(change, details)], None)).outcome
+        result = await self._apply_changes(electorate, [(change, details)], progress=None)
+        outcome = result.outcome
         if outcome in (PutRollBatchOutcome.ROLL_FROZEN, PutRollBatchOutcome.HAS_CAST):
             raise NotDone("a voting card cannot get new keys during this vote; try after it")
         if outcome is not PutRollBatchOutcome.DONE:
@@ -420,42 +453,53 @@ class MeetingsApi(RollApi, AdminApi):
 
     async def _fix_entitled(  # noqa: PLR0913, PLR0917 - an action, its vote, and its own fields
         self,
-        what: str,
+        action_name: str,
         meeting: str,
-        name: str,
-        draft: bytes,
-        own_fields: Callable[[pb.GetEntitledResponse], dict[str, object]],
+        vote: str,
+        draft_digest: bytes,
+        build_fields: Callable[[pb.GetEntitledResponse], dict[str, object]],
         held_us: int = 0,
     ) -> OpenResult:
-        """Submit an action that commits to a vote's entitled set. Start again if that changes."""
+        """Submit an action that commits to a vote's entitled set.
+
+        If the attendance changes between reading the set and signing for it, start again.
+        `build_fields` returns the fields that only this kind of action has.
+        """
         for _ in range(MAX_ATTEMPTS):
             try:
-                now = await self._get_entitled(meeting, name, current=True, held_us=held_us)
+                response = await self._get_entitled(meeting, vote, current=True, held_us=held_us)
             except NotFound:
                 if await self._find_meeting(meeting) is None:
                     return OpenResult(ActionOutcome.MEETING_NOT_FOUND)
                 return OpenResult(ActionOutcome.DRAFT_NOT_FOUND)
-            await self._check_older_vote(meeting, name, now.draft)
-            entitled = _read_entitled(now.entitled)
-            fields = _naming(meeting, entitled.meeting_id) | own_fields(now)
-            fields |= {"entitled": to_base64(entitled.digest), "revision": entitled.revision}
-            fields |= {"draft": to_base64(draft or digest(now.draft)), "vote": name}
-            result = await self._act(what, fields)
+            await self._check_older_vote(meeting, vote, response.draft)
+
+            entitled = _read_entitled(response.entitled)
+            fields = {
+                **_meeting_fields(meeting, entitled.meeting_id),
+                **build_fields(response),
+                "draft": to_base64(draft_digest or digest(response.draft)),
+                "entitled": to_base64(entitled.digest),
+                "revision": entitled.revision,
+                "vote": vote,
+            }
+            result = await self._act(action_name, fields)
             if result.outcome is not ActionOutcome.ATTENDANCE_DIFFERS:
                 return OpenResult(
                     result.outcome,
                     refused_because=result.refused_because,
-                    entitled=entitled if result else None,
+                    entitled=entitled if result.outcome is ActionOutcome.DONE else None,
                 )
         return OpenResult(ActionOutcome.ATTENDANCE_DIFFERS)
 
     async def _check_older_vote(self, meeting: str, name: str, draft: bytes) -> None:
         """Raise LocalError for a vote that an older release prepared with misplaced answers."""
         questions = VoteDraft.read(draft).questions if draft else ()
-        if not any(map(misplaced, questions)):
+        if not any(misplaced(question) for question in questions):
             return
-        vote = (await self.get_meeting(meeting)).item(name)
-        if vote is not None and vote.state == VoteState.PREPARED:  # one that has opened goes on
+        stored_meeting = await self.get_meeting(meeting)
+        vote = stored_meeting.item(name)
+        if vote is not None and vote.state == VoteState.PREPARED:  # an opened vote may continue
             validation.answer_order(questions)
 
     async def _get_entitled(
@@ -475,85 +519,112 @@ class MeetingsApi(RollApi, AdminApi):
             as_officer=self._is_reading_officer(),
         )
 
-    async def _find_meeting(self, name: str, act_id: bytes | None = None) -> Meeting | None:
-        """Read the meeting before an action, which may be a repeat if it has an `act_id`."""
+    async def _find_meeting(self, name: str, action_id: bytes | None = None) -> Meeting | None:
+        """Return the meeting that an action is about, or None if it does not exist.
+
+        An action with an `action_id` may be a repeat, so even this query cannot fail definitely.
+        """
         try:
             return await self.get_meeting(name)
         except NotFound:
             return None
         except NotDone as error:
-            if act_id is None:
+            if action_id is None:
                 raise
-            raise Unknown(f"{error}; an earlier attempt may have been applied", act_id) from error
+            message = f"{error}; an earlier attempt may have been applied"
+            raise Unknown(message, action_id) from error
 
     async def _act_on_meeting(
-        self, what: str, name: str, act_id: bytes | None, **fields: object
+        self, action_name: str, name: str, action_id: bytes | None, **extra_fields: object
     ) -> MeetingResult:
-        if (found := await self._find_meeting(name, act_id)) is None:
+        """Look up a meeting's id, and submit an action that names the meeting."""
+        meeting = await self._find_meeting(name, action_id)
+        if meeting is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
-        return await self._act(what, _naming(name, found.terms.meeting_id) | fields, act_id)
+        fields = _meeting_fields(name, meeting.terms.meeting_id) | extra_fields
+        return await self._act(action_name, fields, action_id)
 
     async def _act(
         self,
-        what: str,
+        action_name: str,
         fields: Mapping[str, object],
-        act_id: bytes | None = None,
+        action_id: bytes | None = None,
         attachment: bytes = b"",
         read_token: bytes = b"",
     ) -> MeetingResult:
+        """Submit a meeting's action. Raises NotDone if the cluster is too old for meetings."""
         async with self._needing_format_5():
             result = await self.submit_action(
-                what, fields, attachment=attachment, act_id=act_id, read_token=read_token
+                action_name, fields, attachment=attachment, act_id=action_id, read_token=read_token
             )
         return MeetingResult(
             result.outcome, warnings=result.warnings, refused_because=result.refused_because
         )
 
 
-def _naming(name: str, meeting_id: bytes) -> dict[str, object]:
+def _generate_vote_names(meeting: Meeting) -> Iterator[str]:
+    """Yield the names MEETING-n that are not on the agenda, from the next free place on."""
+    for number in count(len(meeting.agenda) + 1):
+        name = f"{meeting.name}-{number}"
+        if meeting.item(name) is None:
+            yield name
+
+
+def _draw_card_number() -> int:
+    """Return a random number with as many digits as FIRST_CARD."""
+    return FIRST_CARD + secrets.randbelow(9 * FIRST_CARD)
+
+
+def _meeting_fields(name: str, meeting_id: bytes) -> dict[str, object]:
     """Return the fields by which an action names its meeting."""
     return {"meeting": to_base64(meeting_id), "name": name}
 
 
-def _opening(now: pb.GetEntitledResponse) -> dict[str, object]:
-    """Return the fields by which an opening commits to its definition."""
-    draft = _read_draft(now.draft)
-    ends_us = now.cluster_time.ToMicroseconds() + MAX_VOTE_US
-    definition = to_json(draft.definition(_read_terms(now.terms), ends_us).as_json())
-    return {"definition": "" if draft.secret else to_base64(digest(definition)), "ends": ends_us}
+def _opening_fields(response: pb.GetEntitledResponse) -> dict[str, object]:
+    """Return the fields by which opening a vote commits to its election's definition."""
+    draft = _read_draft(response.draft)
+    ends_us = response.cluster_time.ToMicroseconds() + MAX_VOTE_US
+    definition = draft.definition(_read_terms(response.terms), ends_us)
+    # A secret vote gets its definition later, when its sealed election is announced.
+    definition_hash = "" if draft.secret else to_base64(digest(to_json(definition.as_json())))
+    return {"definition": definition_hash, "ends": ends_us}
 
 
-def _show_of_hands(hands: Hands, held_us: int, now: pb.GetEntitledResponse) -> dict[str, object]:
-    """Like `_opening`, for a show of hands."""
-    held_us = held_us or now.cluster_time.ToMicroseconds()
-    definition = _read_draft(now.draft).definition_by_hands(_read_terms(now.terms), held_us)
-    named = to_base64(digest(to_json(definition.as_json())))
-    return {"definition": named, "hands": hands.as_json(), "held": held_us}
+def _show_of_hands_fields(
+    hands: Hands, held_us: int, response: pb.GetEntitledResponse
+) -> dict[str, object]:
+    """Return the fields of a show of hands. If `held_us` is 0, it is held now."""
+    held_us = held_us or response.cluster_time.ToMicroseconds()
+    draft = _read_draft(response.draft)
+    definition = draft.definition_by_hands(_read_terms(response.terms), held_us)
+    definition_hash = to_base64(digest(to_json(definition.as_json())))
+    return {"definition": definition_hash, "hands": hands.as_json(), "held": held_us}
 
 
-def _meeting(name: str, answer: pb.GetMeetingResponse) -> Meeting:
-    votes = tuple(map(_vote, answer.votes))
+def _parse_meeting(name: str, response: pb.GetMeetingResponse) -> Meeting:
+    votes = tuple(_parse_vote(vote) for vote in response.votes)
+    items_by_position = sorted(response.without_vote.items())
     return Meeting(
         name=name,
-        terms=_read_terms(answer.terms),
-        state=MeetingState(answer.state),
-        revision=answer.revision,
-        presence=Presence.from_json(from_json(answer.presence)),
+        terms=_read_terms(response.terms),
+        state=MeetingState(response.state),
+        revision=response.revision,
+        presence=Presence.from_json(from_json(response.presence)),
         votes=votes,
-        current=next((each for each in votes if each.name == answer.current), None),
-        began_us=answer.begin_time.ToMicroseconds(),
-        ended_us=answer.end_time.ToMicroseconds(),
-        present=frozenset(answer.present),
-        proxies=tuple(Proxy(each.member, each.holder, each.card) for each in answer.proxies),
-        entitled=_read_entitled(answer.entitled) if answer.entitled else None,
-        members_only=answer.members_only,
-        shown=next((each for each in votes if each.name == answer.shown), None),
-        on_paper=frozenset(answer.on_paper),
-        without_vote=tuple((at, _vote(it)) for at, it in sorted(answer.without_vote.items())),
+        current=next((vote for vote in votes if vote.name == response.current), None),
+        began_us=response.begin_time.ToMicroseconds(),
+        ended_us=response.end_time.ToMicroseconds(),
+        present=frozenset(response.present),
+        proxies=tuple(Proxy(proxy.member, proxy.holder, proxy.card) for proxy in response.proxies),
+        entitled=_read_entitled(response.entitled) if response.entitled else None,
+        members_only=response.members_only,
+        shown=next((vote for vote in votes if vote.name == response.shown), None),
+        on_paper=frozenset(response.on_paper),
+        without_vote=tuple((position, _parse_vote(item)) for position, item in items_by_position),
     )
 
 
-def _vote(vote: pb.MeetingVote) -> MeetingVote:
+def _parse_vote(vote: pb.MeetingVote) -> MeetingVote:
     return MeetingVote(
         name=vote.name,
         draft=_read_draft(vote.draft),
@@ -572,20 +643,41 @@ def _vote(vote: pb.MeetingVote) -> MeetingVote:
     )
 
 
-def _summary(listed: pb.MeetingSummary) -> MeetingSummary:
-    state = MeetingState(listed.state)
-    starts_us = listed.start_time.ToMicroseconds()
-    return MeetingSummary(listed.name, listed.title, state, starts_us, tuple(listed.groups))
+def _parse_summary(summary: pb.MeetingSummary) -> MeetingSummary:
+    return MeetingSummary(
+        name=summary.name,
+        title=summary.title,
+        state=MeetingState(summary.state),
+        starts_us=summary.start_time.ToMicroseconds(),
+        groups=tuple(summary.groups),
+    )
 
 
-def _event(event: pb.AttendanceEvent) -> AttendanceEvent:
-    kind = AttendanceKind(event.kind)
-    at_us = event.time.ToMicroseconds()
-    return AttendanceEvent(kind, event.member, event.holder, event.card, at_us, event.at_door)
+def _parse_event(event: pb.AttendanceEvent) -> AttendanceEvent:
+    return AttendanceEvent(
+        kind=AttendanceKind(event.kind),
+        member=event.member,
+        holder=event.holder,
+        card=event.card,
+        at_us=event.time.ToMicroseconds(),
+        at_door=event.at_door,
+    )
 
 
-def _mine(mine: pb.MyMeeting) -> MyMeeting:
-    ends = validation.from_microseconds(mine.token_expire_time.ToMicroseconds())
+def _parse_my_meeting(mine: pb.MyMeeting) -> MyMeeting:
+    token_ends = validation.from_microseconds(mine.token_expire_time.ToMicroseconds())
+    proxies = [HeldProxy(proxy.member, proxy.card, proxy.display_name) for proxy in mine.holds]
+    ballots = [
+        MyBallot(
+            member=ballot.member,
+            card=ballot.card,
+            display_name=ballot.display_name,
+            weight=ballot.weight,
+            voted=ballot.voted,
+            on_paper=ballot.on_paper,
+        )
+        for ballot in mine.ballots
+    ]
     return MyMeeting(
         number=mine.number,
         name=mine.name,
@@ -593,16 +685,11 @@ def _mine(mine: pb.MyMeeting) -> MyMeeting:
         is_member=mine.is_member,
         present=mine.present,
         represented_by=mine.represented_by,
-        holds=tuple(HeldProxy(each.member, each.card, each.display_name) for each in mine.holds),
+        holds=tuple(proxies),
         vote=mine.vote,
-        ballots=tuple(
-            MyBallot(
-                each.member, each.card, each.display_name, each.weight, each.voted, each.on_paper
-            )
-            for each in mine.ballots
-        ),
+        ballots=tuple(ballots),
         token=mine.token,
-        token_ends=ends if mine.token else None,
+        token_ends=token_ends if mine.token else None,
         read_token=mine.read_token,
         needs_other_code=mine.needs_other_code,
         is_guest=mine.is_guest,

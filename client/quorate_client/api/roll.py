@@ -1,4 +1,8 @@
-"""The signed roll: batches that a registrar signs, and voters replacing their own keys."""
+"""Calls on the signed roll, which is the list of voters as a log of signed changes.
+
+The registrar signs changes in batches. Each batch names the hash of the one before it. Voters find
+their entry by their code, and may replace their own keys.
+"""
 
 import asyncio
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -30,12 +34,13 @@ from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 MAX_BATCH_CHANGES = 500
 """A node accepts 1,000 changes in a batch, but does nothing else while it applies them."""
 MAX_BATCH_BYTES = 200 << 10
+_CHANGE_OVERHEAD_BYTES = 8  # what a request needs to frame one change and its name
 ATTEMPT_TIMEOUT_S = 10.0  # a batch is large, and keeps every node busy
 MAX_ATTEMPTS = 10  # per batch; one is lost whenever another registrar's batch comes first
 
 
 class RollChange(NamedTuple):
-    """One change to the signed roll, and the name of the voter that it concerns."""
+    """One change to the signed roll (`act`), and the `name` of the voter that it concerns."""
 
     act: Act
     name: str
@@ -58,13 +63,15 @@ class RollChanged(NamedTuple):
 
 
 class _Batch(NamedTuple):
+    """The changes that get one signature. `acts` has the same changes, encoded."""
+
     changes: list[RollChange]
     acts: list[bytes]
     details: list[VoterDetails]
 
 
 class RollApi(ClientBase):
-    """The signed roll."""
+    """Reads and changes the signed roll."""
 
     async def get_roll_head(self, *, electorate: bytes = b"") -> GetRollHeadResponse:
         """Return the head of the signed roll, or of an `electorate`. Voters get only `cluster`."""
@@ -84,10 +91,11 @@ class RollApi(ClientBase):
         last batch may have been applied.
 
         Args:
-            changes: consumed lazily, in another thread.
+            changes: the changes in order. They are consumed lazily, in another thread.
             progress: called after each batch with the number of changes applied.
         """
-        return await self._change(b"", ((each, None) for each in changes), progress)
+        without_details = ((change, None) for change in changes)
+        return await self._apply_changes(b"", without_details, progress)
 
     async def change_electorate(
         self,
@@ -100,56 +108,64 @@ class RollApi(ClientBase):
 
         An entry's details, such as its code's lookup key, are stored together with its change.
         """
-        return await self._change(electorate, changes, progress)
+        return await self._apply_changes(electorate, changes, progress)
 
-    async def _change(
+    async def _apply_changes(
         self,
         electorate: bytes,
         changes: Iterable[tuple[RollChange, VoterDetails | None]],
         progress: Callable[[int], None] | None,
     ) -> RollChanged:
+        """Submit changes in batches, to an electorate or, if that is empty, to the roll."""
         signer = load_officer_key(self._profile, "registrar")
-        done = 0
         batches = _split_into_batches(iter(changes))
         head = await self.get_roll_head(electorate=electorate)
         if electorate and head.data_format < DataFormat.V6:
             raise NotDone(NEEDS_FORMAT_6)
+
+        applied_count = 0
         batch = await asyncio.to_thread(next, batches, None)
         while batch is not None:
+            # Prepare the next batch while the nodes are busy with this one.
             sending = asyncio.create_task(self._put_batch(batch, signer, head, electorate))
             try:
-                next_batch = await asyncio.to_thread(
-                    next, batches, None
-                )  # while the nodes are busy
-                answer = await sending
+                next_batch = await asyncio.to_thread(next, batches, None)
+                response = await sending
             except BaseException:
                 sending.cancel()
                 raise
-            if answer.outcome != PutRollBatchOutcome.DONE:
-                refused = batch.changes[answer.act - 1] if answer.act else None
-                outcome = PutRollBatchOutcome(answer.outcome)
-                return RollChanged(outcome, done, refused, answer.refused_because)
-            done += len(batch.acts)
+
+            if response.outcome != PutRollBatchOutcome.DONE:
+                # `response.act` counts from 1. It is 0 if no single change caused the refusal.
+                refused_change = batch.changes[response.act - 1] if response.act else None
+                outcome = PutRollBatchOutcome(response.outcome)
+                return RollChanged(outcome, applied_count, refused_change, response.refused_because)
+
+            applied_count += len(batch.acts)
             if progress is not None:
-                progress(done)
+                progress(applied_count)
             batch = next_batch
-        return RollChanged(PutRollBatchOutcome.DONE, done)
+        return RollChanged(PutRollBatchOutcome.DONE, applied_count)
 
     async def _put_batch(
         self, batch: _Batch, signer: OfficerKey, head: GetRollHeadResponse, electorate: bytes
     ) -> PutRollBatchResponse:
-        """Submit one batch, and advance `head` in place."""
+        """Sign and submit one batch, and advance `head` in place.
+
+        If another registrar's batch takes its sequence number, it is signed again for the new head.
+        """
         for _ in range(MAX_ATTEMPTS):
+            seq = head.seq + 1
             before = head.before or EMPTY_HASH
-            message = (
-                electorate_message(head.cluster, electorate, head.seq + 1, before, batch.acts)
-                if electorate
-                else batch_message(head.cluster, head.seq + 1, before, batch.acts)
-            )
+            if electorate:
+                message = electorate_message(head.cluster, electorate, seq, before, batch.acts)
+            else:
+                message = batch_message(head.cluster, seq, before, batch.acts)
+
             call = self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S)
             request = roll_pb2.PutRollBatchRequest(
                 request_id=call.request_id,
-                seq=head.seq + 1,
+                seq=seq,
                 acts=batch.acts,
                 names=[change.name for change in batch.changes if isinstance(change.act, Add)],
                 signature=signer.sign(message),
@@ -159,18 +175,20 @@ class RollApi(ClientBase):
                 electorate=electorate,
                 details=batch.details,
             )
-            answer = await call.run(
+            response = await call.run(
                 self._routes.officers("registrar"),
                 lambda channel: RollServiceStub(channel).PutRollBatch,
                 request,
                 mutates=True,
                 hedge_delay_s=ATTEMPT_TIMEOUT_S / 2,
             )
-            outcome = parse_outcome(PutRollBatchOutcome, answer.outcome, call.request_id)
+
+            outcome = parse_outcome(PutRollBatchOutcome, response.outcome, call.request_id)
             if outcome == PutRollBatchOutcome.DONE:
-                head.seq, head.before = head.seq + 1, digest(message)
+                head.seq = seq
+                head.before = digest(message)
             if outcome != PutRollBatchOutcome.SEQ_TAKEN:
-                return answer
+                return response
             head.CopyFrom(await self.get_roll_head(electorate=electorate))
         raise NotDone(
             "another registrar keeps changing the roll; try again when they have finished"
@@ -182,8 +200,8 @@ class RollApi(ClientBase):
         It works while the roll is frozen, and is safe to repeat. `get_roll_head` says whether the
         cluster `takes_details`.
         """
-        left = iter(details)
-        while batch := list(islice(left, MAX_BATCH_CHANGES)):
+        remaining = iter(details)
+        while batch := list(islice(remaining, MAX_BATCH_CHANGES)):
             await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
                 self._routes.officers("registrar"),
                 lambda channel: RollServiceStub(channel).PutVoterDetails,
@@ -196,16 +214,16 @@ class RollApi(ClientBase):
         """Return the log of the signed roll or an `electorate`, from row `after` (any officer)."""
         rows = list[bytes]()
         while True:
-            answer = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
+            response = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
                 self._routes.officers("registrar", "operator"),
                 lambda channel: RollServiceStub(channel).ListRollLog,
                 roll_pb2.ListRollLogRequest(after=after, electorate=electorate),
                 mutates=False,
             )
-            rows += answer.rows
-            if not answer.next_after:
+            rows += response.rows
+            if not response.next_after:
                 return rows
-            after = answer.next_after
+            after = response.next_after
 
     # ------------------------------------------------------------------ voters
 
@@ -218,40 +236,43 @@ class RollApi(ClientBase):
         unknown code without a name.
         """
         name = normalize_name(validation.text(voter, "voter"))
-        typed = read_code(validation.text(code, "code"))  # fail before any request is sent
-        found = await look_up_code(
-            self._new_call(), self._routes.clients(), name, derive_lookup(typed)
+        parsed_code = read_code(validation.text(code, "code"))  # fail before any request is sent
+        response = await look_up_code(
+            self._new_call(), self._routes.clients(), name, derive_lookup(parsed_code)
         )
-        return await self._derive_keys(name, typed, found)
+        return await self._derive_keys(name, parsed_code, response)
 
     async def _derive_keys(
-        self, name: str, typed: str, found: auth_pb2.GetChallengeResponse
+        self, name: str, code: str, lookup: auth_pb2.GetChallengeResponse
     ) -> VoterKey:
-        """Return the keys of a code, given the answer to its lookup."""
-        if found.voter_name:
-            key = VoterKey.from_code(found.voter_name, typed, found.cluster)
-            return replace(key, display_name=found.display_name, electorate=found.electorate)
+        """Return the keys of a code, given the response to its lookup."""
+        if lookup.voter_name:
+            key = VoterKey.from_code(lookup.voter_name, code, lookup.cluster)
+            return replace(key, display_name=lookup.display_name, electorate=lookup.electorate)
         if not name:
             raise Unauthenticated(
                 "this code was not found: it may have been replaced, or be from an older letter, "
                 "which also needs the name that is printed on it"
             )
+
+        # The keys depend on the exact name. Only a login shows which spelling the roll has.
         head = await self.get_roll_head()
-        names = code_spellings(name)
-        for each in names if len(names) > 1 else ():
-            key = VoterKey.from_code(each, typed, head.cluster)
-            with suppress(Unauthenticated):
-                await self._tokens.request_new(self._new_call(), key)
-                return key
-        return VoterKey.from_code(spellings(name)[-1], typed, head.cluster)
+        possible_names = code_spellings(name)
+        if len(possible_names) > 1:
+            for possible_name in possible_names:
+                key = VoterKey.from_code(possible_name, code, head.cluster)
+                with suppress(Unauthenticated):
+                    await self._tokens.request_new(self._new_call(), key)
+                    return key
+        return VoterKey.from_code(spellings(name)[-1], code, head.cluster)
 
     async def get_my_entry(self, *, by: Credential, election: str = "") -> GetMyEntryResponse:
         """Return the voter's own entry: group, weight, number and keys.
 
-        It is the one in the electorate of the `election`, if that has one, or else on the roll.
+        If the `election` has an electorate, the entry is from there. Otherwise it is from the roll.
         """
         call = self._new_call()
-        token = by if isinstance(by, bytes) else await self._tokens.get(call, by)
+        token = await self._get_token(call, by)
         return await call.run(
             self._routes.clients(),
             lambda channel: AuthServiceStub(channel).GetMyEntry,
@@ -272,44 +293,49 @@ class RollApi(ClientBase):
             entry = await self.get_my_entry(by=new)
         if (entry.login_key, entry.ballot_key) == new.public_pair:
             return ReplaceMyKeysOutcome.REPLACED
-        keys = NewKeys(entry.number, entry.key_pairs + 1, *new.public_pair)
-        message = keys.message(entry.cluster)
+
+        new_keys = NewKeys(entry.number, entry.key_pairs + 1, *new.public_pair)
+        message = new_keys.message(entry.cluster)
+        # The current ballot key authorises the change. The new keys prove that the voter has them.
+        signatures = [signer.sign(message) for signer in (by.ballot_key, new.key, new.ballot_key)]
         call = self._new_call()
-        answer = await call.run(
+        response = await call.run(
             self._routes.clients(),
             lambda channel: AuthServiceStub(channel).ReplaceMyKeys,
-            auth_pb2.ReplaceMyKeysRequest(
-                **keys._asdict(),
-                signatures=[
-                    signer.sign(message) for signer in (by.ballot_key, new.key, new.ballot_key)
-                ],
-            ),
+            auth_pb2.ReplaceMyKeysRequest(**new_keys._asdict(), signatures=signatures),
             mutates=True,
         )
-        return parse_outcome(ReplaceMyKeysOutcome, answer.outcome, call.request_id)
+        return parse_outcome(ReplaceMyKeysOutcome, response.outcome, call.request_id)
 
 
 def _split_into_batches(
     changes: Iterator[tuple[RollChange, VoterDetails | None]],
 ) -> Iterator[_Batch]:
-    """Yield batches that each get one signature."""
+    """Yield batches within the limits on size. A batch has at most one change for each voter."""
     batch = _Batch([], [], [])
-    size = 0
-    in_batch = set[str | int]()
+    batch_bytes = 0
+    voters_in_batch = set[str | int]()  # their names and their numbers
     for change, details in changes:
-        act = change.act.write()
-        length = len(act) + len(change.name.encode()) + 8 + (details.ByteSize() if details else 0)
+        encoded_change = change.act.write()
+        change_bytes = len(encoded_change) + len(change.name.encode()) + _CHANGE_OVERHEAD_BYTES
+        if details is not None:
+            change_bytes += details.ByteSize()
         voter_ids: set[str | int] = {change.name, change.act.number}
-        full = len(batch.acts) == MAX_BATCH_CHANGES or size + length > MAX_BATCH_BYTES
-        if batch.acts and (full or voter_ids & in_batch):  # one change per voter in a batch
+
+        is_full = len(batch.acts) == MAX_BATCH_CHANGES
+        is_too_large = batch_bytes + change_bytes > MAX_BATCH_BYTES
+        repeats_voter = not voter_ids.isdisjoint(voters_in_batch)
+        if batch.acts and (is_full or is_too_large or repeats_voter):
             yield batch
             batch = _Batch([], [], [])
-            size = 0
-            in_batch = set[str | int]()
-        in_batch |= voter_ids
+            batch_bytes = 0
+            voters_in_batch = set[str | int]()
+
         batch.changes.append(change)
-        batch.acts.append(act)
-        batch.details.extend([details] if details else [])
-        size += length
+        batch.acts.append(encoded_change)
+        if details is not None:
+            batch.details.append(details)
+        batch_bytes += change_bytes
+        voters_in_batch |= voter_ids
     if batch.acts:
         yield batch

@@ -1,4 +1,7 @@
-"""The officers' store: opaque records and leases, which desks use. See `quorate/v1/store.proto`."""
+"""Calls on the officers' store: the opaque records and the leases that desks keep in the cluster.
+
+`quorate/v1/store.proto` defines them.
+"""
 
 from typing import TypeVar
 
@@ -13,7 +16,7 @@ A = TypeVar("A")
 
 
 class StoreApi(ClientBase):
-    """Calls that are safe to repeat. Each raises Unsupported before data format 6."""
+    """The store's calls. Each is safe to repeat, and raises Unsupported before data format 6."""
 
     async def read_records(self, after: int = 0) -> pb.ReadRecordsResponse:
         """Return a page of the store's changes after a revision (registrar).
@@ -69,7 +72,10 @@ class StoreApi(ClientBase):
         return response.held
 
     async def get_public_record(self, known_hash: bytes = b"") -> bytes | None:
-        """Return the store's public record, or None if there is none or it has this SHA-256."""
+        """Return the store's public record.
+
+        Returns None if there is none, or if its SHA-256 is `known_hash`.
+        """
         response = await self._new_call().run(
             self._routes.clients(),
             lambda channel: StoreServiceStub(channel).GetPublicRecord,
@@ -87,6 +93,7 @@ class StoreApi(ClientBase):
         request_id: bytes | None = None,
         mutates: bool = False,
     ) -> A:
+        """Send a request with the registrar's certificate, and return the response."""
         return await self._new_call(request_id, repeated=False).run(
             self._routes.officers("registrar"),
             method,

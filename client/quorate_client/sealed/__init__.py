@@ -1,1 +1,1 @@
-"""The client's part in sealed elections. It trusts no single node."""
+"""The client's part in sealed elections, whose ballots are encrypted. It trusts no single node."""

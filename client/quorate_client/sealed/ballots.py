@@ -36,16 +36,7 @@ from quorate_record.formats import signed_messages
 from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
 
-
-def _no_answer_error(ballot: BallotFile, reason: str, *, definite: bool) -> NotDone | Unknown:
-    if definite:
-        return NotDone(f"{reason}; try again, or look at the nodes' logs")
-    return Unknown(
-        f"it may have been done or not ({reason}); repeat it with the same file",
-        ballot.signature[:16],
-    )
-
-
+# In a stream of ballots it is not known which node responded. This name is in no profile.
 _ANY_NODE = "a node"
 
 
@@ -60,15 +51,16 @@ class SealedVotingApi(RollApi):
             e: at least the first 20 bytes of the election hash, which the fingerprint on a
                 voter's letter encodes. Raises Untrusted if the election has another hash.
         """
-        answer = await self._read(
-            lambda channel: RecordServiceStub(channel).GetSealedElection,
-            record_pb2.GetSealedElectionRequest(name=validation.text(name, "name"))
-            if name
-            else record_pb2.GetSealedElectionRequest(election=e),
-            name or e,
+        if name:
+            request = record_pb2.GetSealedElectionRequest(name=validation.text(name, "name"))
+        else:
+            request = record_pb2.GetSealedElectionRequest(election=e)
+        subject = name or e
+        response = await self._read(
+            lambda channel: RecordServiceStub(channel).GetSealedElection, request, subject
         )
-        election = verify_election.parse_election(answer, e, self._profile)
-        verify_election.check_read_token(election.definition, self._read_tokens.get(name or e, b""))
+        election = verify_election.parse_election(response, e, self._profile)
+        verify_election.check_read_token(election.definition, self._read_tokens.get(subject, b""))
         return election
 
     async def seal_vote(
@@ -95,33 +87,45 @@ class SealedVotingApi(RollApi):
         self._check_open()
         path = validation.path(file, "file")
         election.check()
-        entry = await self.get_my_entry(by=by, election=election.definition.title)
-        verify_election.check_ballot_key(entry, by)
-        if by.ballot_key is None:
-            raise ValueError("no ballot key")  # never: it was checked
-        key = entry.ballot_key
         definition = election.definition
-        seed = token_bytes(SEED_BYTES)
-        if definition.meeting or definition.by_heads:
+        entry = await self.get_my_entry(by=by, election=definition.title)
+        verify_election.check_ballot_key(entry, by)
+        if by.ballot_key is None:  # only for the type checker: `check_ballot_key` has refused it
+            raise ValueError("no ballot key")
+
+        if definition.meeting or definition.by_heads:  # the definition itself fixes the weight
             weight = definition.ballot_weight(entry.number, entry.weight)
         else:
-            weight = await self._weight_of(by, definition, entry.weight)
-        sealed = seal_ballot(definition, weight, key, vote, seed)
-        signature = by.ballot_key.sign(signed_messages.ballot(definition.e, key, sealed.cast))
-        ballot = BallotFile(definition, entry.number, weight, key, tuple(vote), seed, signature)
-        if definition.audience:
+            weight = await self._confirm_weight(by, definition, entry.weight)
+
+        public_key = entry.ballot_key
+        seed = token_bytes(SEED_BYTES)
+        sealed = seal_ballot(definition, weight, public_key, vote, seed)
+        message = signed_messages.ballot(definition.e, public_key, sealed.cast)
+        signature = by.ballot_key.sign(message)
+        ballot = BallotFile(
+            definition, entry.number, weight, public_key, tuple(vote), seed, signature
+        )
+
+        if definition.audience:  # the election is for members only
             read_token = await self.get_read_token(e=definition.e, by=by)
             verify_election.check_read_token(definition, read_token)
             ballot = replace(ballot, read_token=read_token)
         files.save_new_ballot(path, ballot)
         return ballot
 
-    async def _weight_of(self, by: VoterKey, definition: Definition, reported: int) -> int:
-        """Return the voter's weight. `reported` by one node suffices if no quorum can check it."""
+    async def _confirm_weight(
+        self, by: VoterKey, definition: Definition, reported_weight: int
+    ) -> int:
+        """Return the voter's weight according to a majority of the nodes.
+
+        One node's report is accepted if the election has no other weight, or if the profile names
+        too few nodes for a majority.
+        """
         nodes = self._configured_nodes
-        weights = {of.weight for of in definition.classes}
-        if weights == {reported} or len(nodes) < definition.majority:
-            return reported
+        possible_weights = {weight_class.weight for weight_class in definition.classes}
+        if possible_weights == {reported_weight} or len(nodes) < definition.majority:
+            return reported_weight
         return await agreed_weight(
             self._routes.clients(),
             await self._tokens.get(self._new_call(), by),
@@ -154,28 +158,31 @@ class SealedVotingApi(RollApi):
         envelope = Envelope.of(ballot)
         evaluator = QuorumEvaluator(envelope, self._configured_nodes, ballot.receipt)
 
-        def on_response(node: str, answer: CastSealedBallotResponse) -> bool:
-            evaluator.add_response(node, answer)
+        def on_response(node: str, response: CastSealedBallotResponse) -> bool:
+            evaluator.add_response(node, response)
             result = evaluator.result
             if progress is not None and result is not None and not evaluator.is_decided:
                 progress(result)
             return evaluator.is_decided
 
-        if not evaluator.is_decided:
+        is_definite = True
+        reason = ""
+        if not evaluator.is_decided:  # otherwise the file already has enough signatures
             try:
-                definite, reason = await self._send(envelope, on_response)
-            finally:  # keep the signatures, even after Ctrl-C
-                so_far = evaluator.result
-                if so_far is not None and so_far.signed and so_far.receipt != ballot.receipt:
-                    write_file(path, replace(ballot, receipt=so_far.receipt).written)
-            if evaluator.result is None:
-                raise _no_answer_error(
-                    ballot, evaluator.unproven_claim or reason, definite=definite and not repeated
-                )
+                is_definite, reason = await self._send_to_quorum(envelope, on_response)
+            finally:  # even after Ctrl-C
+                _save_new_signatures(path, ballot, evaluator.result)
+
         result = evaluator.result
-        if result is None:
-            raise NotDone("no node has answered")
-        return result
+        if result is not None:
+            return result
+        reason = evaluator.unproven_claim or reason
+        if is_definite and not repeated:
+            raise NotDone(f"{reason}; try again, or look at the nodes' logs")
+        raise Unknown(
+            f"it may have been done or not ({reason}); repeat it with the same file",
+            _derive_request_id(ballot.signature),
+        )
 
     async def fetch_record(
         self,
@@ -199,16 +206,16 @@ class SealedVotingApi(RollApi):
         path = validation.path(file, "file")
         try:
             return await self._fetch_record(e, path, progress)
-        except NotFound:
+        except NotFound:  # it may be for members only
             if not await self._learn_read_token(e):
                 raise
         return await self._fetch_record(e, path, progress)
 
     async def _fetch_record(
-        self, e: bytes, path: Path, progress: Callable[[int], None] | None
+        self, election_hash: bytes, path: Path, progress: Callable[[int], None] | None
     ) -> int:
-        with RecordWriter(path, e) as writer:
-            writer.request.read_token = self._read_token(e)
+        with RecordWriter(path, election_hash) as writer:
+            writer.request.read_token = self._read_token(election_hash)
 
             def on_part(part: record_pb2.FetchRecordResponse) -> bool:
                 is_complete = writer.add_part(part)
@@ -236,21 +243,22 @@ class SealedVotingApi(RollApi):
         Args:
             e: the election hash, 32 bytes.
             file: written by `fetch_record`.
-            enough: stop counting there, so that a dead node costs no time.
+            enough: if not 0, stop counting at this number, so that a dead node costs no time.
         """
         self._check_open()
         record = read_record(validation.path(file, "file"))
+        # Ask for what follows the file's last byte, so that a node sends little but its hash.
         request = record_pb2.FetchRecordRequest(
             election=e, offset=len(record), sha256=digest(record), read_token=self._read_token(e)
         )
         return await count_matching_nodes(self._routes.clients(), request, self._timeout_s, enough)
 
-    async def _send(
+    async def _send_to_quorum(
         self,
         ballot: Envelope,
         on_response: Callable[[str, CastSealedBallotResponse], bool],
     ) -> tuple[bool, str]:
-        """Send a ballot until the responses suffice or the time is up.
+        """Send a ballot to node after node, until `on_response` returns True or the time is up.
 
         Returns whether every failure was definite, and the reason for the last one.
         """
@@ -258,12 +266,12 @@ class SealedVotingApi(RollApi):
             await self._pace()
         route = self._routes.clients()
         trace = begin_trace()
-        answered = set[str]()
+        responding_endpoints = set[str]()
         route.health.hint(*trace.first)
 
-        def note_response(endpoint: str, answer: CastSealedBallotResponse) -> bool:
-            answered.add(endpoint)
-            return on_response(endpoint, answer)
+        def note_response(endpoint: str, response: CastSealedBallotResponse) -> bool:
+            responding_endpoints.add(endpoint)
+            return on_response(endpoint, response)
 
         call = QuorumCall(
             route,
@@ -272,11 +280,12 @@ class SealedVotingApi(RollApi):
             note_response,
         )
         await call.run(self._configured_nodes, self._timeout_s)
-        trace.answered = sorted(answered)  # each node had a call of its own
+        trace.answered = sorted(responding_endpoints)  # each node had a call of its own
         return call.is_definite, call.last_error or "no node has answered in time"
 
     @property
     def _configured_nodes(self) -> list[str]:
+        """The profile's endpoints. Unlike advertised ones, each is known to be a different node."""
         return [node.client for node in self._profile.nodes]
 
     async def cast_sealed_ballots(
@@ -293,54 +302,70 @@ class SealedVotingApi(RollApi):
         same ballots again.
 
         Args:
-            ballots: see `Envelope.of`.
+            ballots: the sealed ballots; see `Envelope.of`.
             repeated: whether they may have been sent before. If so, no failure is definite.
             on_result: called with each ballot's index and result, as it arrives.
             told: an earlier name of `on_result`.
         """
         self._check_open()
-        answers = list[SealedCast]()
+        on_result = on_result or told
+        results = list[SealedCast]()
         async for response in exchange(
             self._routes.clients(),
             lambda channel: SealedBallotServiceStub(channel).CastSealedBallots,
-            _items([ballot.request for ballot in ballots], repeated=repeated),
+            _build_items([ballot.request for ballot in ballots], repeated=repeated),
             timeout_s=self._timeout_s,
         ):
-            answers.append(await self._confirm_by_quorum(ballots[len(answers)], response))
-            if callback := on_result or told:
-                callback(len(answers) - 1, answers[-1])
-        return answers
+            index = len(results)
+            result = await self._confirm_by_quorum(ballots[index], response)
+            results.append(result)
+            if on_result:
+                on_result(index, result)
+        return results
 
     async def _confirm_by_quorum(
         self, ballot: Envelope, response: CastSealedBallotResponse
     ) -> SealedCast:
-        """Return what one node's response proves, or else ask every node."""
+        """Return the result that one node's response proves, or else ask every node."""
         evaluator = QuorumEvaluator(ballot, self._configured_nodes)
         if not response.refused_because:
             evaluator.add_response(_ANY_NODE, response)
+
+        def on_response(node: str, response: CastSealedBallotResponse) -> bool:
+            evaluator.add_response(node, response)
+            return evaluator.is_decided
+
         reason = response.refused_because
         if not evaluator.is_decided:
+            _, reason = await self._send_to_quorum(ballot, on_response)
 
-            def on_response(node: str, answer: CastSealedBallotResponse) -> bool:
-                evaluator.add_response(node, answer)
-                return evaluator.is_decided
-
-            _, reason = await self._send(ballot, on_response)
         if evaluator.result is None:
             reason = evaluator.unproven_claim or reason
             message = f"it may have been done or not ({reason}); repeat the call"
-            raise Unknown(message, ballot.signature[:16])
+            raise Unknown(message, _derive_request_id(ballot.signature))
         return evaluator.result
 
 
-def _items(
+def _save_new_signatures(path: Path, ballot: BallotFile, result: SealedCast | None) -> None:
+    """Rewrite the ballot's file if the result has nodes' signatures that the file lacks."""
+    if result is not None and result.signed and result.receipt != ballot.receipt:
+        write_file(path, replace(ballot, receipt=result.receipt).written)
+
+
+def _derive_request_id(signature: bytes) -> bytes:
+    """Return an id for `Unknown`. A sealed ballot has none: nodes know a repeat by its content."""
+    return signature[: validation.REQUEST_ID_BYTES]
+
+
+def _build_items(
     requests: Sequence[pb.CastSealedBallotRequest], *, repeated: bool
 ) -> Items[pb.CastSealedBallotsRequest, pb.CastSealedBallotsResponse, CastSealedBallotResponse]:
+    """Return the requests in the form that `exchange` sends over a stream."""
     return Items(
-        [request.ByteSize() for request in requests],
-        lambda first, end: pb.CastSealedBallotsRequest(ballots=requests[first:end]),
-        lambda message: message.answers,
-        lambda index: requests[index].signature[:16],
+        sizes=[request.ByteSize() for request in requests],
+        pack=lambda first, end: pb.CastSealedBallotsRequest(ballots=requests[first:end]),
+        unpack=lambda message: message.answers,
+        id_of=lambda index: _derive_request_id(requests[index].signature),
         repeated=repeated,
     )
 
@@ -356,18 +381,21 @@ class SealedRelayApi(SealedVotingApi):
         """
         self._check_open()
         evaluator = QuorumEvaluator(ballot, self._configured_nodes)
-        answers: dict[str, CastSealedBallotResponse] = {}
+        responses: dict[str, CastSealedBallotResponse] = {}
 
-        def on_response(node: str, answer: CastSealedBallotResponse) -> bool:
-            answers[node] = answer
-            evaluator.add_response(node, answer)
+        def on_response(node: str, response: CastSealedBallotResponse) -> bool:
+            responses[node] = response
+            evaluator.add_response(node, response)
             return evaluator.is_decided
 
-        await self._send(ballot, on_response)
-        return answers
+        await self._send_to_quorum(ballot, on_response)
+        return responses
 
     async def get_record_digest(self, e: bytes) -> bytes:
-        """Return the hash of the record of election `e`. It changes with every publication."""
+        """Return the hash of a sealed election's record, which changes with every publication.
+
+        `e` is the election hash.
+        """
         self._check_open()
         request = record_pb2.FetchRecordRequest(election=e, read_token=self._read_token(e))
         return await fetch_record_digest(self._routes.clients(), request, self._timeout_s)

@@ -9,6 +9,7 @@ Rule 4. With an electorate, the numbers are those of the voters who get an entry
         the roll's once it is written.
 """
 
+import math
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -59,8 +60,9 @@ VOTERS_PER_REISSUE = 50
 """The default limit on replacing lost letters: one per 50 voters, and at least 5."""
 MINUTE_US = 60_000_000
 MAX_VOTE_BYTES = 150 << 10
-"""Of the definition of a meeting's vote. It lists its voters, and must fit into one action."""
-_BATCH_PREFIX = b'{"acts"'
+"""The size limit of a secret vote's definition. It lists its voters, and must fit one action."""
+_BATCH_PREFIX = b'{"acts"'  # how a row of the roll's log begins if it is a registrar's batch
+_MAX_EXAMPLES = 5  # how many rare weights an error lists
 
 VoterCounts = Mapping[tuple[str, int], int]
 """How many voters of the signed roll have each group and weight."""
@@ -68,9 +70,17 @@ VoterCounts = Mapping[tuple[str, int], int]
 
 @dataclass(frozen=True, slots=True)
 class ClusterFacts:
-    """The cluster's inputs. `ca` is the SHA-256 of its CA's key; `roll` has the log's rows.
+    """The facts about the cluster that go into a definition.
 
-    For a preview, `summary` stands in for those.
+    Attributes:
+        cluster: the cluster id that officers sign for.
+        ca: the SHA-256 of the key of the CA that issued the officer's certificate.
+        nodes: the nodes that sign receipts.
+        roll: the rows of the roll's log.
+        now_us: the cluster's time.
+        other_cas: the cluster's other CA certificates (DER).
+        summary: the roll's head and its numbers of voters, which a preview gives instead of `roll`.
+        read_token: the election's read token, if it is for members only.
     """
 
     cluster: bytes
@@ -91,8 +101,8 @@ def build_definition(
 ) -> Definition:
     """Return the definition of a sealed election. Raises LocalError if it would be invalid.
 
-    `election_id` is that of the trustees' draft, and `trustees` has the keys of all whom `written`
-    names, or the officer's. `facts` has as much of the roll's log as the definition is to cover.
+    `election_id` is the id of the trustees' draft. `trustees` has the keys of every trustee whom
+    `written` names, or the officer's key. `facts` has the part of the roll's log to be covered.
     """
     terms = written.sealed
     plain = written.definition
@@ -100,12 +110,18 @@ def build_definition(
         raise local_error(
             f"{written.name}: its ballots are not sealed", code="not-sealed", name=written.name
         )
-    questions = tuple(map(_normalized, plain.questions))
-    head, voters = facts.summary or (Head.of(facts.roll), Counter(replay_roll(facts.roll).values()))
+
+    questions = tuple(_normalize_question(question) for question in plain.questions)
+    head, voters = facts.summary or _summarize_roll(facts.roll)
+    trustee_names = tuple(trustees) if terms.key_holder else terms.trustees
+    this_minute_us = facts.now_us - facts.now_us % MINUTE_US
+    reissues = terms.reissues
+    if reissues is None:
+        reissues = _default_reissues(sum(voters.values()))
     definition = Definition(
         auditors=terms.auditors,
         ca=facts.ca,
-        classes=(),
+        classes=(),  # see `_add_weights`
         close_by_hand=plain.close_by_hand,
         cluster=facts.cluster,
         complaints_s=terms.complaints,
@@ -119,61 +135,95 @@ def build_definition(
         min_class=terms.min_class,
         nodes=facts.nodes,
         opening_days=terms.opening_days,
-        opens_us=plain.opens_us or facts.now_us // MINUTE_US * MINUTE_US,
+        opens_us=plain.opens_us or this_minute_us,
         other_cas=facts.other_cas,
         padded=_padded_length(questions),
         page=terms.page,
         questions=questions,
-        reissues=0,
+        reissues=reissues,
         roll=head,
         salt=token_bytes(ID_BYTES),
         small=terms.small,
         title=written.name,
-        trustees=tuple(
-            trustees[name] for name in (trustees if terms.key_holder else terms.trustees)
-        ),
+        trustees=tuple(trustees[name] for name in trustee_names),
         wait_board_s=terms.wait_board,
         wait_last_s=terms.wait_last,
         weight_unit=plain.weight_unit,
     )
-    classes = weights_in(voters, plain.groups)
-    is_stated = plain.states_weighting or plain.weighted or written.ignores_weights
-    has_electorate = plain.has_electorate(sealed=True)  # a latecomer may have any weight
-    if not plain.weighted and (has_electorate or set(classes) != {1}):  # weights are the default
-        questions = tuple(replace(each, weighted=plain.is_weighted(each)) for each in questions)
-    has_several = len(classes) > 1 or (has_electorate and bool(classes))
-    by_heads = is_stated and has_several and not needs_weights(questions)
-    if by_heads:
-        classes = Counter({1: classes.total()})
-    _check_weights(classes, terms, WeightUnit(plain.weight_unit), weighted=is_stated)
-    definition = replace(
-        definition,
-        by_heads=by_heads,
-        classes=tuple(WeightClass(weight, classes[weight]) for weight in sorted(classes)),
-        questions=questions,
-        reissues=_reissues(sum(voters.values())) if terms.reissues is None else terms.reissues,
-    )
-    if has_electorate:
-        latecomers = plain.latecomers
-        definition = replace(
-            definition,
-            audience=hash_read_token(facts.read_token) if plain.audience == MEMBERS else b"",
-            by_heads=False,
-            codes=plain.codes or LASTING_CODES,
-            latecomers=default_latecomers(classes.total()) if latecomers is None else latecomers,
-            officers_see_voters=plain.officers_see_voters,
-            paper_s=plain.paper_s,
-            reissues=0,
-        )
+
+    voters_by_weight = weights_in(voters, plain.groups)
+    definition = _add_weights(definition, written, terms, voters_by_weight)
+    if plain.has_electorate(sealed=True):
+        definition = _add_electorate(definition, plain, voters_by_weight.total(), facts.read_token)
     try:
-        return Definition.read(definition.written)
+        return Definition.read(definition.written)  # parsing validates it
     except ValueError as error:
         raise LocalError(f"{written.name}: {error}") from None
 
 
+def _summarize_roll(rows: Sequence[bytes]) -> tuple[Head, VoterCounts]:
+    """Return the head of the roll's log, and how many voters have each group and weight."""
+    return Head.of(rows), Counter(replay_roll(rows).values())
+
+
+def _add_weights(
+    definition: Definition,
+    written: WrittenElection,
+    terms: SealedTerms,
+    voters_by_weight: Counter[int],
+) -> Definition:
+    """Return the definition with its weight classes (rule 3). Raises LocalError (rule 2)."""
+    plain = written.definition
+    # With an electorate, a voter who is added later may have any weight.
+    has_electorate = plain.has_electorate(sealed=True)
+    may_have_weights = has_electorate or set(voters_by_weight) != {1}
+    weights_may_differ = len(voters_by_weight) > 1 or (has_electorate and bool(voters_by_weight))
+
+    questions = definition.questions
+    if may_have_weights and not plain.weighted:
+        questions = _state_weighting(questions, plain)
+
+    is_weighting_stated = plain.states_weighting or plain.weighted or written.ignores_weights
+    by_heads = is_weighting_stated and weights_may_differ and not needs_weights(questions)
+    if by_heads:  # no question uses the weights, so all ballots are mixed together
+        voters_by_weight = Counter({1: voters_by_weight.total()})
+
+    unit = WeightUnit(plain.weight_unit)
+    _check_weights(voters_by_weight, terms, unit, is_weighting_stated=is_weighting_stated)
+    classes = [WeightClass(weight, count) for weight, count in sorted(voters_by_weight.items())]
+    return replace(definition, by_heads=by_heads, classes=tuple(classes), questions=questions)
+
+
+def _state_weighting(questions: Sequence[Question], plain: PlainDefinition) -> tuple[Question, ...]:
+    """Return the questions, each saying whether it is weighted.
+
+    In a sealed definition, a question that does not say so is weighted.
+    """
+    return tuple(replace(question, weighted=plain.is_weighted(question)) for question in questions)
+
+
+def _add_electorate(
+    definition: Definition, plain: PlainDefinition, voter_count: int, read_token: bytes
+) -> Definition:
+    """Return the definition with the settings of an election that has its own electorate."""
+    latecomers = plain.latecomers
+    if latecomers is None:
+        latecomers = default_latecomers(voter_count)
+    return replace(
+        definition,
+        audience=hash_read_token(read_token) if plain.audience == MEMBERS else b"",
+        by_heads=False,
+        codes=plain.codes or LASTING_CODES,
+        latecomers=latecomers,
+        officers_see_voters=plain.officers_see_voters,
+        paper_s=plain.paper_s,
+        reissues=0,
+    )
+
+
 @dataclass(frozen=True, slots=True)
 class VoteFacts:
-    """The cluster's inputs to a meeting's vote: those that its charter does not fix.
+    """The facts about the cluster that go into a meeting's vote, besides those in its charter.
 
     `roll` is the head of the meeting's electorate, if it has one. `audience` is as in `Definition`.
     """
@@ -193,18 +243,24 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
     *,
     count_every_ballot: bool = False,
 ) -> Definition:
-    """Return a meeting's secret vote, for its chair to sign. Raises LocalError."""
+    """Return the definition of a meeting's secret vote, for its chair to sign.
+
+    `asked` has the vote's questions and rules. Raises LocalError.
+    """
     questions = asked.questions
     members = entitled.presence.members
-    if not asked.weighted and members.weight != members.voters:  # see `build_definition`
-        questions = tuple(replace(each, weighted=asked.is_weighted(each)) for each in questions)
+    has_weights = members.weight != members.voters
+    if has_weights and not asked.weighted:
+        questions = _state_weighting(questions, asked)
     by_heads = bool(entitled.weights) and not needs_weights(questions)
     meeting = MeetingVote(charter.chair, entitled, by_heads)
-    classes = weight_classes(map(meeting.weight_of, entitled.voters))
-    small = small_in_meeting(asked, count_every_ballot=count_every_ballot)
-    min_class = MIN_BALLOTS if small == "withhold" else 1
+    classes = weight_classes(meeting.weight_of(number) for number in entitled.voters)
+
+    small_class_policy = small_in_meeting(asked, count_every_ballot=count_every_ballot)
+    min_class = MIN_BALLOTS if small_class_policy == "withhold" else 1
     _check_people(meeting, min_class, WeightUnit(asked.weight_unit))
     _check_class_count(len(classes))
+
     terms = SealedTerms.held_by_officer()
     definition = Definition(
         audience=facts.audience,
@@ -227,16 +283,16 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
         nodes=charter.nodes,
         officers_see_voters=asked.officers_see_voters,
         opening_days=terms.opening_days,
-        opens_us=0,  # with its announcement, whatever any clock says
+        opens_us=0,  # it opens when it is announced, whatever any clock says
         other_cas=facts.other_cas,
         padded=_padded_length(questions),
         page=b"",
         paper_s=asked.paper_s,
         questions=questions,
-        reissues=0 if asked.codes else _reissues(members.voters),
+        reissues=0 if asked.codes else _default_reissues(members.voters),
         roll=facts.roll,
         salt=token_bytes(ID_BYTES),
-        small=small,
+        small=small_class_policy,
         title=name,
         trustees=charter.trustees,
         wait_board_s=0,
@@ -255,34 +311,39 @@ def _check_people(meeting: MeetingVote, min_class: int, unit: WeightUnit) -> Non
     A proxy's holder counts once: they know all the ballots that they cast.
     """
     entitled = meeting.entitled
-    by_heads = anonymity_sets((Ballot(n, 1) for n in entitled.voters), entitled)
-    if sum(each.people for each in by_heads.values()) < MIN_BALLOTS:
+    ballots = (Ballot(number, 1) for number in entitled.voters)  # all in one class, of weight 1
+    sets_by_weight = anonymity_sets(ballots, entitled)
+    people_count = sum(anonymity_set.people for anonymity_set in sets_by_weight.values())
+    if people_count < MIN_BALLOTS:
         raise local_error(
             f"a secret vote needs at least {MIN_BALLOTS} members who vote in person; proxies do "
             "not count towards that",
             code="secret-vote-too-few",
             least=MIN_BALLOTS,
         )
+
     people = {} if meeting.by_heads else people_by_weight(entitled)
-    if rare := list_weights(rare_weights(people, min_class), unit.text):
+    rare_list = list_weights(rare_weights(people, min_class), unit.text)
+    if rare_list:
         raise local_error(
-            f"fewer than {MIN_BALLOTS} of those who may vote have the weight {rare}, which would "
-            'reveal their votes; count every ballot (small = "accept"), give everybody one vote, '
-            "or vote openly",
+            f"fewer than {MIN_BALLOTS} of those who may vote have the weight {rare_list}, which "
+            'would reveal their votes; count every ballot (small = "accept"), give everybody one '
+            "vote, or vote openly",
             code="secret-vote-rare-weights",
             least=MIN_BALLOTS,
-            weights=rare,
+            weights=rare_list,
         )
 
 
-def _reissues(voters: int) -> int:
-    return max(MIN_REISSUES, -(-voters // VOTERS_PER_REISSUE))
+def _default_reissues(voter_count: int) -> int:
+    """Return how many lost letters may be replaced, unless the officer sets a limit."""
+    return max(MIN_REISSUES, math.ceil(voter_count / VOTERS_PER_REISSUE))
 
 
 def names_authority(authority: x509.Certificate, definition: Definition) -> bool:
     """Return whether the definition names a CA, so that its officers may sign for it."""
-    written = authority.public_bytes(Encoding.DER)
-    return ca_fingerprint(authority) == definition.ca or written in definition.other_cas
+    certificate = authority.public_bytes(Encoding.DER)
+    return ca_fingerprint(authority) == definition.ca or certificate in definition.other_cas
 
 
 def replay_roll(rows: Sequence[bytes]) -> dict[int, tuple[str, int]]:
@@ -291,11 +352,11 @@ def replay_roll(rows: Sequence[bytes]) -> dict[int, tuple[str, int]]:
     Signatures are not checked here: the nodes have checked them, and auditors will.
     """
     voters: dict[int, tuple[str, int]] = {}
-    for act in _changes(rows):
-        if isinstance(act, Add | Change):
-            voters[act.number] = act.group, act.weight
-        elif isinstance(act, Remove):
-            voters.pop(act.number, None)
+    for change in _read_changes(rows):
+        if isinstance(change, Add | Change):
+            voters[change.number] = change.group, change.weight
+        elif isinstance(change, Remove):
+            voters.pop(change.number, None)
     return voters
 
 
@@ -309,49 +370,57 @@ def weights_in(voters: VoterCounts, groups: Collection[str]) -> Counter[int]:
 
 
 def added_voters(rows: Sequence[bytes]) -> dict[int, tuple[str, int]]:
-    """Return the group and weight with which each number came on the roll, also if it has left."""
-    return {act.number: (act.group, act.weight) for act in _changes(rows) if isinstance(act, Add)}
+    """Return the group and weight with which each voter was added, even if removed since."""
+    additions = [change for change in _read_changes(rows) if isinstance(change, Add)]
+    return {addition.number: (addition.group, addition.weight) for addition in additions}
 
 
-def _changes(rows: Sequence[bytes]) -> Iterator[Act]:
+def _read_changes(rows: Sequence[bytes]) -> Iterator[Act]:
+    """Yield the registrars' changes in a roll's log. Its other rows are voters' new keys."""
     for row in rows:
-        if row.startswith(_BATCH_PREFIX):  # others are a voter's new keys
-            for written in FieldReader(from_json(row)).array("acts"):
-                yield parse_change(to_json(written))
+        if row.startswith(_BATCH_PREFIX):
+            for change in FieldReader(from_json(row)).array("acts"):
+                yield parse_change(to_json(change))
 
 
 def _check_weights(
-    classes: Mapping[int, int], terms: SealedTerms, unit: WeightUnit, *, weighted: bool
+    voters_by_weight: Mapping[int, int],
+    terms: SealedTerms,
+    unit: WeightUnit,
+    *,
+    is_weighting_stated: bool,
 ) -> None:
     """Refuse an election without voters, or one in which a weight identifies a voter."""
-    if not classes:
+    if not voters_by_weight:
         raise local_error(
             "nobody on the signed roll is in the election's groups; see `quorate roll import`",
             code="no-eligible-voters",
         )
-    if not weighted and set(classes) != {1}:
+    if not is_weighting_stated and set(voters_by_weight) != {1}:
         raise local_error(
             "voters have weights on the roll; set weighted = true to count them, "
             "or weighted = false for one vote each",
             code="weights-unconfirmed",
         )
-    _check_class_count(len(classes))
-    few = {weight: held for weight, held in classes.items() if held < terms.min_class}
-    if not few:
+    _check_class_count(len(voters_by_weight))
+
+    small_classes = {
+        weight: count for weight, count in voters_by_weight.items() if count < terms.min_class
+    }
+    if not small_classes:
         return
-    if len(classes) == 1:
-        [held] = few.values()
+    if len(voters_by_weight) == 1:
+        [voter_count] = small_classes.values()
         raise local_error(
-            f"only {held} may vote, and min_class is {terms.min_class}; with so few "
-            f"voters the result can reveal how somebody voted. Set min_class = {held} "
+            f"only {voter_count} may vote, and min_class is {terms.min_class}; with so few "
+            f"voters the result can reveal how somebody voted. Set min_class = {voter_count} "
             "if they accept that",
             code="too-few-voters",
-            count=held,
+            count=voter_count,
             least=terms.min_class,
         )
-    examples = ", ".join(
-        f"{unit.format(weight)} ({held})" for weight, held in sorted(few.items())[:5]
-    )
+    listed_classes = sorted(small_classes.items())[:_MAX_EXAMPLES]
+    examples = ", ".join(f"{unit.format(weight)} ({count})" for weight, count in listed_classes)
     raise local_error(
         f"fewer than {terms.min_class} voters (min_class) have these weights: "
         f"{examples}. A rare weight can identify a voter; group voters into bands of "
@@ -373,7 +442,7 @@ def _check_class_count(count: int) -> None:
 
 
 def _padded_length(questions: Sequence[Question]) -> int:
-    """Return the length to which every ballot is padded."""
+    """Return the length to which every ballot is padded, so that its length reveals no vote."""
     longest = max_ballot_bytes(questions)
     if longest > MAX_PADDED:
         raise local_error(
@@ -381,10 +450,10 @@ def _padded_length(questions: Sequence[Question]) -> int:
             "questions, or give them fewer choices",
             code="ballot-too-long",
         )
-    return -(-longest // PADDED_STEP) * PADDED_STEP
+    return math.ceil(longest / PADDED_STEP) * PADDED_STEP
 
 
-def _normalized(question: Question) -> Question:
+def _normalize_question(question: Question) -> Question:
     """Return the question in Unicode NFC, which readers of the record require."""
-    written = normalize("NFC", to_json(question.as_json()).decode())
-    return Question.from_json(from_json(written.encode()))
+    text = normalize("NFC", to_json(question.as_json()).decode())
+    return Question.from_json(from_json(text.encode()))

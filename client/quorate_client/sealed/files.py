@@ -29,7 +29,7 @@ from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import MAX_BYTES, BallotFile
 
-_FILE_PREFIX = b'{"ballot":'  # how canonical JSON begins with it
+_FILE_PREFIX = b'{"ballot":'  # canonical JSON sorts its keys, so every ballot file starts like this
 
 
 def is_sealed_ballot(path: Path) -> bool:
@@ -51,12 +51,13 @@ def read_sealed_ballot(path: Path) -> BallotFile:
 
 def save_new_ballot(path: Path, ballot: BallotFile) -> None:
     """Write a new ballot file. Raises LocalError if one exists, since it may have been cast."""
-    target = Path(os.path.realpath(path))
+    target = Path(os.path.realpath(path))  # replace a symlink's target, not the link
     with writing(path):
         file = open_locked(target)
+    # An empty file was just created, or was left by a crash before anything was sent.
     is_new = os.fstat(file.descriptor).st_size == 0
     try:
-        if is_new:  # new, or left by a crash before anything was sent
+        if is_new:
             file.allow_replacing()
             write_file(target, ballot.written)
     except LocalError:
@@ -70,7 +71,15 @@ def save_new_ballot(path: Path, ballot: BallotFile) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Envelope:
-    """The public part of a sealed ballot, without seed and vote. `key` made the `signature`."""
+    """The public part of a sealed ballot, without its seed and its vote.
+
+    Attributes:
+        definition: the election's definition.
+        number: the voter's number on the roll.
+        key: the voter's public ballot key.
+        ballot: the encrypted vote.
+        signature: the voter's signature, made with `key`.
+    """
 
     definition: Definition
     number: int
@@ -99,28 +108,32 @@ class Envelope:
 class RecordWriter(Download):
     """A context manager that writes a record atomically.
 
-    `request` always asks for the missing bytes. Raises LocalError if `path` cannot be written.
+    `e` is the election hash. `request` always asks for the bytes that are still missing. Raises
+    LocalError if `path` cannot be written.
     """
 
     def __init__(self, path: Path, e: bytes) -> None:
         self.request = FetchRecordRequest(election=e)
-        self._size = 0
-        self._hash = sha256()
+        self._expected_bytes = 0  # the record's size according to the node
+        self._hash = sha256()  # of the bytes written so far
         super().__init__(path, PUBLIC)
 
     def add_part(self, part: FetchRecordResponse) -> bool:
         """Write a part, and return whether it was the last. Raises InvalidResponse, LocalError."""
-        if part.sha256:
+        if part.sha256:  # only a response's first part has it
             self._begin(part)
-        at = self.request.offset
-        if part.offset != at or not 0 < self._size <= archive.MAX_BYTES:
+        has_valid_size = 0 < self._expected_bytes <= archive.MAX_BYTES
+        if part.offset != self.request.offset or not has_valid_size:
             raise InvalidResponse("it sent the wrong part of the record")
+
         self._write(part.data)
         self._hash.update(part.data)
-        self.request.offset = at + len(part.data)
-        if self.request.offset < self._size:
+        self.request.offset += len(part.data)
+        if self.request.offset < self._expected_bytes:
             return False
-        if self.request.offset > self._size or self._hash.digest() != self.request.sha256:
+
+        is_too_long = self.request.offset > self._expected_bytes
+        if is_too_long or self._hash.digest() != self.request.sha256:
             self._restart()
             raise InvalidResponse("the record does not match the hash that it sent")
         return True
@@ -128,17 +141,20 @@ class RecordWriter(Download):
     def finish(self) -> int:
         """Sync the file, rename it into place and return its size. Raises LocalError."""
         self._commit()
-        return self._size
+        return self._expected_bytes
 
     def _begin(self, part: FetchRecordResponse) -> None:
-        """Adopt the size and hash that the first part of a response reports."""
-        if (part.sha256, part.size) != (self.request.sha256, self._size):
+        """Adopt the size and hash that a node reports. Start again if the record has changed."""
+        if part.sha256 != self.request.sha256 or part.size != self._expected_bytes:
             self._restart()
-        self.request.sha256, self._size = part.sha256, part.size
+        self.request.sha256 = part.sha256
+        self._expected_bytes = part.size
 
     def _restart(self) -> None:
-        self.request.offset, self.request.sha256 = 0, b""
-        self._size, self._hash = 0, sha256()
+        self.request.offset = 0
+        self.request.sha256 = b""
+        self._expected_bytes = 0
+        self._hash = sha256()
         super()._restart()
 
 

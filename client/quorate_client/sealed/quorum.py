@@ -32,10 +32,13 @@ from quorate_record.formats import signed_messages
 from quorate_record.formats.ballots import Receipt
 from quorate_record.formats.definition import Definition
 
-HEDGE_DELAY_S = 0.5  # a node gathers others' signatures for half of that
-ATTEMPT_TIMEOUT_S = 6.0  # for one node, while a leader is elected; twice as long after each failure
-GRACE_PERIOD_S = 1.0  # for attempts that time out at the overall deadline
-FIRST_PAUSE_S, MAX_PAUSE_S = 0.1, 2.0  # after each round
+HEDGE_DELAY_S = 0.5  # a node spends half of this on gathering the other nodes' signatures
+ATTEMPT_TIMEOUT_S = 6.0  # allows for a leader election; doubles after each failure of that node
+GRACE_PERIOD_S = 1.0  # lets the attempts that time out at the deadline report their errors
+FIRST_PAUSE_S = 0.1  # the pause between two rounds; it doubles each time
+MAX_PAUSE_S = 2.0
+MAX_COMPARE_TIMEOUT_S = 5.0  # for each node, when all are asked for the record's hash
+STRAGGLERS_S = 2.0  # how long to wait for the other nodes once a majority has the record
 
 Q = TypeVar("Q")
 A = TypeVar("A")
@@ -54,12 +57,12 @@ class QuorumCall(Generic[Q, A]):
         self._method = method
         self._request = request
         self._on_response = on_response
-        self._in_flight: dict[asyncio.Task[A], str] = {}
-        self._attempt_s = defaultdict[str, float](lambda: ATTEMPT_TIMEOUT_S)
+        self._in_flight: dict[asyncio.Task[A], str] = {}  # each attempt's endpoint
+        self._attempt_timeouts_s = defaultdict[str, float](lambda: ATTEMPT_TIMEOUT_S)
         self.is_definite = True
         """Whether every failed attempt failed definitely."""
         self.last_error = ""
-        """Why the last one failed."""
+        """The reason for the last failed attempt."""
 
     async def run(self, given: Collection[str], timeout_s: float, *, at_once: bool = False) -> bool:
         """Ask until there are enough responses (True) or the time is up (False).
@@ -71,90 +74,120 @@ class QuorumCall(Generic[Q, A]):
         pause_s = FIRST_PAUSE_S
         try:
             while time.monotonic() < self._deadline:
-                for endpoint in self._next_round(given):
-                    self._start(endpoint)
-                    if at_once:
-                        continue
-                    if await self._collect(HEDGE_DELAY_S, for_all=False):
-                        return True
-                    if endpoint in self._in_flight.values():  # so later calls ask it last
-                        self._route.health.failed(endpoint, time.monotonic())
-                if await self._collect(pause_s, for_all=True):
+                if await self._run_round(given, at_once=at_once):
+                    return True
+                if await self._collect(pause_s, stop_at_first=False):
                     return True
                 pause_s = min(2 * pause_s, MAX_PAUSE_S)
-            if self._in_flight:
-                done, _ = await asyncio.wait(self._in_flight, timeout=GRACE_PERIOD_S)
-                return self._handle_all(done)
-            return False
+
+            if not self._in_flight:
+                return False
+            finished, _ = await asyncio.wait(self._in_flight, timeout=GRACE_PERIOD_S)
+            return self._handle_all(finished)
         finally:
+            if self._in_flight:  # a cancelled request may still be applied
+                self.is_definite = False
             for task in self._in_flight:
                 task.cancel()
-            self.is_definite = self.is_definite and not self._in_flight
             await asyncio.gather(*self._in_flight, return_exceptions=True)
 
-    def _next_round(self, given: Collection[str]) -> list[str]:
-        """Return the endpoints for the next round, best first, and those that failed last."""
-        memory = self._route.health
+    async def _run_round(self, configured: Collection[str], *, at_once: bool) -> bool:
+        """Start an attempt at each idle endpoint. Return whether the responses suffice."""
+        for endpoint in self._order_idle_endpoints(configured):
+            self._start_attempt(endpoint)
+            if at_once:
+                continue
+            if await self._collect(HEDGE_DELAY_S, stop_at_first=True):
+                return True
+            if endpoint in self._in_flight.values():  # it is silent, so later calls ask it last
+                self._route.health.failed(endpoint, time.monotonic())
+        return False
+
+    def _order_idle_endpoints(self, configured: Collection[str]) -> list[str]:
+        """Return the endpoints without an attempt in flight: the best first, failed ones last."""
+        health = self._route.health
         now = time.monotonic()
-        left = {*given, *memory.endpoints} - set(self._in_flight.values())
+        idle = {*configured, *health.endpoints} - set(self._in_flight.values())
+        # `best` takes the first of equals, so this order breaks its ties.
+        remaining = sorted(idle, key=lambda endpoint: (health.has_failed(endpoint), endpoint))
         ordered: list[str] = []
-        while left:
-            ordered.append(memory.best(sorted(sorted(left), key=memory.has_failed), now))
-            left.discard(ordered[-1])
+        while remaining:
+            endpoint = health.best(remaining, now)
+            remaining.remove(endpoint)
+            ordered.append(endpoint)
         return ordered
 
-    def _start(self, endpoint: str) -> None:
-        # Discovery stays shared, so the member list in the response is not lost.
-        alone = Route(EndpointHealth([endpoint]), self._route.channels, self._route.discovery)
-        seconds = max(0.0, min(self._attempt_s[endpoint], self._deadline - time.monotonic()))
-        call = Call(timeout_s=seconds, attempt_timeout_s=seconds, request_id=new_request_id())
-        asked = call.run(alone, self._method, self._request, mutates=True)
-        self._in_flight[asyncio.create_task(asked)] = endpoint
+    def _start_attempt(self, endpoint: str) -> None:
+        left_s = max(0.0, self._deadline - time.monotonic())
+        timeout_s = min(self._attempt_timeouts_s[endpoint], left_s)
+        call = Call(timeout_s=timeout_s, attempt_timeout_s=timeout_s, request_id=new_request_id())
+        route = _narrow_route(self._route, endpoint)
+        attempt = call.run(route, self._method, self._request, mutates=True)
+        self._in_flight[asyncio.create_task(attempt)] = endpoint
 
-    async def _collect(self, seconds: float, *, for_all: bool) -> bool:
-        """Collect responses for `seconds`, or until the first. Return whether they suffice."""
+    async def _collect(self, seconds: float, *, stop_at_first: bool) -> bool:
+        """Handle the attempts that end within `seconds`. Return whether the responses suffice.
+
+        With `stop_at_first`, return as soon as one attempt has ended.
+        """
         until = min(time.monotonic() + seconds, self._deadline)
         while (left_s := until - time.monotonic()) > 0:
             if not self._in_flight:
-                if not for_all:
+                if stop_at_first:
                     return False
                 await asyncio.sleep(left_s)
                 continue
-            done, _ = await asyncio.wait(
+            finished, _ = await asyncio.wait(
                 self._in_flight, timeout=left_s, return_when=asyncio.FIRST_COMPLETED
             )
-            if self._handle_all(done):
+            if self._handle_all(finished):
                 return True
-            if done and not for_all:
+            if finished and stop_at_first:
                 return False
         return False
 
-    def _handle_all(self, done: Collection[asyncio.Task[A]]) -> bool:
+    def _handle_all(self, finished: Collection[asyncio.Task[A]]) -> bool:
         """Handle every finished attempt. Return whether the responses suffice."""
-        enough = [self._handle(task) for task in done]
-        return any(enough)
+        is_enough = False
+        for task in finished:  # go on after enough, since each response may add a signature
+            if self._handle(task):
+                is_enough = True
+        return is_enough
 
     def _handle(self, task: asyncio.Task[A]) -> bool:
+        """Record one finished attempt. Return whether the responses suffice."""
         endpoint = self._in_flight.pop(task)
         try:
-            answer = task.result()
+            response = task.result()
         except QuorateError as error:
             self._route.health.failed(endpoint, time.monotonic())
-            self.is_definite = self.is_definite and not isinstance(error, Unknown)
+            if isinstance(error, Unknown):
+                self.is_definite = False
             self.last_error = str(error)
-            self._attempt_s[endpoint] *= 2
+            self._attempt_timeouts_s[endpoint] *= 2
             return False
         self._route.health.answered(endpoint)
-        return self._on_response(endpoint, answer)
+        return self._on_response(endpoint, response)
+
+
+def _narrow_route(route: Route, endpoint: str) -> Route:
+    """Return a route to one endpoint, so that a call on it cannot fail over.
+
+    It shares the route's discovery, so the list of nodes in a response is not lost.
+    """
+    return Route(EndpointHealth([endpoint]), route.channels, route.discovery)
 
 
 @dataclass(frozen=True, slots=True)
 class SealedCast:
     """The result of casting a sealed ballot.
 
-    `signed` of the election's `nodes` have signed for it, and it is cast once they are a majority.
-    If it is ACCEPTED with fewer, send the same ballot again. `receipt` has their signatures; for
-    ALREADY_CAST it is the receipt of the earlier ballot.
+    Attributes:
+        outcome: ACCEPTED, or why not. If it is ACCEPTED but not `is_cast`, send the ballot again.
+        signed: how many nodes have signed for the ballot.
+        nodes: how many nodes the election has.
+        receipt: the nodes' signatures. For ALREADY_CAST, it is the earlier ballot's receipt.
+        annulled_because: the officer's reason, if the election is annulled.
     """
 
     outcome: CastSealedBallotOutcome
@@ -194,44 +227,51 @@ class QuorumEvaluator:
     ) -> None:
         self._ballot = ballot
         self._definition = ballot.definition
-        self._hash = digest(ballot.ballot)
+        self._ballot_hash = digest(ballot.ballot)
         self._receipt = receipt
-        enough = len(nodes) >= self._definition.majority
-        self._counted = frozenset(nodes) if enough else None  # None: every endpoint counts
+        # The endpoints whose refusals count. None means all: the profile has too few for rule 3.
+        self._counted_nodes: frozenset[str] | None = None
+        if len(nodes) >= self._definition.majority:
+            self._counted_nodes = frozenset(nodes)
         self._majority = quorum_size(nodes, self._definition)
-        self._refusals: dict[str, SealedCast] = {}
-        self._accepted = receipt is not None
+        self._refusals: dict[str, SealedCast] = {}  # by endpoint
+        self._is_accepted = receipt is not None
         self.unproven_claim = ""
         """The last claim that was not proven, and which node made it."""
 
     @property
     def result(self) -> SealedCast | None:
         """The proven result, or None if there is none yet."""
-        signed = len(self._signers())
-        nodes = len(self._definition.nodes)
-        refusal = None if signed else self._refusal()
-        if refusal is not None or not self._accepted:
-            return refusal
-        return SealedCast(CastSealedBallotOutcome.ACCEPTED, signed, nodes, self._receipt)
+        signer_count = 0
+        if self._receipt is not None:
+            signer_count = len(self._receipt.signers(self._definition))
+        if signer_count == 0:  # by rule 1, no refusal undoes a signature
+            refusal = self._find_proven_refusal()
+            if refusal is not None:
+                return refusal
+        if not self._is_accepted:
+            return None
+        node_count = len(self._definition.nodes)
+        return SealedCast(CastSealedBallotOutcome.ACCEPTED, signer_count, node_count, self._receipt)
 
     @property
     def is_decided(self) -> bool:
-        """Whether no further answer is needed."""
+        """Whether no further response is needed: the ballot is cast, or provably refused."""
         result = self.result
-        return result is not None and (
-            result.is_cast or result.outcome != CastSealedBallotOutcome.ACCEPTED
-        )
+        if result is None:
+            return False
+        return result.is_cast or result.outcome != CastSealedBallotOutcome.ACCEPTED
 
     def add_response(self, node: str, answer: CastSealedBallotResponse) -> None:
         """Evaluate a node's response."""
         outcome = CastSealedBallotOutcome(answer.outcome)
         match outcome:
             case CastSealedBallotOutcome.ACCEPTED:
-                self._accepted = True
+                self._is_accepted = True
                 self._refusals.pop(node, None)
                 self._merge_receipt(_parse_receipt(answer.receipt))
-            case CastSealedBallotOutcome.ALREADY_CAST if answer.ballot == self._hash:
-                self._accepted = True  # it is this very ballot
+            case CastSealedBallotOutcome.ALREADY_CAST if answer.ballot == self._ballot_hash:
+                self._is_accepted = True  # the earlier ballot is this very one
                 self._merge_receipt(_parse_receipt(answer.receipt))
             case CastSealedBallotOutcome.ALREADY_CAST if not self._is_signed_by_voter(answer):
                 self.unproven_claim = f"{node} says that you have voted before, and can't prove it"
@@ -242,47 +282,46 @@ class QuorumEvaluator:
                     outcome, receipt=receipt, annulled_because=answer.annulled_because
                 )
 
-    def _refusal(self) -> SealedCast | None:
+    def _find_proven_refusal(self) -> SealedCast | None:
         """Return a refusal that rule 2 or 3 proves."""
-        given = [
+        counted_outcomes = [
             refusal.outcome
             for node, refusal in self._refusals.items()
-            if self._counted is None or node in self._counted
+            if self._counted_nodes is None or node in self._counted_nodes
         ]
         for refusal in self._refusals.values():
-            proven = refusal.outcome == CastSealedBallotOutcome.ALREADY_CAST
-            if proven or given.count(refusal.outcome) >= self._majority:
+            if refusal.outcome == CastSealedBallotOutcome.ALREADY_CAST:
+                return refusal  # `add_response` has checked the voter's signature
+            if counted_outcomes.count(refusal.outcome) >= self._majority:
                 return refusal
         return None
 
-    def _is_signed_by_voter(self, answer: CastSealedBallotResponse) -> bool:
-        """Return whether the voter's key signed the other ballot."""
-        e = self._definition.e
+    def _is_signed_by_voter(self, response: CastSealedBallotResponse) -> bool:
+        """Return whether the voter's key signed the other ballot, which the response names."""
         key = self._ballot.key
-        return is_signed(
-            key, signed_messages.ballot_by_hash(e, key, answer.ballot), answer.signature
-        )
-
-    def _signers(self) -> frozenset[int]:
-        return frozenset() if self._receipt is None else self._receipt.signers(self._definition)
+        message = signed_messages.ballot_by_hash(self._definition.e, key, response.ballot)
+        return is_signed(key, message, response.signature)
 
     def _merge_receipt(self, received: Receipt | None) -> None:
-        """Add the proofs that contribute new signers."""
-        ballot = self._ballot
-        known = self._receipt
-        if received is None or (received.ballot, received.key, received.signature) != (
-            self._hash,
-            ballot.key,
-            ballot.signature,
-        ):
+        """Add to our receipt those proofs of a received one that bring new signers."""
+        if received is None:
             return
-        if known is None:
-            known = replace(received, proofs=())
+        is_for_this_ballot = (
+            received.ballot == self._ballot_hash
+            and received.key == self._ballot.key
+            and received.signature == self._ballot.signature
+        )
+        if not is_for_this_ballot:
+            return
+
+        merged = self._receipt
+        if merged is None:
+            merged = replace(received, proofs=())
         for proof in received.proofs:
-            longer = replace(known, proofs=(*known.proofs, proof))
-            if longer.signers(self._definition) > known.signers(self._definition):
-                known = longer
-        self._receipt = known
+            extended = replace(merged, proofs=(*merged.proofs, proof))
+            if extended.signers(self._definition) > merged.signers(self._definition):  # superset
+                merged = extended
+        self._receipt = merged
 
 
 def _parse_receipt(receipt: bytes) -> Receipt | None:
@@ -293,17 +332,13 @@ def _parse_receipt(receipt: bytes) -> Receipt | None:
         return None
 
 
-MAX_COMPARE_TIMEOUT_S = 5.0  # for each node, all at once
-STRAGGLERS_S = 2.0  # for the other nodes, once most have the record
-
-
 async def fetch_record_digest(route: Route, request: FetchRecordRequest, timeout_s: float) -> bytes:
     """Return the current SHA-256 of an election's record, according to one node."""
     digests: list[bytes] = []
 
     def on_part(part: FetchRecordResponse) -> bool:
         digests.append(part.sha256)
-        return True
+        return True  # the first part has the hash, so the download can end here
 
     await download(
         route,
@@ -320,32 +355,36 @@ async def count_matching_nodes(
 ) -> int:
     """Return how many nodes have a record. `request` has its hash, and its size as offset.
 
-    With `enough`, it waits for no other node once that many have it.
+    With `enough`, it waits for no other node once that many have it. Otherwise the other nodes get
+    STRAGGLERS_S once a majority has it.
     """
+    node_timeout_s = min(timeout_s, MAX_COMPARE_TIMEOUT_S)
 
-    async def has_it(endpoint: str) -> bool:
-        alone = Route(EndpointHealth([endpoint]), route.channels, route.discovery)
+    async def has_record(endpoint: str) -> bool:
+        node_route = _narrow_route(route, endpoint)
         try:
-            found = await fetch_record_digest(alone, request, min(timeout_s, MAX_COMPARE_TIMEOUT_S))
+            record_hash = await fetch_record_digest(node_route, request, node_timeout_s)
         except QuorateError:
             return False
-        return found == request.sha256
+        return record_hash == request.sha256
 
-    asking = [asyncio.create_task(has_it(each)) for each in route.health.endpoints]
+    tasks = [asyncio.create_task(has_record(endpoint)) for endpoint in route.health.endpoints]
     count = 0
     try:
         with suppress(TimeoutError):
-            async with asyncio.timeout(None) as limit:
-                for answer in asyncio.as_completed(asking):
-                    count += await answer
+            async with asyncio.timeout(None) as timeout:  # no limit until a majority has it
+                for next_match in asyncio.as_completed(tasks):
+                    if await next_match:
+                        count += 1
                     if 0 < enough <= count:
                         break
-                    if not enough and 2 * count > len(asking) and limit.when() is None:
-                        limit.reschedule(asyncio.get_running_loop().time() + STRAGGLERS_S)
+                    is_majority = 2 * count > len(tasks)
+                    if not enough and is_majority and timeout.when() is None:
+                        timeout.reschedule(asyncio.get_running_loop().time() + STRAGGLERS_S)
     finally:
-        for task in asking:
+        for task in tasks:
             task.cancel()
-        await asyncio.gather(*asking, return_exceptions=True)
+        await asyncio.gather(*tasks, return_exceptions=True)
     return count
 
 
@@ -360,14 +399,15 @@ async def agreed_weight(  # noqa: PLR0913 - a query, and its quorum
 ) -> int:
     """Return the voter's weight as a `majority` of `nodes` reports it. Raises NotDone.
 
-    A ballot sealed for the wrong weight would get receipts, but never open.
+    A ballot sealed for the wrong weight would get receipts, but could never be decrypted.
     """
     weights: dict[str, int] = {}
 
     def on_response(node: str, entry: GetMyEntryResponse) -> bool:
         if node in nodes:  # one node could advertise many endpoints and answer at all of them
             weights[node] = entry.weight
-        return any(count >= majority for count in Counter(weights.values()).values())
+        nodes_by_weight = Counter(weights.values())
+        return any(count >= majority for count in nodes_by_weight.values())
 
     call = QuorumCall(
         route,
@@ -381,4 +421,5 @@ async def agreed_weight(  # noqa: PLR0913 - a query, and its quorum
             " sent. Try again, or contact the officers: if the members have changed, you need a"
             " newer cluster.toml"
         )
-    return Counter(weights.values()).most_common(1)[0][0]
+    [(weight, _)] = Counter(weights.values()).most_common(1)
+    return weight

@@ -11,7 +11,7 @@ from quorate_record.trustees.relay import MAX_FILE_BYTES, link_hash
 
 
 class RelayApi(ClientBase):
-    """Calls that are safe to repeat. `quorate_office.relay.officer` has the officer's part."""
+    """The relay's calls, which are safe to repeat. See also `quorate_office.relay.officer`."""
 
     async def put_relay(  # noqa: PLR0913 - one for each field
         self,
@@ -26,7 +26,7 @@ class RelayApi(ClientBase):
         """Create or change an election's relay (registrar). With no `tokens`, delete it.
 
         `tokens` are the secrets of the trustees' links, in the draft's order. Only their hashes are
-        sent. `closed` drops the trustees' files.
+        sent. `closed` ends the exchange, and deletes the trustees' files.
         """
         request = pb.PutRelayRequest(
             election_id=election_id,
@@ -59,10 +59,10 @@ class RelayApi(ClientBase):
         """
         if not 0 < len(content) <= MAX_FILE_BYTES:
             raise ValueError(f"content must have 1 to {MAX_FILE_BYTES} bytes")
-        answer = await self._new_call().run(
+        response = await self._new_call().run(
             self._routes.most_privileged(OFFICER_ROLES),
             lambda channel: RelayServiceStub(channel).PutRelayFile,
             pb.PutRelayFileRequest(token=validation.text(token, "token"), content=content),
             mutates=True,
         )
-        return not answer.conflict
+        return not response.conflict

@@ -6,7 +6,7 @@ Rule 2. The election is the one on the voter's letter. Without a letter, its nod
         receipt keys are those of the client's own profile.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -57,8 +57,9 @@ class SealedElection:
 
     @property
     def withdrawn(self) -> Mapping[str, tuple[int, ...]]:
-        """By question id, the candidates who have withdrawn, by this node's word."""
-        return {key: tuple(each.choices) for key, each in self.response.withdrawn.items()}
+        """The candidates who have withdrawn, by question id, as this node reports them."""
+        withdrawals = self.response.withdrawn.items()
+        return {question_id: tuple(withdrawal.choices) for question_id, withdrawal in withdrawals}
 
     @property
     def is_deleted(self) -> bool:
@@ -108,14 +109,18 @@ def parse_election(
             f"this is not the election you named: {format_fingerprint(definition.e)}; "
             "show the officers your letter"
         )
-    return SealedElection(
-        definition, bool(e) or not any(_unknown_nodes(definition, profile)), response
-    )
+    is_identified = bool(e) or _has_the_profiles_nodes(definition, profile)  # rule 2
+    return SealedElection(definition, is_identified, response)
 
 
 def check_read_token(definition: Definition, read_token: bytes) -> None:
-    """Raise Untrusted for a token that is not everybody's. It would tell the nodes who reads."""
-    if definition.audience and read_token and hash_read_token(read_token) != definition.audience:
+    """Raise Untrusted unless a read token is the one that the definition commits to.
+
+    A node that gave each member a different token could tell who is reading.
+    """
+    if not definition.audience or not read_token:
+        return
+    if hash_read_token(read_token) != definition.audience:
         raise Untrusted("a node gave you another read token than the election's; tell the officers")
 
 
@@ -125,7 +130,8 @@ def check_ballot_key(entry: GetMyEntryResponse, by: VoterKey) -> None:
         raise LocalError(
             "a sealed election needs two keys, and this file has one; see `quorate key new`"
         )
-    if not entry.number or entry.ballot_key != by.public_pair[1]:
+    _, public_ballot_key = by.public_pair
+    if not entry.number or entry.ballot_key != public_ballot_key:
         raise Untrusted("your ballot key is not on the roll; ask the registrar")
 
 
@@ -137,21 +143,21 @@ def _find_problems(election: SealedElection) -> list[str]:
         officers = certificates.read(election.response.certificates, definition.other_cas)
     except ValueError as error:
         return [f"its announcement can't be read: {error}"]
-    found = announcement_gaps(definition, announcement)
-    act = announcement.act
+
+    problems = announcement_gaps(definition, announcement)
+    action = announcement.act
+    expected_fields = {"election": to_base64(definition.e)}
     if officers.authority != definition.ca:
-        found.append("its officers' certificates are from a different CA than it names")
-    elif (act.what, act.payload) != ("announce", {"election": to_base64(definition.e)}):
-        found.append("it was not announced")
-    elif not officers.signed(act.by, act.message(definition.cluster), act.signature):
-        found.append("no officer has signed its announcement")
-    return found
+        problems.append("its officers' certificates are from a different CA than it names")
+    elif action.what != "announce" or action.payload != expected_fields:
+        problems.append("it was not announced")
+    elif not officers.signed(action.by, action.message(definition.cluster), action.signature):
+        problems.append("no officer has signed its announcement")
+    return problems
 
 
-def _unknown_nodes(definition: Definition, profile: Profile) -> Iterator[str]:
-    """Yield the names of nodes that differ between the definition and the profile."""
-    known = {node.name: node.receipt_key for node in profile.nodes}
-    response = {node.name: node.key for node in definition.nodes}
-    for name in known | response:
-        if known.get(name) is None or known[name] != response.get(name):
-            yield name
+def _has_the_profiles_nodes(definition: Definition, profile: Profile) -> bool:
+    """Return whether the definition and the profile name the same nodes with the same keys."""
+    profile_keys = {node.name: node.receipt_key for node in profile.nodes}
+    definition_keys = {node.name: node.key for node in definition.nodes}
+    return profile_keys == definition_keys
