@@ -1,7 +1,7 @@
-"""One logical call: attempts at several endpoints, until a response or the deadline.
+"""Retries and failover: `Call.run` sends a request to node after node, until one responds.
 
-Attempts are hedged: several may be in flight, and the first response wins. This module drives
-`retry_policy.py`, supplying the clock, the randomness and the network.
+Attempts are hedged: several may be in flight, and the first response wins. `retry_policy.py`
+decides each step. This module carries the steps out, with the clock, randomness and the network.
 
 A node marks each of its errors as definite (certainly not applied) or indefinite. That mark
 overrides the status code. Errors from gRPC itself are reworded, since they address developers.
@@ -34,7 +34,9 @@ from quorate_client.transport.retry_policy import EndpointHealth, GiveUp, RetryP
 from quorate_client.transport.routes import MEMBERS_KEY, Discovery, Route
 from quorate_client.transport.trace import Trace, begin_trace
 
+# Keys of a node's trailing metadata, and the values of the first.
 OUTCOME_KEY = "quorate-outcome"
+LEADER_KEY = "quorate-leader"
 DEFINITE = "definite"
 INDEFINITE = "indefinite"
 
@@ -57,153 +59,15 @@ _REASONS = {
     ),
 }
 _NO_SUCH_METHOD = "this node has no such method"  # the nodes' wording since version 0.1
-_FOR_OLD_CLIENTS = ", and Quorate 0.4 or newer"  # advice in NOT_FOUND that this client has met
+_FOR_OLD_CLIENTS = ", and Quorate 0.4 or newer"  # ends a NOT_FOUND; this client is new enough
 # gRPC has no status code for an oversized message, so its text is matched.
 _REQUEST_TOO_LARGE = re.compile("SERVER: .{1,99} larger than max")
 _ANSWER_TOO_LARGE = re.compile("CLIENT: .{1,99} larger than max")
 
-
-@dataclass(frozen=True, slots=True)
-class Failure:
-    """A failed attempt; see `RetryPolicy.failed`."""
-
-    definite: bool
-    reason: str
-    reached: bool = False  # the node itself gave the reason
-    misconfigured: bool = False
-    unsupported: bool = False  # the node is too old for this call
-
-    @classmethod
-    def of(cls, error: NotConnected) -> "Failure":
-        """Return the failure of an attempt that sent nothing."""
-        return cls(True, error.diagnosis.reason, misconfigured=error.diagnosis.misconfigured)
-
-
-def trailing_metadata(error: aio.AioRpcError) -> Mapping[str, str]:
-    """Return the trailing metadata of an error."""
-    return {key: str(value) for key, value in error.trailing_metadata() or ()}
-
-
-def classify_error(error: aio.AioRpcError, trailing: Mapping[str, str]) -> Failure:
-    """Return a retryable failure, or raise the error that every node would give."""
-    code = error.code()
-    reported = trailing.get(OUTCOME_KEY)
-    reason = " ".join((error.details() or code.name).split())
-    if (refusal := _REJECTIONS.get(code)) and reported != INDEFINITE:
-        raise refusal(reason.removesuffix(_FOR_OLD_CLIENTS)) from error
-    if reported is not None:
-        if unsupported := reason == _NO_SUCH_METHOD:  # not a misconfiguration: an upgrade fixes it
-            reason = _REASONS.get(code, reason)
-        return Failure(reported == DEFINITE, reason, reached=True, unsupported=unsupported)
-    if _REQUEST_TOO_LARGE.search(reason):  # it will not shrink
-        raise InvalidRequest("the request is larger than a node takes") from error
-    if _ANSWER_TOO_LARGE.search(reason):
-        reason = "its answer is larger than this client takes; ask for smaller pages"
-        return Failure(definite=False, reason=reason, misconfigured=True)
-    unknown_call = code is grpc.StatusCode.UNIMPLEMENTED
-    reason = _REASONS.get(code, f"it failed ({code.name})")
-    return Failure(code in _DEFINITE, reason, misconfigured=unknown_call)
-
-
-LEADER_KEY = "quorate-leader"
-
-Q = TypeVar("Q")
-A = TypeVar("A")
+Q = TypeVar("Q")  # a request
+A = TypeVar("A")  # its response
 Method = Callable[[aio.Channel], aio.UnaryUnaryMultiCallable[Q, A]]
-
-
-async def _send(
-    lease: Lease, discovery: Discovery, method: Method[Q, A], request: Q, deadline: float
-) -> A:
-    """Send a request in a batch or by itself, and learn the members from the response."""
-    batcher = lease.batcher
-    with batcher:
-        if (batched := await batcher.call(request, deadline)) is not None:
-            discovery.update(batcher.members)
-            discovery.suggest(batcher.leader)  # all clients' batches then share its Raft rounds
-            return cast("A", batched)
-        call = method(lease.channel)(request, timeout=deadline - time.monotonic())
-        answer = await call
-    for key, value in await call.trailing_metadata() or ():
-        if key == MEMBERS_KEY:
-            discovery.update(str(value))
-    return answer
-
-
-class _Attempts(Generic[A]):
-    """The attempts of one call that are in flight, at most one per endpoint.
-
-    If `measured`, latencies feed the hedge delay. Queries are not measured, since they may block.
-    """
-
-    def __init__(
-        self, health: EndpointHealth, policy: RetryPolicy, trace: Trace, *, measured: bool
-    ) -> None:
-        self._trace = trace
-        self._health = health
-        self._policy = policy
-        self._measured = measured
-        self._in_flight: dict[asyncio.Task[A | Failure], tuple[str, float]] = {}
-        self._connected: set[str] = set()
-
-    def start(self, endpoint: str, work: Coroutine[None, None, A | Failure]) -> None:
-        self._connected.discard(endpoint)
-        self._in_flight[asyncio.create_task(work)] = (endpoint, time.monotonic())
-
-    def connected(self, endpoint: str) -> None:
-        """Record that the request is being sent to this endpoint."""
-        self._connected.add(endpoint)
-
-    def give_up(self) -> None:
-        """Cancel the attempts that are still connecting, so that they fail definitely."""
-        for task, (endpoint, _) in self._in_flight.items():
-            if endpoint not in self._connected:
-                task.cancel()
-                self._policy.ended(endpoint)
-
-    async def wait(self, seconds: float) -> None:
-        """Wait until an attempt ends, for at most `seconds`."""
-        if self._in_flight:
-            await asyncio.wait(
-                self._in_flight, timeout=seconds, return_when=asyncio.FIRST_COMPLETED
-            )
-        else:
-            await asyncio.sleep(seconds)
-
-    def ended(self) -> Iterator[A]:
-        """Yield the responses so far, and report failures to the policy. Raises rejections."""
-        done = [task for task in self._in_flight if task.done()]
-        for task in sorted(done, key=lambda task: task.exception() is not None):  # answers first
-            endpoint, began = self._in_flight.pop(task)
-            if task.exception() is not None or not isinstance(task.result(), Failure):
-                self._policy.ended(endpoint)  # `failed` needs the start time
-            outcome = task.result()
-            now = time.monotonic()
-            if isinstance(outcome, Failure):
-                self._trace.failed[endpoint] = outcome.reason
-                self._policy.failed(
-                    endpoint,
-                    now,
-                    definite=outcome.definite,
-                    reason=outcome.reason,
-                    reached=outcome.reached,
-                    misconfigured=outcome.misconfigured,
-                )
-            else:
-                self._health.answered(endpoint, now - began if self._measured else None)
-                self._health.last_latency_s = now - began
-                for other, since in self._in_flight.values():
-                    if since < began:
-                        self._trace.failed[other] = _REASONS[grpc.StatusCode.DEADLINE_EXCEEDED]
-                self._trace.add_answer(endpoint)
-                yield outcome
-
-    async def cancel(self) -> None:
-        """Cancel the remaining attempts."""
-        for task in self._in_flight:
-            task.cancel()
-        if self._in_flight:
-            await asyncio.gather(*self._in_flight, return_exceptions=True)
+"""Returns a gRPC method, bound to a channel."""
 
 
 class Call:
@@ -226,10 +90,10 @@ class Call:
         self._pace = pace
         self._deadline = time.monotonic() + timeout_s
         self._attempt_timeout_s = attempt_timeout_s
+        self._indefinite = repeated  # whether a request with this id may have been applied
         self.request_id = request_id
         self.may_still_apply = False
         """Whether an attempt of this call may still be applied after the call ends."""
-        self._indefinite = repeated
 
     async def run(  # noqa: PLR0913 - options by keyword
         self,
@@ -241,7 +105,7 @@ class Call:
         hedge_delay_s: float | None = None,
         if_unsupported: str = "",
     ) -> A:
-        """Send `request` until there is a response.
+        """Send `request` to the route's nodes until one responds, and return its response.
 
         Give `if_unsupported` for a call that no node can serve while one is too old for it. The
         first such node then ends the call with Unsupported and this message.
@@ -266,36 +130,38 @@ class Call:
         )
         trace = begin_trace()
         route.health.hint(*trace.first)
-        attempts = _Attempts[A](route.health, policy, trace, measured=mutates)
+        attempts = _Attempts[A](route.health, policy, trace, measures_latency=mutates)
+
         try:
             while True:
                 jitter = random.random()  # noqa: S311 - it spreads retries, it guards nothing
                 match policy.next_step(time.monotonic(), jitter):
                     case Try() as step:
-                        work = self._attempt(
-                            route, step, method, request, attempts.connected, if_unsupported
+                        attempt = self._attempt(
+                            route, step, method, request, attempts.mark_connected, if_unsupported
                         )
-                        attempts.start(step.endpoint, work)
+                        attempts.start(step.endpoint, attempt)
                     case Wait(seconds):
                         await attempts.wait(seconds)
                     case GiveUp(reason=reason, misconfigured=True):
                         raise LocalError(reason)
                     case GiveUp(reason=reason):
                         raise NotDone(f"{reason}; try again, or look at the nodes' logs")
-                for answer in attempts.ended():
-                    return answer
+                for response in attempts.collect_responses():
+                    return response  # the first one wins
         except QuorateError as error:
-            attempts.give_up()
-            indefinite = self._in_doubt(error, policy)
-            raise self._failed(error, indefinite=indefinite) from error.__cause__
+            attempts.cancel_unsent()
+            indefinite = self._is_in_doubt(error, policy)
+            raise self._choose_error(error, indefinite=indefinite) from error.__cause__
         finally:
             self._indefinite = policy.indefinite
-            self.may_still_apply = self.may_still_apply or policy.may_still_apply
-            await attempts.cancel()
+            if policy.may_still_apply:
+                self.may_still_apply = True
+            await attempts.cancel_all()
 
     def failed(self, error: QuorateError) -> QuorateError:
         """Return `error` for an unusable response, or Unknown if the call is indefinite."""
-        return self._failed(error, indefinite=self._indefinite)
+        return self._choose_error(error, indefinite=self._indefinite)
 
     async def _attempt(  # noqa: PLR0913, PLR0917 - as `run`
         self,
@@ -303,49 +169,245 @@ class Call:
         step: Try,
         method: Method[Q, A],
         request: Q,
-        connected: Callable[[str], None],
+        on_connected: Callable[[str], None],
         if_unsupported: str,
-    ) -> A | Failure:
-        began = time.monotonic()
-        end = began + step.timeout_s
+    ) -> "A | Failure":
+        """Send the request to one node. Return its response or a failure, or raise a rejection."""
+        started_at = time.monotonic()
+        deadline = started_at + step.timeout_s
+        connect_timeout_s = step.timeout_s / 2  # leave the other half for the request
         try:
-            async with route.channels.ready(step.endpoint, step.timeout_s / 2) as lease:
-                connected(step.endpoint)
+            async with route.channels.ready(step.endpoint, connect_timeout_s) as lease:
+                on_connected(step.endpoint)
                 try:
-                    answer = await _send(lease, route.discovery, method, request, end)
+                    response = await _send(lease, route.discovery, method, request, deadline)
                 except aio.AioRpcError as error:
-                    silent = error.code() is grpc.StatusCode.DEADLINE_EXCEEDED
-                    if silent and lease.answered_at < began:
-                        route.channels.retire(step.endpoint, lease)  # frozen, or cut off
-                    trailing = trailing_metadata(error)
-                    route.discovery.update(trailing.get(MEMBERS_KEY, ""))
-                    route.discovery.hint(trailing.get(LEADER_KEY, ""))
-                    is_unknown = error.code() is grpc.StatusCode.UNIMPLEMENTED
-                    if if_unsupported and is_unknown and OUTCOME_KEY in trailing:
-                        raise Unsupported(if_unsupported) from error
-                    return classify_error(error, trailing)
+                    timed_out = error.code() is grpc.StatusCode.DEADLINE_EXCEEDED
+                    if timed_out and lease.answered_at < started_at:
+                        # No other call got a response either, so the node is frozen or cut off.
+                        route.channels.retire(step.endpoint, lease)
+                    return _handle_rpc_error(error, route.discovery, if_unsupported)
                 lease.answered_at = time.monotonic()
-                return answer
+                return response
         except asyncio.CancelledError:
-            if (task := asyncio.current_task()) is None or task.cancelling():
+            if is_task_cancelled():
                 raise
-            return Failure(definite=False, reason="the connection was closed")  # by this client
+            return Failure(definite=False, reason="the connection was closed")
         except NotConnected as error:
-            finding = error.diagnosis
-            misconfigured = finding.misconfigured and route.discovery.is_configured(step.endpoint)
-            return Failure(definite=True, reason=finding.reason, misconfigured=misconfigured)
+            # An advertised address may simply not work from here. That is no misconfiguration.
+            diagnosis = error.diagnosis
+            misconfigured = diagnosis.misconfigured and route.discovery.is_configured(step.endpoint)
+            return Failure(definite=True, reason=diagnosis.reason, misconfigured=misconfigured)
 
-    def _in_doubt(self, error: QuorateError, policy: RetryPolicy) -> bool:
+    def _is_in_doubt(self, error: QuorateError, policy: RetryPolicy) -> bool:
         """Return whether the request may have been applied although it ended in `error`."""
         if isinstance(error, LocalError | InvalidRequest):
             # Earlier calls would have failed the same way, so a repetition adds no doubt.
             return self.may_still_apply or policy.may_still_apply
         return policy.indefinite
 
-    def _failed(self, error: QuorateError, *, indefinite: bool) -> QuorateError:
+    def _choose_error(self, error: QuorateError, *, indefinite: bool) -> QuorateError:
+        """Return `error`, or Unknown if the request may have been applied nevertheless."""
         if not indefinite:
             return error
         return Unknown(
             f"it may have been done or not ({error}); repeat it under the same request id",
             self.request_id,
         )
+
+
+async def _send(
+    lease: Lease, discovery: Discovery, method: Method[Q, A], request: Q, deadline: float
+) -> A:
+    """Send a request in a batch or by itself, and learn the cluster's nodes from the response."""
+    batcher = lease.batcher
+    with batcher:
+        batched_response = await batcher.call(request, deadline)
+        if batched_response is not None:
+            discovery.update(batcher.members)
+            # If all clients send to the leader, their batches share its Raft rounds.
+            discovery.suggest(batcher.leader)
+            return cast("A", batched_response)
+        unary_call = method(lease.channel)(request, timeout=deadline - time.monotonic())
+        response = await unary_call
+    for key, value in await unary_call.trailing_metadata() or ():
+        if key == MEMBERS_KEY:
+            discovery.update(str(value))
+    return response
+
+
+def is_task_cancelled() -> bool:
+    """Return whether a CancelledError is meant for the current task.
+
+    gRPC also raises it in a call whose channel this client has closed.
+    """
+    task = asyncio.current_task()
+    return task is None or task.cancelling() > 0
+
+
+# ---------------------------------------------------------------------- failed attempts
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    """A failed attempt, after which another node may be tried.
+
+    Attributes:
+        definite: the request was certainly not applied.
+        reason: the cause, worded to follow the endpoint's name.
+        reached: the node itself gave the reason.
+        misconfigured: the cause will not go away by waiting.
+        unsupported: the node is too old for this call.
+    """
+
+    definite: bool
+    reason: str
+    reached: bool = False
+    misconfigured: bool = False
+    unsupported: bool = False
+
+    @classmethod
+    def of(cls, error: NotConnected) -> "Failure":
+        """Return the failure of an attempt that sent nothing."""
+        diagnosis = error.diagnosis
+        return cls(definite=True, reason=diagnosis.reason, misconfigured=diagnosis.misconfigured)
+
+
+def trailing_metadata(error: aio.AioRpcError) -> Mapping[str, str]:
+    """Return the trailing metadata of an error."""
+    return {key: str(value) for key, value in error.trailing_metadata() or ()}
+
+
+def _handle_rpc_error(error: aio.AioRpcError, discovery: Discovery, if_unsupported: str) -> Failure:
+    """Learn the nodes and the leader from an error, and then classify it."""
+    trailing = trailing_metadata(error)
+    discovery.update(trailing.get(MEMBERS_KEY, ""))
+    discovery.hint(trailing.get(LEADER_KEY, ""))
+
+    # Only a node sets OUTCOME_KEY. Without it, UNIMPLEMENTED may come from any gRPC server.
+    is_old_node = error.code() is grpc.StatusCode.UNIMPLEMENTED and OUTCOME_KEY in trailing
+    if if_unsupported and is_old_node:
+        raise Unsupported(if_unsupported) from error
+    return classify_error(error, trailing)
+
+
+def classify_error(error: aio.AioRpcError, trailing: Mapping[str, str]) -> Failure:
+    """Return a retryable failure, or raise the error that every node would give."""
+    code = error.code()
+    node_mark = trailing.get(OUTCOME_KEY)  # DEFINITE, INDEFINITE, or None if gRPC made the error
+    reason = " ".join((error.details() or code.name).split())  # on one line
+
+    rejection_type = _REJECTIONS.get(code)
+    if rejection_type is not None and node_mark != INDEFINITE:
+        raise rejection_type(reason.removesuffix(_FOR_OLD_CLIENTS)) from error
+
+    if node_mark is not None:
+        unsupported = reason == _NO_SUCH_METHOD  # not a misconfiguration: an upgrade fixes it
+        if unsupported:
+            reason = _REASONS.get(code, reason)
+        return Failure(
+            definite=node_mark == DEFINITE, reason=reason, reached=True, unsupported=unsupported
+        )
+
+    if _REQUEST_TOO_LARGE.search(reason):  # every node would refuse it
+        raise InvalidRequest("the request is larger than a node takes") from error
+    if _ANSWER_TOO_LARGE.search(reason):
+        reason = "its answer is larger than this client takes; ask for smaller pages"
+        return Failure(definite=False, reason=reason, misconfigured=True)
+    return Failure(
+        definite=code in _DEFINITE,
+        reason=_REASONS.get(code, f"it failed ({code.name})"),
+        misconfigured=code is grpc.StatusCode.UNIMPLEMENTED,
+    )
+
+
+# ---------------------------------------------------------------------- attempts in flight
+
+
+class _Attempts(Generic[A]):
+    """The attempts of one request that are in flight, at most one per endpoint.
+
+    With `measures_latency`, their latencies set the hedge delay. Queries are not measured, since
+    they may block.
+    """
+
+    def __init__(
+        self, health: EndpointHealth, policy: RetryPolicy, trace: Trace, *, measures_latency: bool
+    ) -> None:
+        self._trace = trace
+        self._health = health
+        self._policy = policy
+        self._measures_latency = measures_latency
+        # Each attempt's endpoint and start time.
+        self._in_flight: dict[asyncio.Task[A | Failure], tuple[str, float]] = {}
+        self._connected_endpoints: set[str] = set()
+
+    def start(self, endpoint: str, attempt: Coroutine[None, None, A | Failure]) -> None:
+        """Run an attempt in a task of its own."""
+        self._connected_endpoints.discard(endpoint)
+        task = asyncio.create_task(attempt)
+        self._in_flight[task] = (endpoint, time.monotonic())
+
+    def mark_connected(self, endpoint: str) -> None:
+        """Record that the request is being sent to this endpoint."""
+        self._connected_endpoints.add(endpoint)
+
+    async def wait(self, seconds: float) -> None:
+        """Wait until an attempt ends, for at most `seconds`."""
+        if self._in_flight:
+            await asyncio.wait(
+                self._in_flight, timeout=seconds, return_when=asyncio.FIRST_COMPLETED
+            )
+        else:
+            await asyncio.sleep(seconds)
+
+    def collect_responses(self) -> Iterator[A]:
+        """Yield the responses so far, and report failures to the policy. Raises rejections."""
+        finished = [task for task in self._in_flight if task.done()]
+        # Rejections come last, so that another node's response wins over them.
+        finished.sort(key=lambda task: task.exception() is not None)
+        for task in finished:
+            endpoint, started_at = self._in_flight.pop(task)
+            if (rejection := task.exception()) is not None:
+                self._policy.ended(endpoint)
+                raise rejection
+
+            result = task.result()
+            if isinstance(result, Failure):
+                self._record_failure(endpoint, result)
+                continue
+
+            self._policy.ended(endpoint)
+            latency_s = time.monotonic() - started_at
+            self._health.answered(endpoint, latency_s if self._measures_latency else None)
+            self._health.last_latency_s = latency_s
+            for other_endpoint, other_started_at in self._in_flight.values():
+                if other_started_at < started_at:  # it had more time, and is still silent
+                    self._trace.failed[other_endpoint] = _REASONS[grpc.StatusCode.DEADLINE_EXCEEDED]
+            self._trace.add_answer(endpoint)
+            yield result
+
+    def _record_failure(self, endpoint: str, failure: Failure) -> None:
+        self._trace.failed[endpoint] = failure.reason
+        self._policy.failed(
+            endpoint,
+            time.monotonic(),
+            definite=failure.definite,
+            reason=failure.reason,
+            reached=failure.reached,
+            misconfigured=failure.misconfigured,
+        )
+
+    def cancel_unsent(self) -> None:
+        """Cancel the attempts that are still connecting, so that they fail definitely."""
+        for task, (endpoint, _) in self._in_flight.items():
+            if endpoint not in self._connected_endpoints:
+                task.cancel()
+                self._policy.ended(endpoint)
+
+    async def cancel_all(self) -> None:
+        """Cancel the remaining attempts, and wait until they have ended."""
+        for task in self._in_flight:
+            task.cancel()
+        if self._in_flight:
+            await asyncio.gather(*self._in_flight, return_exceptions=True)

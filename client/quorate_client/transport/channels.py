@@ -3,7 +3,7 @@
 `ChannelPool.ready` lends a channel only once it is connected. So NotConnected means that nothing
 was sent, and the attempt failed definitely. `diagnosis.py` finds the cause.
 
-Names are looked up by the system, anew for each channel. gRPC gets only their addresses.
+The operating system resolves a host name, again for each new channel. gRPC gets only the addresses.
 """
 
 import asyncio
@@ -17,20 +17,20 @@ from grpc import aio
 from quorate_client.errors import closed_error
 from quorate_client.transport.batching import Batcher
 from quorate_client.transport.diagnosis import Diagnosis, diagnose, diagnose_lookup
-from quorate_client.transport.tls import (
-    Tls,
-)
+from quorate_client.transport.tls import Tls
 from quorate_common.address import grpc_target, split_address
 from quorate_common.resolver import PeerName, resolve
 
 FIRST_CONNECT_TIMEOUT_S = 1.0  # doubles after each timeout, for slow networks
 MAX_CONNECT_TIMEOUT_S = 8.0
-FIRST_POLL_S, MAX_POLL_S = 0.001, 0.02  # while a channel connects
-KNOWN_NAME_TIMEOUT_S = 0.2  # after this, a lookup gives way to the name's last addresses
+FIRST_POLL_S = 0.001  # the pause between two checks of a channel that is connecting
+MAX_POLL_S = 0.02
+POLL_GROWTH = 1.25
+KNOWN_NAME_TIMEOUT_S = 0.2  # if a lookup takes longer, the name's last addresses are used
 
 NO_PROXY_OPTIONS: tuple[tuple[str, int | str], ...] = (
     # A ballot goes to the node that the profile names, never through a proxy of the environment.
-    ("grpc.enable_http_proxy", 0),  # http_proxy and its like
+    ("grpc.enable_http_proxy", 0),  # http_proxy and similar variables
     ("grpc.address_http_proxy_enabled_addresses", ""),  # GRPC_ADDRESS_HTTP_PROXY
 )
 OPTIONS: tuple[tuple[str, int], ...] = (
@@ -66,7 +66,7 @@ class NotConnected(Exception):  # noqa: N818 - an outcome of an attempt, handled
         self.diagnosis = diagnosis
 
 
-class _ConnectFailed(Exception):  # noqa: N818 - as above, before it is known why
+class _ConnectFailed(Exception):  # noqa: N818 - an outcome of an attempt, handled here
     """gRPC failed to connect, for a reason not yet diagnosed."""
 
 
@@ -76,8 +76,8 @@ class Lease:
 
     channel: aio.Channel
     batcher: Batcher
-    users: int = 0
-    retired: bool = False
+    users: int = 0  # the attempts that hold it
+    retired: bool = False  # it is lent no more, and closes after its last user
     answered_at: float = 0.0  # when a call was last answered on it, by the monotonic clock
 
     async def close(self) -> None:
@@ -95,8 +95,9 @@ class ChannelPool:
     def __init__(self, tls: Tls | None, *, typed: bool) -> None:
         self._tls = tls
         self._typed = typed
+        # Each of these is by endpoint.
         self._leases: dict[str, Lease] = {}
-        self._connect_s: dict[str, float] = {}
+        self._connect_timeouts_s: dict[str, float] = {}
         self._names: dict[str, PeerName] = {}
         self._closed = False
 
@@ -108,35 +109,45 @@ class ChannelPool:
 
         Raises NotConnected if it does not connect in time, and UsageError if the pool is closed.
         """
-        connect_s = self._connect_s.get(endpoint, FIRST_CONNECT_TIMEOUT_S)
+        connect_timeout_s = self._connect_timeouts_s.get(endpoint, FIRST_CONNECT_TIMEOUT_S)
         if endpoint not in self._leases and not self._closed:
-            await self._look_up(endpoint, min(connect_s, timeout_s))
-        if self._closed:
+            await self._look_up(endpoint, min(connect_timeout_s, timeout_s))
+        if self._closed:  # perhaps during the lookup
             raise closed_error()
+
         lease = self._leases.get(endpoint)
         if lease is None:
             channel = self._open(endpoint)
-            lease = self._leases[endpoint] = Lease(channel, Batcher(channel))
+            lease = Lease(channel, Batcher(channel))
+            self._leases[endpoint] = lease
+
         lease.users += 1
         try:
-            try:
-                if lease.channel.get_state() is not grpc.ChannelConnectivity.READY:
-                    async with asyncio.timeout(min(connect_s, timeout_s)):
-                        await _wait_connected(lease.channel)
-            except TimeoutError as error:
-                self.retire(endpoint, lease)
-                self._connect_s[endpoint] = min(2 * connect_s, MAX_CONNECT_TIMEOUT_S)
-                raise NotConnected(Diagnosis("no connection in time")) from error
-            except _ConnectFailed as error:
-                self.retire(endpoint, lease)
-                trust = None if self._tls is None else self._tls.trust
-                addresses = self._names[endpoint].addresses
-                diagnosis = await diagnose(endpoint, trust, typed=self._typed, addresses=addresses)
-                raise NotConnected(diagnosis) from error
+            if lease.channel.get_state() is not grpc.ChannelConnectivity.READY:
+                await self._connect(endpoint, lease, connect_timeout_s, timeout_s)
             yield lease
         finally:
             lease.users -= 1
-            await _close_unused(lease)
+            if lease.retired and lease.users == 0:
+                await lease.close()
+
+    async def _connect(
+        self, endpoint: str, lease: Lease, connect_timeout_s: float, attempt_timeout_s: float
+    ) -> None:
+        """Wait until a channel is connected. Otherwise retire it, and raise NotConnected."""
+        try:
+            async with asyncio.timeout(min(connect_timeout_s, attempt_timeout_s)):
+                await _wait_connected(lease.channel)
+        except TimeoutError as error:
+            self.retire(endpoint, lease)
+            self._connect_timeouts_s[endpoint] = min(2 * connect_timeout_s, MAX_CONNECT_TIMEOUT_S)
+            raise NotConnected(Diagnosis("no connection in time")) from error
+        except _ConnectFailed as error:
+            self.retire(endpoint, lease)
+            trust = None if self._tls is None else self._tls.trust
+            addresses = self._names[endpoint].addresses
+            diagnosis = await diagnose(endpoint, trust, typed=self._typed, addresses=addresses)
+            raise NotConnected(diagnosis) from error
 
     def retire(self, endpoint: str, lease: Lease) -> None:
         """Drop a channel that may be dead, so that the next attempt reconnects.
@@ -162,24 +173,22 @@ class ChannelPool:
         name = self._names.setdefault(endpoint, PeerName(endpoint, resolve))
         if not name.needs_lookup:
             return
-        await name.refresh(KNOWN_NAME_TIMEOUT_S if name.addresses else timeout_s, is_urgent=False)
+        if name.addresses:
+            timeout_s = KNOWN_NAME_TIMEOUT_S
+        await name.refresh(timeout_s, is_urgent=False)
         if not name.addresses:
             host, _ = split_address(endpoint)
             raise NotConnected(diagnose_lookup(host, name.error, typed=self._typed))
 
     def _open(self, endpoint: str) -> aio.Channel:
         addresses = [address for _, address in self._names[endpoint].addresses]
-        target = grpc_target(addresses) if addresses else endpoint  # a number needs no lookup
-        # The node's certificate must name the authority, whatever address is dialled.
+        # An endpoint that is an IP address was not looked up.
+        target = grpc_target(addresses) if addresses else endpoint
+        # The node's certificate must name the endpoint's host, whatever address is dialled.
         options = (*OPTIONS, *NO_PROXY_OPTIONS, ("grpc.default_authority", endpoint))
         if self._tls is None:
             return aio.insecure_channel(target, options=options)
         return aio.secure_channel(target, self._tls.credentials, options=options)
-
-
-async def _close_unused(lease: Lease) -> None:
-    if lease.retired and lease.users == 0:
-        await lease.close()
 
 
 async def _wait_connected(channel: aio.Channel) -> None:
@@ -197,5 +206,5 @@ async def _wait_connected(channel: aio.Channel) -> None:
         ):
             raise _ConnectFailed
         await asyncio.sleep(pause_s)
-        pause_s = min(1.25 * pause_s, MAX_POLL_S)
+        pause_s = min(POLL_GROWTH * pause_s, MAX_POLL_S)
         state = channel.get_state(try_to_connect=True)

@@ -24,10 +24,19 @@ from quorate_client.profile import Officer
 from quorate_common.address import parse_address
 from quorate_common.resolver import ResolvedAddress, resolve
 
-MAX_RECORD_BYTES = 16 * 1024 + 256  # the largest of TLS
-_ALERT, _HANDSHAKE = 0x15, 0x16  # kinds of records
-_CERTIFICATE_REQUEST = 13  # a kind of handshake message (RFC 5246, section 7.4)
-_SETTINGS = 4  # the kind of the first frame of HTTP/2 without TLS, in its fourth byte
+PROBE_TIMEOUT_S = 1.0  # for name resolution, and again for the handshakes
+
+# TLS on the wire (RFC 5246, sections 6.2 and 7.4). A record's header is its type (1 byte), version
+# (2) and length (2). A handshake message's header is its type (1) and length (3).
+MAX_RECORD_BYTES = 16 * 1024 + 256
+_RECORD_HEADER_BYTES = 5
+_ALERT_RECORD = b"\x15"
+_HANDSHAKE_RECORD = b"\x16"
+_MESSAGE_HEADER_BYTES = 4
+_CERTIFICATE_REQUEST = 13
+
+# A plaintext HTTP/2 server begins with a SETTINGS frame. A frame's fourth byte is its type.
+_SETTINGS_FRAME = b"\x04"
 
 
 class TlsProbe:
@@ -58,7 +67,8 @@ class TlsProbe:
             context.verify_mode = ssl.CERT_NONE
         if authority is not None:
             context.load_verify_locations(cadata=authority)
-        if officer is not None:  # an encrypted key fails instead of prompting
+        if officer is not None:
+            # `bytes()` is an empty password, so an encrypted key fails instead of prompting.
             context.load_cert_chain(officer.certificate, officer.key, password=bytes)
         self._tls = context.wrap_bio(self._incoming, self._outgoing, server_hostname=host)
         self._received = b""
@@ -73,7 +83,8 @@ class TlsProbe:
                 await loop.sock_sendall(self._stream, self._outgoing.read())
             else:
                 return
-            if not (data := await loop.sock_recv(self._stream, MAX_RECORD_BYTES)):
+            data = await loop.sock_recv(self._stream, MAX_RECORD_BYTES)
+            if not data:
                 raise ConnectionResetError
             self._received += data
             self._incoming.write(data)
@@ -91,30 +102,34 @@ class TlsProbe:
     @property
     def received_tls(self) -> bool:
         """Whether the server replied in TLS, even with an alert."""
-        return self._received[:1] in {bytes([_ALERT]), bytes([_HANDSHAKE])}
+        return self._received.startswith((_ALERT_RECORD, _HANDSHAKE_RECORD))
 
     @property
     def received_plain_http2(self) -> bool:
         """Whether the server replied like a plaintext gRPC server."""
-        return self._received[3:4] == bytes([_SETTINGS])
+        return self._received[3:4] == _SETTINGS_FRAME
 
     @property
     def requested_certificate(self) -> bool:
         """Whether the server asked for a client certificate. TLS 1.3 encrypts that request."""
+        # A message may span several records, so first join their contents.
         records = self._received
         messages = b""
-        while records[:1] == bytes([_HANDSHAKE]):
-            end = 5 + int.from_bytes(records[3:5], "big")
-            messages = messages + records[5:end]
+        while records.startswith(_HANDSHAKE_RECORD):
+            length = int.from_bytes(records[3:_RECORD_HEADER_BYTES], "big")
+            end = _RECORD_HEADER_BYTES + length
+            messages += records[_RECORD_HEADER_BYTES:end]
             records = records[end:]
-        while messages and messages[0] != _CERTIFICATE_REQUEST:
-            messages = messages[4 + int.from_bytes(messages[1:4], "big") :]
-        return bool(messages)
+
+        while messages:
+            if messages[0] == _CERTIFICATE_REQUEST:
+                return True
+            length = int.from_bytes(messages[1:_MESSAGE_HEADER_BYTES], "big")
+            messages = messages[_MESSAGE_HEADER_BYTES + length :]
+        return False
 
 
-PROBE_TIMEOUT_S = 1.0  # for name resolution, and again for the handshakes
-
-# OpenSSL's X509_V_ERR_...; the others are about the chain to the CA.
+# OpenSSL's verification errors (X509_V_ERR_...). All others are about the chain to the CA.
 _NOT_YET_VALID = 9
 _EXPIRED = 10
 _OTHER_HOST = 62
@@ -185,24 +200,24 @@ async def diagnose(
             addresses = addresses or await resolve(host, port)
     except OSError as error:
         return diagnose_lookup(host, error, typed=typed)
+
     try:
         async with asyncio.timeout(handshake_timeout_s):
-            found = await _probe(host, addresses, trust)
+            diagnosis = await _probe(host, addresses, trust)
     except TimeoutError:
         return TIMED_OUT
     except ConnectionRefusedError:
         return Diagnosis("no node runs there (connection refused)")
     except OSError as error:
         return Diagnosis(os.strerror(error.errno).lower()) if error.errno else UNEXPLAINED
-    if found == UNEXPLAINED and trust is not None and trust.presented is not None:
+
+    # If the server is in order, it may be the officer's certificate that is not.
+    if diagnosis == UNEXPLAINED and trust is not None and trust.presented is not None:
         with suppress(OSError):  # includes timeouts: a slow node has not refused
             async with asyncio.timeout(handshake_timeout_s):
-                return (
-                    CERTIFICATE_REJECTED
-                    if await _rejects_certificate(host, addresses, trust)
-                    else found
-                )
-    return found
+                if await _rejects_certificate(host, addresses, trust):
+                    return CERTIFICATE_REJECTED
+    return diagnosis
 
 
 def diagnose_lookup(host: str, error: Exception | None, *, typed: bool) -> Diagnosis:
@@ -221,11 +236,11 @@ def diagnose_lookup(host: str, error: Exception | None, *, typed: bool) -> Diagn
 async def _connect(addresses: Sequence[ResolvedAddress]) -> socket.socket:
     """Connect to the first address that accepts. Raises the last OSError."""
     last_error = OSError("no address")
-    for family, where in addresses:
+    for family, address in addresses:
         stream = socket.socket(family, socket.SOCK_STREAM)
         try:
             stream.setblocking(False)
-            await asyncio.get_running_loop().sock_connect(stream, where)
+            await asyncio.get_running_loop().sock_connect(stream, address)
         except OSError as error:
             stream.close()
             last_error = error
@@ -249,20 +264,30 @@ async def _probe(
         except ssl.SSLCertVerificationError as error:
             if trust is None:  # plaintext was expected
                 return _ENCRYPTED if probe.negotiated_http2 else _ENCRYPTED_NOT_GRPC
-            end = await _expiry_note(host, addresses) if error.verify_code == _EXPIRED else ""
-            return _diagnose_certificate(error.verify_code, host, probe, end)
+            expiry_note = ""
+            if error.verify_code == _EXPIRED:
+                expiry_note = await _fetch_expiry_note(host, addresses)
+            return _diagnose_certificate(error.verify_code, host, probe, expiry_note)
         except ssl.SSLError:
             return _diagnose_protocol(probe, trust)
-    if not probe.negotiated_http2:
+
+    if not probe.negotiated_http2:  # of a node's TLS ports, only the peer port has no gRPC
         return PEER_PORT
-    if trust is not None and not trust.officer:
-        with await _connect(addresses) as stream:
-            probe = TlsProbe(stream, host, authority, ssl.TLSVersion.TLSv1_2)
-            with suppress(ssl.SSLError, ConnectionError):
-                await probe.handshake()
-            if probe.requested_certificate:
-                return _OFFICER_PORT
+    is_voter = trust is not None and not trust.officer
+    if is_voter and await _requests_certificate(host, addresses, authority):
+        return _OFFICER_PORT
     return UNEXPLAINED
+
+
+async def _requests_certificate(
+    host: str, addresses: Sequence[ResolvedAddress], authority: str | None
+) -> bool:
+    """Return whether the server asks for a client certificate, which TLS 1.2 lets us see."""
+    with await _connect(addresses) as stream:
+        probe = TlsProbe(stream, host, authority, ssl.TLSVersion.TLSv1_2)
+        with suppress(ssl.SSLError, ConnectionError):
+            await probe.handshake()
+        return probe.requested_certificate
 
 
 async def _rejects_certificate(
@@ -285,22 +310,24 @@ async def _rejects_certificate(
     return True
 
 
-async def _expiry_note(host: str, addresses: Sequence[ResolvedAddress]) -> str:
+async def _fetch_expiry_note(host: str, addresses: Sequence[ResolvedAddress]) -> str:
     """Return ", on DATE" for the server's expired certificate; empty if it cannot be read."""
     with suppress(OSError), await _connect(addresses) as stream:
         probe = TlsProbe(stream, host, None, skip_verification=True)
         await probe.handshake()
-        if presented := probe.certificate:
-            return f", on {x509.load_der_x509_certificate(presented).not_valid_after_utc:%Y-%m-%d}"
+        if der := probe.certificate:
+            expiry = x509.load_der_x509_certificate(der).not_valid_after_utc
+            return f", on {expiry:%Y-%m-%d}"
     return ""
 
 
-def _diagnose_certificate(code: int, host: str, probe: TlsProbe, end: str) -> Diagnosis:
+def _diagnose_certificate(code: int, host: str, probe: TlsProbe, expiry_note: str) -> Diagnosis:
+    """Explain why the server's certificate was refused. `code` is OpenSSL's verification error."""
     clock = "or this machine's clock is wrong"
     if code == _EXPIRED:
         reason = (
-            f"its certificate has expired{end}: the cluster's operator must renew it (quorate "
-            f"certificate renew), {clock}"
+            f"its certificate has expired{expiry_note}: the cluster's operator must renew it "
+            f"(quorate certificate renew), {clock}"
         )
     elif code == _NOT_YET_VALID:
         reason = f"its certificate is not valid yet: the node's clock was wrong, {clock}"
@@ -310,7 +337,7 @@ def _diagnose_certificate(code: int, host: str, probe: TlsProbe, end: str) -> Di
             "the address is another cluster's"
         )
     elif not probe.negotiated_http2:
-        return PEER_PORT  # peer ports have their own addresses
+        return PEER_PORT  # which may have another host name than the client port
     else:
         reason = (
             f"its certificate does not name {host}: use an address that it names, or give the "
@@ -320,6 +347,7 @@ def _diagnose_certificate(code: int, host: str, probe: TlsProbe, end: str) -> Di
 
 
 def _diagnose_protocol(probe: TlsProbe, trust: TlsSettings | None) -> Diagnosis:
+    """Explain a handshake that failed for another reason than the server's certificate."""
     if probe.received_tls:
         return Diagnosis("it broke off the TLS handshake")
     if not probe.received_plain_http2:

@@ -22,7 +22,7 @@ A = TypeVar("A")
 
 @dataclass(slots=True)
 class Replies(Generic[A]):
-    """The answers, and the reasons why there is none, by endpoint."""
+    """The responses by endpoint, and for each other endpoint the reason why it gave none."""
 
     answers: dict[str, A] = field(default_factory=dict[str, A])
     failures: dict[str, str] = field(default_factory=dict[str, str])
@@ -56,7 +56,9 @@ async def ask_each(  # noqa: PLR0913 - a call, and how long it may take
                 endpoint = pending.pop(task)
                 if task.cancelled():  # this client was closed
                     replies.failures[endpoint] = "the connection was closed"
-                elif isinstance(reply := task.result(), Failure):
+                    continue
+                reply = task.result()
+                if isinstance(reply, Failure):
                     replies.failures[endpoint] = reply.reason
                 else:
                     replies.answers[endpoint] = reply
@@ -73,6 +75,8 @@ async def ask_each(  # noqa: PLR0913 - a call, and how long it may take
 async def _ask(
     route: Route, endpoint: str, method: Method[Q, A], request: Q, deadline: float
 ) -> A | Failure:
+    """Ask one endpoint. Try a second time only if the first attempt could not connect in time."""
+
     async def attempt() -> A | Failure:
         try:
             async with route.channels.ready(endpoint) as lease:

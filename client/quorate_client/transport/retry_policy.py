@@ -28,10 +28,16 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-FAILURE_PENALTY_S = 5.0
+FAILURE_PENALTY_S = 5.0  # how long an endpoint goes last after a failure (rule 6)
 MIN_HEDGE_DELAY_S = 0.3  # a TLS handshake with a busy node takes less
-HEDGE_LATENCY_FACTOR = 4.0  # times the smoothed latency
-SMOOTHING = 1 / 8  # the weight of the newest answer, as in TCP's round-trip time (RFC 6298)
+HEDGE_LATENCY_FACTOR = 4.0  # the hedge delay, as a multiple of the smoothed latency
+SMOOTHING = 1 / 8  # the weight of the newest latency, as in TCP's round-trip time (RFC 6298)
+FIRST_BACKOFF_S = 0.05
+MAX_BACKOFF_S = 1.0
+FAST_FAILURE_S = 0.3  # a failure this fast is a response; a slower one may be a timeout
+MIN_ATTEMPT_S = 0.001  # with less time left, no attempt is started
+TRIES_WITHIN_DEADLINE = 3  # attempts that must fit into a short deadline
+_MAX_DOUBLINGS = 16  # keeps the exponent small, however many rounds a call takes
 
 
 class EndpointHealth:
@@ -44,17 +50,17 @@ class EndpointHealth:
         if not endpoints:
             raise ValueError("a cluster has at least one endpoint")
         self.endpoints = tuple(dict.fromkeys(endpoints))
-        """`Discovery` updates them."""
+        """The route's endpoints. `Discovery` updates them."""
         self._preferred: str | None = None
         self._failed_at: dict[str, float] = {}
-        self._latency_s = 0.0  # smoothed
+        self._smoothed_latency_s = 0.0
         self.last_latency_s = 0.0
         """The latency of the last response, even of a blocking call."""
 
     @property
     def hedge_delay_s(self) -> float:
         """How long an attempt may stay silent before another endpoint is tried as well."""
-        return max(MIN_HEDGE_DELAY_S, HEDGE_LATENCY_FACTOR * self._latency_s)
+        return max(MIN_HEDGE_DELAY_S, HEDGE_LATENCY_FACTOR * self._smoothed_latency_s)
 
     def is_preferred(self, endpoint: str) -> bool:
         """Return whether the endpoint has the preference of rule 5."""
@@ -65,9 +71,9 @@ class EndpointHealth:
 
         Of several, choose the first that has not failed since it last responded.
         """
-        known = [endpoint for endpoint in leader if endpoint in self.endpoints]
-        if known:
-            self._preferred = min(known, key=lambda endpoint: endpoint in self._failed_at)
+        known_endpoints = [endpoint for endpoint in leader if endpoint in self.endpoints]
+        if known_endpoints:
+            self._preferred = min(known_endpoints, key=lambda endpoint: endpoint in self._failed_at)
 
     def answered(self, endpoint: str, took_s: float | None = None) -> None:
         """Clear the endpoint's failures, and prefer it if no other is preferred.
@@ -78,7 +84,7 @@ class EndpointHealth:
         if self._preferred is None:
             self._preferred = endpoint
         if took_s is not None:
-            self._latency_s += SMOOTHING * (took_s - self._latency_s)
+            self._smoothed_latency_s += SMOOTHING * (took_s - self._smoothed_latency_s)
 
     def failed(self, endpoint: str, now: float) -> None:
         """Avoid the endpoint for FAILURE_PENALTY_S."""
@@ -94,18 +100,14 @@ class EndpointHealth:
         """Choose by rules 5 and 6 among `candidates` (at least one)."""
 
         def rank(endpoint: str) -> tuple[bool, bool, float]:
+            """Return a key that is smallest for the best endpoint."""
+            is_not_preferred = endpoint != self._preferred
             failed_at = self._failed_at.get(endpoint, -math.inf)
-            recent = now - failed_at < FAILURE_PENALTY_S
-            return recent, endpoint != self._preferred, failed_at if recent else 0.0
+            if now - failed_at < FAILURE_PENALTY_S:
+                return True, is_not_preferred, failed_at  # the oldest failure goes first
+            return False, is_not_preferred, 0.0
 
         return min(candidates, key=rank)
-
-
-FIRST_BACKOFF_S = 0.05
-MAX_BACKOFF_S = 1.0
-FAST_FAILURE_S = 0.3  # a failure this fast is a response; a slower one may be a timeout
-MIN_ATTEMPT_S = 0.001  # less is no attempt
-TRIES_WITHIN_DEADLINE = 3  # attempts that must fit into a short deadline
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,21 +162,27 @@ class RetryPolicy:
     ) -> None:
         self._health = health
         self._deadline = now + overall_timeout_s
-        usual_s = min(attempt_timeout_s, overall_timeout_s / TRIES_WITHIN_DEADLINE)
-        self._attempt_timeout_s = max(usual_s, 2 * health.last_latency_s)
-        self._hedge_delay_s = health.hedge_delay_s if hedge_delay_s is None else hedge_delay_s
         self._mutates = mutates
-        self._untried = list(health.endpoints)
-        self._in_flight: dict[str, float] = {}  # start times
+        usual_timeout_s = min(attempt_timeout_s, overall_timeout_s / TRIES_WITHIN_DEADLINE)
+        self._first_attempt_timeout_s = max(usual_timeout_s, 2 * health.last_latency_s)
+        self._first_hedge_delay_s = health.hedge_delay_s if hedge_delay_s is None else hedge_delay_s
+
+        # The rounds (rules 3, 4 and 7).
+        self._untried = list(health.endpoints)  # in this round
+        self._in_flight: dict[str, float] = {}  # start times, by endpoint
         self._rounds = 0
         self._silent_rounds = 0  # consecutive rounds without any response
-        self._got_response = False
+        self._got_response = False  # in this round
         self._backoff_until = now
+
+        # Whether the request may have been applied (rule 8).
         self._indefinite = indefinite
         self._has_lost_attempt = False  # an attempt of this call failed indefinitely
-        self._last_reason: str | None = None
+
+        # The reasons for the error, in case the call gives up.
+        self._node_reason: str | None = None  # the last one that a node itself gave
+        self._last_reason: str | None = None  # why the last endpoint was not reached
         self._failures: dict[str, str] = {}  # why each endpoint was last not reached
-        self._node_reason: str | None = None
         self._misconfigurations: dict[str, str] = {}  # by endpoint
 
     @property
@@ -192,15 +200,17 @@ class RetryPolicy:
         left_s = self._deadline - now
         if left_s < MIN_ATTEMPT_S:
             return self._give_up()
+
         pause_s = max(self._next_hedge_at(now), self._backoff_until) - now
         if pause_s > 0:
             return Wait(min(pause_s, left_s))
         if not self._untried:
             return self._end_round(now, jitter)
+
         endpoint = self._health.best(self._untried, now)
         self._untried.remove(endpoint)
         self._in_flight[endpoint] = now
-        return Try(endpoint, min(self._attempt_s, left_s))
+        return Try(endpoint, min(self._attempt_timeout_s, left_s))
 
     def ended(self, endpoint: str) -> None:
         """Record that the attempt at `endpoint` ended. `failed` includes this."""
@@ -221,14 +231,16 @@ class RetryPolicy:
         `reached` means that the node itself gave the reason, which is more informative than an
         unreachable node. For `misconfigured`, see rule 9.
         """
-        since = self._in_flight.get(endpoint, now)
-        self._got_response = self._got_response or now - since < min(
-            FAST_FAILURE_S, self._attempt_s / 4
-        )
+        took_s = now - self._in_flight.get(endpoint, now)
+        if took_s < min(FAST_FAILURE_S, self._attempt_timeout_s / 4):
+            self._got_response = True  # it was no timeout, so more time would not help (rule 3)
         self.ended(endpoint)
         self._health.failed(endpoint, now)
-        self._has_lost_attempt = self._has_lost_attempt or (self._mutates and not definite)
-        self._indefinite = self._indefinite or self._has_lost_attempt
+
+        if self._mutates and not definite:
+            self._has_lost_attempt = True
+            self._indefinite = True
+
         self._misconfigurations.pop(endpoint, None)
         if misconfigured:
             self._misconfigurations[endpoint] = reason
@@ -240,61 +252,81 @@ class RetryPolicy:
 
     @property
     def _timeout_factor(self) -> float:
-        return 2.0 ** min(self._silent_rounds, 16)
+        """The factor by which silent rounds have stretched the timeouts (rule 3)."""
+        return 2.0 ** min(self._silent_rounds, _MAX_DOUBLINGS)
 
     @property
-    def _attempt_s(self) -> float:
-        return self._attempt_timeout_s * self._timeout_factor
+    def _attempt_timeout_s(self) -> float:
+        return self._first_attempt_timeout_s * self._timeout_factor
 
     @property
-    def _current_hedge_delay_s(self) -> float:
-        return min(self._hedge_delay_s * self._timeout_factor, self._attempt_s)
+    def _hedge_delay_s(self) -> float:
+        return min(self._first_hedge_delay_s * self._timeout_factor, self._attempt_timeout_s)
 
     def _next_hedge_at(self, now: float) -> float:
         """Return when the next attempt may start, and mark silent endpoints as failed."""
-        hedge_delay_s = self._current_hedge_delay_s
-        for endpoint, since in self._in_flight.items():
-            if now - since >= hedge_delay_s:
+        hedge_delay_s = self._hedge_delay_s
+        for endpoint, started_at in self._in_flight.items():
+            if now - started_at >= hedge_delay_s:
                 self._health.failed(endpoint, now)
                 reason = self._failures.get(endpoint, "no answer in time")
                 self._last_reason = f"{endpoint}: {reason}"
-        return max(self._in_flight.values(), default=-math.inf) + hedge_delay_s
+        latest_start = max(self._in_flight.values(), default=-math.inf)
+        return latest_start + hedge_delay_s
 
     def _end_round(self, now: float, jitter: float) -> Step:
+        """Back off before another round (rule 7), or end the call."""
         left_s = self._deadline - now
         if self._is_misconfigured:
-            return Wait(left_s) if self._in_flight else self._give_up()
-        self._untried = [e for e in self._health.endpoints if e not in self._in_flight]
+            return self._wait_or_give_up(left_s)
+
+        self._untried = [
+            endpoint for endpoint in self._health.endpoints if endpoint not in self._in_flight
+        ]
         if not self._untried:  # every endpoint has an attempt in flight
             return Wait(left_s)
+
         self._rounds += 1
         self._silent_rounds = 0 if self._got_response else self._silent_rounds + 1
         self._got_response = False
-        wait_s = self._backoff_s(jitter)
-        if wait_s + MIN_ATTEMPT_S > left_s:
-            return Wait(left_s) if self._in_flight else self._give_up()
-        self._backoff_until = now + wait_s
-        return Wait(wait_s)
+
+        backoff_s = self._backoff_s(jitter)
+        if backoff_s + MIN_ATTEMPT_S > left_s:
+            return self._wait_or_give_up(left_s)
+        self._backoff_until = now + backoff_s
+        return Wait(backoff_s)
 
     @property
     def _is_misconfigured(self) -> bool:
-        return self._node_reason is None and 2 * len(self._misconfigurations) > len(
-            self._health.endpoints
-        )
+        """Whether no node was reached, and most endpoints are misconfigured (rule 9)."""
+        if self._node_reason is not None:
+            return False
+        return 2 * len(self._misconfigurations) > len(self._health.endpoints)
+
+    def _wait_or_give_up(self, left_s: float) -> Step:
+        """Start no further attempt, but let those in flight end."""
+        if self._in_flight:
+            return Wait(left_s)
+        return self._give_up()
 
     def _give_up(self) -> GiveUp:
-        reason = self._node_reason or self._unreachable_reason()
-        return GiveUp(not self.indefinite, reason, self._is_misconfigured)
+        reason = self._node_reason or self._explain_unreachable()
+        return GiveUp(
+            definite=not self.indefinite, reason=reason, misconfigured=self._is_misconfigured
+        )
 
-    def _unreachable_reason(self) -> str:
-        """Report each kind of misconfiguration once, then the last other failure."""
-        first = dict[str, str]()
+    def _explain_unreachable(self) -> str:
+        """Return each kind of misconfiguration once, and then the last other failure."""
+        first_by_reason = dict[str, str]()
         for endpoint, reason in self._misconfigurations.items():
-            first.setdefault(reason, f"{endpoint}: {reason}")
-        others = [self._last_reason] if self._last_reason and not self._is_misconfigured else []
-        return "; ".join([*first.values(), *others]) or "timed out before the first attempt"
+            first_by_reason.setdefault(reason, f"{endpoint}: {reason}")
+        reasons = list(first_by_reason.values())
+        if self._last_reason and not self._is_misconfigured:
+            reasons.append(self._last_reason)
+        return "; ".join(reasons) or "timed out before the first attempt"
 
     def _backoff_s(self, jitter: float) -> float:
-        doublings = min(self._rounds - 1, 16)
-        ceiling = min(MAX_BACKOFF_S, FIRST_BACKOFF_S * 2.0**doublings)
-        return ceiling * (0.5 + jitter / 2)
+        """Return a pause between half of this round's ceiling and all of it."""
+        doublings = min(self._rounds - 1, _MAX_DOUBLINGS)
+        ceiling_s = min(MAX_BACKOFF_S, FIRST_BACKOFF_S * 2.0**doublings)
+        return ceiling_s * (0.5 + jitter / 2)

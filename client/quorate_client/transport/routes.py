@@ -1,9 +1,10 @@
 """Routes to the voters' and the officers' listeners, and endpoint discovery.
 
-Responses list the members, so a client outlives its profile.
+A route is the addresses of one of these listeners on all nodes, with their connections. Responses
+list the cluster's current nodes, so a client keeps working when its profile is out of date.
 
-Rule 1. A member that the profile names is also tried at the profile's address. The client may be
-        behind published ports, where advertised addresses do not work. Former members are dropped.
+Rule 1. A node that the profile names is also tried at the profile's address. The client may be
+        behind published ports, where advertised addresses do not work. Former nodes are dropped.
 Rule 2. Only a newer list counts, because a node may lag.
 Rule 3. An address is only a hint. The node there must still prove its identity by certificate.
 Rule 4. A new route begins with the node that another route prefers. Streams are not hedged, so
@@ -22,50 +23,64 @@ from quorate_client.transport.retry_policy import EndpointHealth
 from quorate_client.transport.tls import Tls, load_tls, profiles_by_ca
 from quorate_common.address import parse_address
 
-MEMBERS_KEY = "quorate-members"
-_MEMBER_LIST = re.compile(r"(\d{1,18})((?: [^ =]+=[^ =]+)+)", re.ASCII)
+MEMBERS_KEY = "quorate-members"  # in a response's trailing metadata
+_MEMBER_LIST = re.compile(r"(?P<version>\d{1,18})(?P<nodes>(?: [^ =]+=[^ =]+)+)", re.ASCII)
 
 
 class Discovery:
     """Keeps the voters' or the officers' endpoints in `health` up to date.
 
-    `configured` maps node names to the profile's endpoints. A typed endpoint is its own name.
+    `configured` maps node names to the profile's endpoints. If a user typed an endpoint, its node's
+    name is not known, and the endpoint stands in for it.
     """
 
     def __init__(self, configured: Mapping[str, str], health: EndpointHealth) -> None:
         self._configured = configured
         self._health = health
-        self._last_advertised = ""
+        self._last_list = ""  # as it was received, even if it was ignored
         self._version = 0
-        self._advertised: Mapping[str, str] = {}
+        self._advertised: Mapping[str, str] = {}  # endpoints by node name
 
     def update(self, advertised: str) -> None:
-        """Apply an advertised member list: its version, then NAME=HOST:PORT for each member."""
-        if advertised == self._last_advertised:  # the usual case
+        """Apply an advertised list of nodes: its version, then NAME=HOST:PORT for each node."""
+        if advertised == self._last_list:  # the usual case
             return
-        self._last_advertised = advertised
-        listed = _MEMBER_LIST.fullmatch(advertised)
-        if listed is None or int(listed[1]) <= self._version:
+        self._last_list = advertised
+        match = _MEMBER_LIST.fullmatch(advertised)
+        if match is None:
             return
-        endpoints = dict(each.split("=") for each in listed[2].split())
+        version = int(match["version"])
+        if version <= self._version:  # rule 2
+            return
+
+        endpoints = dict(entry.split("=") for entry in match["nodes"].split())
         try:
             for endpoint in endpoints.values():
                 parse_address(endpoint)
         except ValueError:  # perhaps a newer format
             return
-        self._version = int(listed[1])
+        self._version = version
         self._advertised = endpoints
-        configured = [
-            at for name, at in self._configured.items() if name in endpoints or name == at
-        ]
-        all_of_them = dict.fromkeys([*configured, *endpoints.values()])
-        known = [endpoint for endpoint in self._health.endpoints if endpoint in all_of_them]
-        self._health.endpoints = tuple(dict.fromkeys([*known, *all_of_them]))  # known: shuffled
+        self._health.endpoints = self._merge_endpoints()
+
+    def _merge_endpoints(self) -> tuple[str, ...]:
+        """Return the configured and the advertised endpoints of the current nodes (rule 1)."""
+        current = list[str]()
+        for name, endpoint in self._configured.items():
+            is_typed = name == endpoint
+            if is_typed or name in self._advertised:
+                current.append(endpoint)
+        current += self._advertised.values()
+
+        # Those that are in use keep their order, which was shuffled to spread the load.
+        in_use = [endpoint for endpoint in self._health.endpoints if endpoint in current]
+        return tuple(dict.fromkeys([*in_use, *current]))
 
     def hint(self, leader: str) -> None:
-        """Prefer the member with this name, at its known endpoints."""
+        """Prefer the node with this name, at its known endpoints."""
         endpoints = (self._configured.get(leader), self._advertised.get(leader))
-        self._health.hint(*(place for place in endpoints if place is not None))
+        known_endpoints = [endpoint for endpoint in endpoints if endpoint is not None]
+        self._health.hint(*known_endpoints)
 
     def suggest(self, leader: str) -> None:
         """Like `hint`, but never prefer an endpoint that has failed since it last responded."""
@@ -74,11 +89,11 @@ class Discovery:
             self._health.hint(endpoint)
 
     def endpoint_of(self, name: str) -> str | None:
-        """Return a member's endpoint: the profile's, or else the advertised one."""
+        """Return a node's endpoint: the profile's, or else the advertised one."""
         return self._configured.get(name) or self._advertised.get(name)
 
     def follow(self, other: "Discovery") -> None:
-        """Prefer the member that another route prefers, if there is one."""
+        """Prefer the node that another route prefers, if there is one."""
         for name, endpoint in other._configured.items():  # noqa: SLF001 - the same class
             if other._health.is_preferred(endpoint):  # noqa: SLF001
                 self.hint(name)
@@ -114,10 +129,16 @@ class Routes:
             self._clients = self._new_route(endpoints, tls)
         return self._clients
 
-    def _new_route(self, endpoint_of: Mapping[str, str], tls: Tls | None) -> Route:
-        route = _route(endpoint_of, tls, self._profile)
-        for other in filter(None, (*self._officers.values(), self._clients)):
-            route.discovery.follow(other.discovery)
+    def _new_route(self, endpoints_by_name: Mapping[str, str], tls: Tls | None) -> Route:
+        endpoints = list(endpoints_by_name.values())
+        random.shuffle(endpoints)  # so that not every client begins with the first node
+        health = EndpointHealth(endpoints)
+        channels = ChannelPool(tls, typed=not self._profile.cluster_id)
+        route = Route(health, channels, Discovery(endpoints_by_name, health))
+
+        for other_route in (*self._officers.values(), self._clients):  # rule 4
+            if other_route is not None:
+                route.discovery.follow(other_route.discovery)
         return route
 
     def logins(self) -> Mapping[bytes | None, Route]:
@@ -126,11 +147,14 @@ class Routes:
         During a CA rotation a profile has two CAs. Each route trusts only one, so a login signature
         can safely name the CA of the node that it goes to.
         """
-        if not self._logins:
-            profiles = {None: self._profile} if self._profile.lab else profiles_by_ca(self._profile)
-            for name, profile in profiles.items():
-                alone = profile is self._profile
-                self._logins[name] = self.clients() if alone else Routes(profile).clients()
+        if self._logins:
+            return self._logins
+        if self._profile.lab:
+            self._logins[None] = self.clients()
+            return self._logins
+        for ca_hash, profile in profiles_by_ca(self._profile).items():
+            is_only_ca = profile is self._profile
+            self._logins[ca_hash] = self.clients() if is_only_ca else Routes(profile).clients()
         return self._logins
 
     def officers(self, *roles: OfficerRole) -> Route:
@@ -141,17 +165,20 @@ class Routes:
         if self._profile.lab:
             return self.clients()
         for role in roles:
-            if officer := self._profile.officers.get(role):
-                if role not in self._officers:
-                    endpoints = {n.name: n.officer for n in self._profile.nodes if n.officer}
-                    if not endpoints:
-                        raise LocalError("the profile names no officers' endpoints")
-                    tls = load_tls(self._profile, officer)
-                    self._officers[role] = self._new_route(endpoints, tls)
-                return self._officers[role]
+            if role in self._profile.officers:
+                return self._officer_route(role)
         raise LocalError(
             f"this needs the {roles[0]}'s certificate; use a cluster folder that has it"
         )
+
+    def _officer_route(self, role: OfficerRole) -> Route:
+        if role not in self._officers:
+            endpoints = {node.name: node.officer for node in self._profile.nodes if node.officer}
+            if not endpoints:
+                raise LocalError("the profile names no officers' endpoints")
+            tls = load_tls(self._profile, self._profile.officers[role])
+            self._officers[role] = self._new_route(endpoints, tls)
+        return self._officers[role]
 
     def most_privileged(self, roles: Sequence[OfficerRole] = ("operator", "registrar")) -> Route:
         """Return the route of the first of `roles` that the profile has, else the voters'."""
@@ -163,13 +190,7 @@ class Routes:
     async def close(self) -> None:
         """Close every channel."""
         routes = (self._clients, *self._officers.values(), *self._logins.values())
-        for channels in {route.channels for route in routes if route is not None}:
-            await channels.close()
-
-
-def _route(endpoint_of: Mapping[str, str], tls: Tls | None, profile: Profile) -> Route:
-    endpoints = list(endpoint_of.values())
-    random.shuffle(endpoints)  # so that not everyone begins with the first node
-    channels = ChannelPool(tls, typed=not profile.cluster_id)
-    health = EndpointHealth(endpoints)
-    return Route(health, channels, Discovery(endpoint_of, health))
+        # A set, because a login route may also be the voters' route.
+        pools = {route.channels for route in routes if route is not None}
+        for pool in pools:
+            await pool.close()

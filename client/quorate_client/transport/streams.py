@@ -1,4 +1,8 @@
-"""Streaming calls with failover: `watch`, `exchange` and `download`."""
+"""Streaming calls with failover. Unlike `call.py`, they use one node at a time.
+
+`watch` follows a stream of updates. `exchange` sends many items and receives a result for each.
+`download` receives one large response in parts.
+"""
 
 import asyncio
 import time
@@ -9,16 +13,23 @@ from typing import Generic, NamedTuple, Protocol, TypeVar
 from grpc import aio
 
 from quorate_client.errors import LocalError, NotDone, Unknown
-from quorate_client.transport.call import Failure, classify_error, trailing_metadata
+from quorate_client.transport.call import (
+    Failure,
+    classify_error,
+    is_task_cancelled,
+    trailing_metadata,
+)
 from quorate_client.transport.channels import NotConnected
 from quorate_client.transport.retry_policy import TRIES_WITHIN_DEADLINE
 from quorate_client.transport.routes import Route
 
 WATCH_IDLE_TIMEOUT_S = 12.0
-WATCH_PAUSE_S = 0.2  # after all have failed
+WATCH_PAUSE_S = 0.2  # after every node has failed
 FIRST_MESSAGE_TIMEOUT_S = 3.0
 
-A = TypeVar("A")
+Q = TypeVar("Q")  # a request message
+A = TypeVar("A")  # a response message
+R = TypeVar("R")  # one item's result
 M_co = TypeVar("M_co", covariant=True)
 
 
@@ -45,17 +56,16 @@ class _Timeouts(NamedTuple):
     idle_s: float
 
 
-def _timeouts(idle_s: float, timeout_s: float, *, has_untried: bool) -> _Timeouts:
+def _choose_timeouts(idle_s: float, timeout_s: float, *, has_untried: bool) -> _Timeouts:
     """Return an attempt's timeouts.
 
     A node that is cut off accepts a stream, and then waits for a leader. So the first message is
     due soon while another node has not been tried. Later rounds give a slow node its time.
     """
-    if not has_untried:
-        return _Timeouts(idle_s, idle_s)
-    return _Timeouts(
-        min(idle_s, FIRST_MESSAGE_TIMEOUT_S, timeout_s / TRIES_WITHIN_DEADLINE), idle_s
-    )
+    first_s = idle_s
+    if has_untried:
+        first_s = min(idle_s, FIRST_MESSAGE_TIMEOUT_S, timeout_s / TRIES_WITHIN_DEADLINE)
+    return _Timeouts(first_s, idle_s)
 
 
 async def watch(
@@ -81,29 +91,42 @@ async def watch(
     while True:
         endpoint = route.health.best(untried, time.monotonic())
         untried.remove(endpoint)
-        failures: list[Failure] = []
         has_untried = any(other not in last_failures for other in untried)
-        timeouts = _timeouts(idle_timeout_s, timeout_s, has_untried=has_untried)
+        timeouts = _choose_timeouts(idle_timeout_s, timeout_s, has_untried=has_untried)
+        failures: list[Failure] = []
         async for message in _read_stream(route, endpoint, begin, timeouts, failures):
             last_message_at = time.monotonic()
-            untried = [e for e in route.health.endpoints if e != endpoint]
+            # After any progress, every other node gets a new chance.
+            untried = [other for other in route.health.endpoints if other != endpoint]
             yield message
-        if not failures:
+        if not failures:  # the node has ended the stream
             return
-        (failure,) = failures
-        if not failure.unsupported:  # it still serves other calls
+
+        [failure] = failures
+        if not failure.unsupported:  # a node that is only too old still serves other calls
             route.health.failed(endpoint, time.monotonic())
         last_failures[endpoint] = failure
-        of_all = [last_failures.get(each) for each in route.health.endpoints]
-        if all(each and each.misconfigured for each in of_all):
-            raise LocalError(f"{endpoint}: {failure.reason}")
-        if all(each and each.unsupported for each in of_all):
-            raise NotDone(f"{endpoint}: {failure.reason}")
+        _raise_if_no_node_can_serve(route.health.endpoints, last_failures, endpoint)
         if time.monotonic() - last_message_at >= timeout_s:
             raise NotDone(f"{endpoint}: {failure.reason}; try again, or look at the nodes' logs")
+
         if not untried:
             untried = list(route.health.endpoints)
             await asyncio.sleep(WATCH_PAUSE_S)
+
+
+def _raise_if_no_node_can_serve(
+    endpoints: Sequence[str], last_failures: dict[str, Failure], latest_endpoint: str
+) -> None:
+    """Raise LocalError if every endpoint is misconfigured, and NotDone if every node is too old."""
+    if any(endpoint not in last_failures for endpoint in endpoints):
+        return
+    failures = [last_failures[endpoint] for endpoint in endpoints]
+    message = f"{latest_endpoint}: {last_failures[latest_endpoint].reason}"
+    if all(failure.misconfigured for failure in failures):
+        raise LocalError(message)
+    if all(failure.unsupported for failure in failures):
+        raise NotDone(message)
 
 
 async def _read_stream(
@@ -113,16 +136,19 @@ async def _read_stream(
     timeouts: _Timeouts,
     failures: list[Failure],
 ) -> AsyncGenerator[A]:
-    """Yield one node's messages. Append to `failures` if the stream ends abnormally."""
+    """Yield one node's messages.
+
+    A generator cannot return a value, so an abnormal end is appended to `failures`.
+    """
     try:
         async with route.channels.ready(endpoint) as lease:
-            answer = begin(lease.channel)
-            silence_s = timeouts.first_s
+            stream = begin(lease.channel)
+            read_timeout_s = timeouts.first_s
             try:
                 while True:
-                    async with asyncio.timeout(silence_s):
-                        message = await answer.read()
-                    silence_s = timeouts.idle_s
+                    async with asyncio.timeout(read_timeout_s):
+                        message = await stream.read()
+                    read_timeout_s = timeouts.idle_s
                     if message is aio.EOF:
                         return
                     lease.answered_at = time.monotonic()
@@ -135,18 +161,15 @@ async def _read_stream(
                 route.channels.retire(endpoint, lease)
                 failures.append(Failure(definite=True, reason="it stopped responding"))
             finally:
-                answer.cancel()
+                stream.cancel()
     except NotConnected as error:
         failures.append(Failure.of(error))
 
 
-MAX_IN_FLIGHT = 1000
-MAX_MESSAGE_BYTES = 32 * 1024  # in one message
+MAX_IN_FLIGHT = 1000  # items that are sent and not yet answered
+MAX_MESSAGE_BYTES = 32 * 1024  # unless a single item is larger
 EXCHANGE_IDLE_TIMEOUT_S = 3.0  # a leader election takes about one second
 
-Q = TypeVar("Q")
-
-R = TypeVar("R")
 ExchangeMethod = Callable[[aio.Channel], aio.StreamStreamMultiCallable[Q, A]]
 
 
@@ -172,10 +195,13 @@ class Items(Generic[Q, A, R]):
         self.unpack = unpack
         self.id_of = id_of
         self.answered = 0
+        """How many items have their result."""
         self.was_sent = repeated
-        """Whether any of them may have been sent."""
-        self.sent = self.in_doubt = 0
-        """How many were sent, and how many of them an abandoned node may still apply."""
+        """Whether any item may have been sent."""
+        self.sent = 0
+        """How many items were sent, to any node."""
+        self.in_doubt = 0
+        """How many items were sent to an abandoned node, which may still apply them."""
 
     @property
     def all_answered(self) -> bool:
@@ -186,7 +212,9 @@ class Items(Generic[Q, A, R]):
         """Return the end index of the message that starts with item `first`."""
         end = first
         bytes_left = MAX_MESSAGE_BYTES
-        while end < len(self.sizes) and (end == first or bytes_left >= self.sizes[end]):
+        while end < len(self.sizes):
+            if end > first and self.sizes[end] > bytes_left:  # a message has at least one item
+                break
             bytes_left -= self.sizes[end]
             end += 1
         return end
@@ -215,9 +243,9 @@ async def exchange(
                 route, begin, timeout_s=timeout_s, idle_timeout_s=EXCHANGE_IDLE_TIMEOUT_S
             )
             async for message in messages:
-                for answer in items.unpack(message):
+                for result in items.unpack(message):
                     items.answered += 1
-                    yield answer
+                    yield result
     except NotDone as error:
         if items.all_answered:  # the node froze before it ended the stream
             return
@@ -233,12 +261,12 @@ class _Exchange(Generic[Q, A, R]):
     def __init__(self, call: "aio.StreamStreamCall[Q, A]", items: Items[Q, A, R]) -> None:
         self._call = call
         self._items = items
-        self._answered = asyncio.Event()
+        self._has_new_results = asyncio.Event()  # wakes the writer when it waits for rule 2
         self._writing = asyncio.create_task(self._write())
 
     async def read(self) -> A | object:
         """Return the next message."""
-        self._answered.set()  # the previous message's results are counted by now
+        self._has_new_results.set()  # the previous message's results are counted by now
         try:
             message = await self._call.read()
         except aio.AioRpcError:
@@ -255,23 +283,27 @@ class _Exchange(Generic[Q, A, R]):
         self._call.cancel()
 
     async def _write(self) -> None:
+        """Send the unanswered items, in order."""
         items = self._items
-        items.in_doubt, sent = items.sent, items.answered
+        items.in_doubt = items.sent  # everything so far went to the nodes before this one
+        next_index = items.answered
         with suppress(aio.AioRpcError, asyncio.InvalidStateError):  # `read` reports it
-            while sent < len(items.sizes):
-                while sent - items.answered >= MAX_IN_FLIGHT:
-                    self._answered.clear()
-                    await self._answered.wait()
-                end = items.message_end(sent)
-                items.was_sent, items.sent = True, max(items.sent, end)
-                await self._call.write(items.pack(sent, end))
-                sent = end
+            while next_index < len(items.sizes):
+                while next_index - items.answered >= MAX_IN_FLIGHT:
+                    self._has_new_results.clear()
+                    await self._has_new_results.wait()
+
+                end = items.message_end(next_index)
+                # Record it first: a write that fails may still have arrived.
+                items.was_sent = True
+                items.sent = max(items.sent, end)
+                await self._call.write(items.pack(next_index, end))
+                next_index = end
             await self._call.done_writing()
 
 
 DOWNLOAD_IDLE_TIMEOUT_S = 12.0  # longer than a node looks for a leader
-DOWNLOAD_PAUSE_S = 0.5  # after all have failed
-
+DOWNLOAD_PAUSE_S = 0.5  # after every node has failed
 
 DownloadMethod = Callable[[aio.Channel], aio.UnaryStreamMultiCallable[Q, A]]
 PartHandler = Callable[[A], bool]
@@ -301,7 +333,7 @@ async def download(  # noqa: PLR0913 - a call, and how long it may take
 
     Raises the cluster's rejection, LocalError by rule 4, and NotDone.
     """
-    farthest = 0
+    most_parts = 0  # that any attempt has received
     deadline = time.monotonic() + timeout_s
     untried = list(route.health.endpoints)
     misconfigured_endpoints = set[str]()
@@ -310,15 +342,20 @@ async def download(  # noqa: PLR0913 - a call, and how long it may take
         endpoint = route.health.best(untried, time.monotonic())
         untried.remove(endpoint)
         has_untried = is_first_round and bool(untried)
-        timeouts = _timeouts(DOWNLOAD_IDLE_TIMEOUT_S, timeout_s, has_untried=has_untried)
-        failure, parts = await _attempt(route, endpoint, method, request, on_part, timeouts)
+        timeouts = _choose_timeouts(DOWNLOAD_IDLE_TIMEOUT_S, timeout_s, has_untried=has_untried)
+        failure, part_count = await _download_from(
+            route, endpoint, method, request, on_part, timeouts
+        )
         if failure is None:
             route.health.answered(endpoint)
             return
+
         now = time.monotonic()
         route.health.failed(endpoint, now)
-        if parts > (0 if resumes else farthest):
-            farthest = parts
+        # If the download resumes, every part is a new one.
+        has_progressed = part_count > 0 if resumes else part_count > most_parts
+        if has_progressed:
+            most_parts = part_count
             deadline = now + timeout_s
         if failure.misconfigured:
             misconfigured_endpoints.add(endpoint)
@@ -326,13 +363,14 @@ async def download(  # noqa: PLR0913 - a call, and how long it may take
             raise LocalError(f"{endpoint}: {failure.reason}")
         if now >= deadline:
             raise NotDone(f"{endpoint}: {failure.reason}; try again, or look at the nodes' logs")
+
         if not untried:
             untried = list(route.health.endpoints)
             is_first_round = False
             await asyncio.sleep(DOWNLOAD_PAUSE_S)
 
 
-async def _attempt(  # noqa: PLR0913, PLR0917 - as `download`
+async def _download_from(  # noqa: PLR0913, PLR0917 - as `download`
     route: Route,
     endpoint: str,
     method: DownloadMethod[Q, A],
@@ -341,7 +379,7 @@ async def _attempt(  # noqa: PLR0913, PLR0917 - as `download`
     timeouts: _Timeouts,
 ) -> tuple[Failure | None, int]:
     """Download from one node. Return the failure, if any, and the number of parts received."""
-    parts = 0
+    part_count = 0
     failures = list[Failure]()
     stream: AsyncGenerator[A] = _read_stream(
         route, endpoint, lambda channel: method(channel)(request), timeouts, failures
@@ -349,13 +387,15 @@ async def _attempt(  # noqa: PLR0913, PLR0917 - as `download`
     try:
         async with aclosing(stream):
             async for part in stream:
-                parts += 1
+                part_count += 1
                 if on_part(part):
-                    return None, parts
+                    return None, part_count
     except InvalidResponse as error:
-        return Failure(definite=True, reason=str(error)), parts
+        return Failure(definite=True, reason=str(error)), part_count
     except asyncio.CancelledError:
-        if (task := asyncio.current_task()) is None or task.cancelling():
+        if is_task_cancelled():
             raise
-        return Failure(definite=True, reason="the connection was closed"), parts  # by this client
-    return failures[0] if failures else Failure(definite=True, reason="it broke off"), parts
+        return Failure(definite=True, reason="the connection was closed"), part_count
+    if failures:
+        return failures[0], part_count
+    return Failure(definite=True, reason="it broke off"), part_count

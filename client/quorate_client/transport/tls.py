@@ -44,21 +44,24 @@ def load_tls(profile: Profile, officer: Officer | None) -> Tls:
         raise LocalError("the profile has no CA certificate")
     ca_name = str(profile.ca_file or "the CA's certificate")
     now = datetime.now(UTC)
-    issuers = _certificates(ca_name, profile.ca)
-    current = [issuer for issuer in issuers if _is_valid(issuer, now)]
-    if not current:
+    issuers = _parse_certificates(ca_name, profile.ca)
+    valid_issuers = [issuer for issuer in issuers if _is_valid(issuer, now)]
+    if not valid_issuers:
         raise _validity_error(ca_name, issuers[0])
-    ca = _pem(issuers)
-    trust = TlsSettings(ca.decode(), officer=officer is not None, presented=officer)
+
+    ca_pem = _encode_pem(issuers)
+    trust = TlsSettings(ca_pem.decode(), officer=officer is not None, presented=officer)
     if officer is None:
-        return Tls(grpc.ssl_channel_credentials(ca), trust)
-    chain = _certificates(str(officer.certificate), read_file(officer.certificate))
-    key = _load_key(officer, chain[0])
-    if not any(has_issued(issuer, chain[0]) for issuer in current):
+        return Tls(grpc.ssl_channel_credentials(ca_pem), trust)
+
+    chain = _parse_certificates(str(officer.certificate), read_file(officer.certificate))
+    certificate = chain[0]
+    key_pem = _load_key(officer, certificate)
+    if not any(has_issued(issuer, certificate) for issuer in valid_issuers):
         raise LocalError(f"{officer.certificate}: was not issued by this cluster's CA ({ca_name})")
-    if not _is_valid(chain[0], now):
-        raise _validity_error(str(officer.certificate), chain[0])
-    return Tls(grpc.ssl_channel_credentials(ca, key, _pem(chain)), trust)
+    if not _is_valid(certificate, now):
+        raise _validity_error(str(officer.certificate), certificate)
+    return Tls(grpc.ssl_channel_credentials(ca_pem, key_pem, _encode_pem(chain)), trust)
 
 
 def profiles_by_ca(profile: Profile) -> dict[bytes, Profile]:
@@ -70,17 +73,25 @@ def profiles_by_ca(profile: Profile) -> dict[bytes, Profile]:
         raise LocalError("the profile has no CA certificate")
     ca_name = str(profile.ca_file or "the CA's certificate")
     now = datetime.now(UTC)
-    found: dict[bytes, list[x509.Certificate]] = {}
-    every = _certificates(ca_name, profile.ca)
-    for each in [each for each in every if _is_valid(each, now)] or every:
-        key = each.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
-        found.setdefault(sha256(key).digest(), []).append(each)
-    if len(found) == 1:
-        return dict.fromkeys(found, profile)
-    return {name: replace(profile, ca=_pem(some)) for name, some in found.items()}
+    authorities = _parse_certificates(ca_name, profile.ca)
+    valid_authorities = [ca for ca in authorities if _is_valid(ca, now)]
+
+    # Certificates with the same key are one CA. If none is valid, `load_tls` will report that.
+    by_key_hash: dict[bytes, list[x509.Certificate]] = {}
+    for ca in valid_authorities or authorities:
+        key = ca.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+        by_key_hash.setdefault(sha256(key).digest(), []).append(ca)
+
+    if len(by_key_hash) == 1:
+        return dict.fromkeys(by_key_hash, profile)
+    return {
+        key_hash: replace(profile, ca=_encode_pem(certificates))
+        for key_hash, certificates in by_key_hash.items()
+    }
 
 
-def _certificates(name: str, pem: bytes) -> list[x509.Certificate]:
+def _parse_certificates(name: str, pem: bytes) -> list[x509.Certificate]:
+    """Parse the certificates in a PEM file. `name` names the file in a LocalError."""
     try:
         certificates = x509.load_pem_x509_certificates(pem)
         for certificate in certificates:
@@ -91,6 +102,7 @@ def _certificates(name: str, pem: bytes) -> list[x509.Certificate]:
 
 
 def _load_key(officer: Officer, certificate: x509.Certificate) -> bytes:
+    """Return the officer's private key (PEM), if it belongs to the certificate."""
     try:
         key = load_pem_private_key(read_file(officer.key), password=None)
     except (ValueError, TypeError, UnsupportedAlgorithm) as error:
@@ -115,5 +127,5 @@ def _validity_error(name: str, certificate: x509.Certificate) -> LocalError:
     return LocalError(f"{name}: is not valid before {start:%Y-%m-%d}; fix this machine's clock")
 
 
-def _pem(certificates: Sequence[x509.Certificate]) -> bytes:
+def _encode_pem(certificates: Sequence[x509.Certificate]) -> bytes:
     return b"".join(certificate.public_bytes(Encoding.PEM) for certificate in certificates)

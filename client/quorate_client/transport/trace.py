@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 
 @dataclass(slots=True)
 class Trace:
-    """What became of the attempts of some calls, by endpoint.
+    """The fate of the attempts of some calls, by endpoint.
 
     Attributes:
-        first: the endpoints that each call prefers, even to the leader.
-        answered: those that answered the latest call.
-        failed: why each one was given up on, unless it has answered since.
+        first: the endpoints that each call tries first, even before the leader.
+        answered: the endpoints that answered the latest call.
+        failed: the reason why each endpoint was abandoned, unless it has answered since.
     """
 
     first: tuple[str, ...] = ()
