@@ -25,8 +25,8 @@ from quorate_common.messages import Message
 class QuorateError(Exception):
     """The base class of the client's errors. The message is one line, written for users."""
 
-    exit_code: ClassVar[int] = 1
-    code: ClassVar[str] = "internal"
+    exit_code: ClassVar[int] = 1  # the exit status of a command that ends with this error
+    code: ClassVar[str] = "internal"  # the error's name in JSON output
 
 
 class LocalError(QuorateError):
@@ -84,14 +84,14 @@ class NotFound(QuorateError):  # noqa: N818 - an outcome's name
     code = "not_found"
 
 
-class Untrusted(QuorateError):  # noqa: N818 - as above
+class Untrusted(QuorateError):  # noqa: N818 - an outcome's name
     """A node's response lacks a signature or contradicts the voter's data; nothing was sent."""
 
     code = "untrusted"
 
 
 class NotDone(QuorateError):  # noqa: N818 - an outcome's name
-    """Definite: the cluster was not reached or refused; nothing was changed."""
+    """A definite failure: the cluster was not reached or refused, and nothing was changed."""
 
     exit_code = 4
     code = "not_done"
@@ -102,7 +102,7 @@ class Unsupported(NotDone):
 
 
 class Unknown(QuorateError):  # noqa: N818 - an outcome's name
-    """Indefinite: the request may have taken effect. Repeat it safely with `request_id`."""
+    """The request may or may not have taken effect. Repeat it safely with `request_id`."""
 
     exit_code = 5
     code = "unknown"

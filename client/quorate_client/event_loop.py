@@ -26,10 +26,10 @@ def silence_late_grpc_errors(runner: asyncio.Runner) -> asyncio.Runner:
 
 
 def _handle_exception(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
-    is_grpcs = "PollerCompletionQueue" in context["message"]
     error = context.get("exception")
-    is_late = str(error) == "Event loop is closed" or (
-        isinstance(error, OSError) and error.errno in (errno.EAGAIN, errno.EBADF)
-    )
-    if not (is_grpcs and is_late):
-        loop.default_exception_handler(context)
+    is_from_grpc = "PollerCompletionQueue" in context["message"]
+    is_loop_closed = str(error) == "Event loop is closed"
+    is_queue_drained = isinstance(error, OSError) and error.errno in (errno.EAGAIN, errno.EBADF)
+    if is_from_grpc and (is_loop_closed or is_queue_drained):
+        return
+    loop.default_exception_handler(context)

@@ -15,7 +15,9 @@ _POLLER = "(_poll_wrapper)"
 
 
 class _ForkState:
-    grpc_runs_in_parent = False
+    """Flags of the whole process. A child inherits them as they were at the fork."""
+
+    grpc_runs_in_parent = False  # set just before each fork
     has_broken_grpc = False
 
 

@@ -1,4 +1,4 @@
-"""What the client's calls about general meetings return.
+"""The results of the client's calls about general meetings.
 
 Members and voting cards are named by their numbers on the signed roll. Times are microseconds since
 1970 UTC, and 0 where there is none.
@@ -65,7 +65,7 @@ class MeetingResult(ActionResult):
 
 @dataclass(frozen=True, slots=True)
 class VoteResult(MeetingResult):
-    """The result of `put_vote`. `name` is the vote's, and later its election's."""
+    """The result of `put_vote`. `name` is the vote's name, and later that of its election."""
 
     name: str = ""
 
@@ -82,7 +82,8 @@ class ProxyResult(MeetingResult):
     """The result of `give_proxy`: the voting card's number and code.
 
     `derived` says that the holder's phone can derive the code. If it cannot, the holder needs
-    `code` for secret votes. `code` is empty if the proxy existed already and it cannot be derived.
+    `code` for secret votes. `code` is empty if the proxy already existed and its code is not
+    derived.
     """
 
     card: int = 0
@@ -92,7 +93,7 @@ class ProxyResult(MeetingResult):
 
 @dataclass(frozen=True, slots=True)
 class HeldProxy:
-    """A proxy that a voter holds. `display_name` is the member's."""
+    """A proxy that a voter holds. `display_name` is the name of the member who gave it."""
 
     member: int
     card: int
@@ -116,13 +117,13 @@ class MyMeeting:
     """A voter's part in a meeting.
 
     Attributes:
-        represented_by: the display name of the holder of their proxy, if they have given one.
-        vote: the name of the vote that was opened last. `ballots` are those in it.
-        token: lasts until `token_ends`, 12 hours after the login. Empty for somebody who is not a
-            member, and once the meeting has ended.
-        read_token: for `reading_with`, if the meeting is for members only.
-        needs_other_code: they are a member, but only with the code from this meeting's invitation.
-        is_guest: they only hold proxies. `is_member` is set too.
+        represented_by: the display name of the holder of the voter's proxy, if they have given one.
+        vote: the name of the vote that was opened last. `ballots` are the voter's ballots in it.
+        token: a login token that lasts until `token_ends`, 12 hours after the login. It is empty
+            for somebody who is not a member, and once the meeting has ended.
+        read_token: the token for `reading_with`, if the meeting is for members only.
+        needs_other_code: the voter is a member, but must use the code in this meeting's invitation.
+        is_guest: the voter only holds proxies. `is_member` is set too.
     """
 
     number: int
@@ -143,7 +144,10 @@ class MyMeeting:
 
 @dataclass(frozen=True, slots=True)
 class CheckInResult:
-    """The result of a check-in. It is true if the outcome is DONE. The door gets no `mine`."""
+    """The result of a check-in. It is true if the outcome is DONE.
+
+    `mine` is the member's part in the meeting. It is None in the result of `set_attendance`.
+    """
 
     outcome: CheckInOutcome
     mine: MyMeeting | None = None
@@ -158,12 +162,12 @@ class MeetingVote:
 
     Attributes:
         name: the name of its election, for `cast_vote`, `close_election` and `get_results`.
-        presence: as fixed at its opening.
-        ballots: how many were cast so far.
+        presence: the attendance that was fixed when the vote opened.
+        ballots: how many ballots were cast so far.
         sealed: the election hash of a secret vote, once it is announced.
         deleted: whether its ballots and its entitled set are deleted.
-        takes_paper: it has opened, and allows paper ballots.
-        awaits_paper: it is CLOSED, and its count waits for the paper ballots.
+        takes_paper: whether it has opened, and allows paper ballots.
+        awaits_paper: whether it is CLOSED, and its count waits for the paper ballots.
         hands_us: for a show of hands, when it was entered. `opened_us` is when it was held.
     """
 
@@ -184,24 +188,30 @@ class MeetingVote:
 
     @property
     def paper_deadline_us(self) -> int:
-        """Until when it waits for its paper ballots; 0 unless it `awaits_paper`."""
-        return self.closed_us + PAPER_S * 1_000_000 if self.awaits_paper else 0
+        """The time until which it waits for its paper ballots; 0 unless it `awaits_paper`."""
+        if not self.awaits_paper:
+            return 0
+        return self.closed_us + PAPER_S * 1_000_000
 
 
 @dataclass(frozen=True, slots=True)
 class Meeting:
-    """A meeting as it is now. `present`, `proxies`, `entitled` and `on_paper` need `numbers`.
+    """A meeting as it is now.
+
+    `present`, `proxies`, `entitled` and `on_paper` are filled in only if you pass `numbers=True`
+    to `get_meeting`.
 
     Attributes:
         revision: how often attendance and proxies have changed.
-        votes: in the order of the agenda.
+        votes: the votes, in the order of the agenda.
         current: the vote that was opened last.
-        proxies: all that stand, also those whose holder is absent.
-        entitled: the entitled set of `current`.
-        members_only: its terms say so, and no officer has made it public since.
-        shown: the unopened vote that the chair has put before the members.
+        proxies: all valid proxies, including those whose holder is absent.
+        entitled: the members and proxies that may vote in `current`.
+        members_only: whether its terms restrict it to members, and no officer has made it public.
+        shown: the unopened vote that the chair shows to the members.
         on_paper: the members and cards that are marked for paper in `current`.
-        without_vote: the items that have no questions, each after its place in `agenda`, from 1.
+        without_vote: the items that have no questions, as pairs of the position in `agenda`, from
+            1, and the item.
     """
 
     name: str
@@ -225,30 +235,34 @@ class Meeting:
     def agenda(self) -> list[MeetingVote]:
         """The votes and the items without a vote, in their order."""
         items = list(self.votes)
-        for place, item in self.without_vote:
-            items.insert(place - 1, item)
+        for position, item in self.without_vote:
+            items.insert(position - 1, item)
         return items
 
     @property
     def quorum(self) -> QuorumCheck | None:
-        """The attendance against the meeting's quorum. For one of ballots: those who could vote."""
-        if (quorum := self.terms.quorum) is None:
+        """The attendance against the meeting's quorum, or None if it has none.
+
+        A quorum of ballots is checked against the members who could vote now.
+        """
+        quorum = self.terms.quorum
+        if quorum is None:
             return None
         return check_quorum(quorum, self.presence.voting, self.presence.members, self.presence)
 
     @property
     def is_attendance_deleted(self) -> bool:
-        """Whether attendance and proxies were deleted, with the last of the opened votes."""
-        opened = [each for each in self.votes if each.presence]
-        return bool(opened) and all(each.deleted for each in opened)
+        """Whether attendance and proxies were deleted. They go with the last opened vote."""
+        opened_votes = [vote for vote in self.votes if vote.presence]
+        return bool(opened_votes) and all(vote.deleted for vote in opened_votes)
 
     def item(self, name: str) -> MeetingVote | None:
-        """Return the agenda's item of that name, with or without a vote."""
-        return next((each for each in self.agenda if each.name == name), None)
+        """Return the agenda's item of that name, with or without a vote, or None."""
+        return next((item for item in self.agenda if item.name == name), None)
 
     def vote(self, name: str) -> MeetingVote | None:
-        """Return the vote of that name."""
-        return next((each for each in self.votes if each.name == name), None)
+        """Return the vote of that name, or None."""
+        return next((vote for vote in self.votes if vote.name == name), None)
 
 
 @dataclass(frozen=True, slots=True)

@@ -40,16 +40,20 @@ class Outcome(IntEnum):
 
     @classmethod
     def _missing_(cls, value: object) -> Self | None:
+        """Return a member named OUTCOME_n for a number that only a newer cluster knows."""
         if not isinstance(value, int):
             return None
-        newer = int.__new__(cls, value)
-        newer._name_ = f"OUTCOME_{value}"
-        newer._value_ = value
-        return newer
+        member = int.__new__(cls, value)
+        member._name_ = f"OUTCOME_{value}"
+        member._value_ = value
+        return member
 
 
 class CastBallotOutcome(Outcome):
-    """Whether a ballot was counted, or why not. After ELECTION_DELETED nobody can tell."""
+    """Whether a ballot was counted, or why not.
+
+    After ELECTION_DELETED, nobody can tell any more whether an earlier attempt was counted.
+    """
 
     COUNTED = 1
     INVALID_TOKEN = 2
@@ -366,12 +370,13 @@ class ElectionDetails:
 
     @property
     def withdrawn(self) -> Mapping[str, tuple[int, ...]]:
-        """By question id, the numbers of the candidates who have withdrawn."""
-        return {key: tuple(each.choices) for key, each in self.election.withdrawn.items()}
+        """The numbers of the candidates who have withdrawn, by question id."""
+        withdrawals = self.election.withdrawn.items()
+        return {question_id: tuple(withdrawal.choices) for question_id, withdrawal in withdrawals}
 
     @property
     def quorums(self) -> Mapping[str, QuorumCheck]:
-        """By question id, the turnout against each quorum. Empty if the turnout is hidden."""
+        """The turnout against each quorum, by question id. Empty if the turnout is hidden."""
         if not self.election.HasField("turnout"):
             return {}
         turnout = self.election.turnout
@@ -386,15 +391,23 @@ class ElectionDetails:
 
     @property
     def missing_papers(self) -> Headcount:
-        """The marks without a ballot, once it is over, with their weight or an upper bound."""
+        """The voters who were marked for paper and whose paper was never entered.
+
+        It is zero until the time for papers is over. If the nodes do not report these voters'
+        weight, it has an upper bound instead.
+        """
         paper = self.election.paper
+        missing_count = paper.marks - paper.ballots if paper.HasField("missing") else 0
+        if missing_count == 0 or not self.definition.uses_weights:
+            return Headcount(missing_count, missing_count)
+        if paper.missing.weight:
+            return Headcount(missing_count, paper.missing.weight)
+
+        # Each of the other voters without a ballot has a weight of at least 1.
         turnout = self.election.turnout
-        marks = paper.marks - paper.ballots if paper.HasField("missing") else 0
-        if not (marks and self.definition.uses_weights):
-            return Headcount(marks, marks)
-        others = turnout.eligible - turnout.voted - marks  # each has a weight of at least 1
-        most = max(marks, turnout.eligible_weight - turnout.voted_weight - others)
-        return Headcount(marks, paper.missing.weight or most)
+        other_non_voters = turnout.eligible - turnout.voted - missing_count
+        unused_weight = turnout.eligible_weight - turnout.voted_weight
+        return Headcount(missing_count, max(missing_count, unused_weight - other_non_voters))
 
     @property
     def open_quorums(self) -> list[str]:
@@ -402,12 +415,16 @@ class ElectionDetails:
         paper = self.election.paper
         checks = self.quorums
         uncounted = Headcount() if paper.missing.confirmed else self.missing_papers
-        return [
-            each.id
-            for each in self.definition.questions
-            if each.quorum and each.quorum.counts == "ballots" and (check := checks.get(each.id))
-            if not check.met and (paper.awaited or check.is_met_with(uncounted))
-        ]
+        question_ids = list[str]()
+        for question in self.definition.questions:
+            if question.quorum is None or question.quorum.counts != "ballots":
+                continue
+            check = checks.get(question.id)
+            if check is None or check.met:
+                continue
+            if paper.awaited or check.is_met_with(uncounted):
+                question_ids.append(question.id)
+        return question_ids
 
 
 @dataclass(frozen=True, slots=True)
@@ -517,12 +534,24 @@ DAY_S = 86_400
 
 @dataclass(frozen=True, slots=True)
 class SealedTerms:
-    """The settings of a sealed election. Waiting periods are in seconds.
+    """The settings of a sealed election.
 
-    `trustees` are in opening order. `reissues` limits the lost letters that may be replaced while
-    the roll is frozen; None means 2% of the roll, and at least 5. `page` is the hash of the voting
-    page, or empty if that is published later. `key_holder` is "officer" if the officer's machine is
-    the only trustee; `trustees` is then empty. `held_by_officer` has the defaults for that.
+    Attributes:
+        trustees: the trustees' names, in the order in which they open the ballots.
+        auditors: the named auditors, with their keys.
+        complaints: the seconds from the provisional result until it can be confirmed.
+        late_roll: whether voters who are added after the roll was frozen may vote.
+        min_cast: if one weight has fewer ballots than this, `small` applies to them.
+        min_class: the fewest voters that the roll must have of each weight.
+        opening_days: the days that all trustees together have for opening the ballots.
+        page: the hash of the voting page, or empty if that is published later.
+        reissues: how many lost letters may be replaced while the roll is frozen. None means 2% of
+            the roll, and at least 5.
+        small: "withhold" leaves such ballots encrypted and uncounted; "accept" counts them.
+        wait_board: the seconds that voters have to find their ballots before the first opening.
+        wait_last: the same, before the last trustee's opening.
+        key_holder: "officer" if the officer's machine is the only trustee. `trustees` is then
+            empty, and `held_by_officer` has the defaults.
     """
 
     trustees: tuple[str, ...]
@@ -572,6 +601,9 @@ class WrittenElection:
 
 
 def count_ballot_changes(election: Election) -> int:
-    """Return the number of notices and withdrawals. None is undone, so it versions the ballot."""
-    withdrawals = sum(len(each.choices) for each in election.withdrawn.values())
+    """Return the number of notices and withdrawals.
+
+    Neither can be undone, so the number serves as the version of the election's ballot.
+    """
+    withdrawals = sum(len(withdrawal.choices) for withdrawal in election.withdrawn.values())
     return len(election.corrections.notices) + withdrawals

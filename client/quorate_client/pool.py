@@ -5,7 +5,7 @@ Rule 2. They share nothing else. Each has its own logins and read tokens, and ea
         caller's context, with that caller's `acting_for` and `reading_with`.
 Rule 3. An officer's certificate or key that has changed on disk gets new connections. Clients that
         are open keep the former ones.
-Rule 4. Connections close after IDLE_S to twice that without a client.
+Rule 4. Connections close when they have had no client for between IDLE_S and twice that.
 
 All calls run on the pool's event loop. A callback must not block it for long, or use the pool.
 """
@@ -31,19 +31,21 @@ from quorate_client.transport.routes import Routes
 
 T = TypeVar("T")
 IDLE_S = 60.0
-_STOP_TIMEOUT_S = 2.0
+_STOP_TIMEOUT_S = 2.0  # how long the process waits at its exit for the pool's thread
 
 
 @dataclass(slots=True, eq=False)
 class _Entry:
-    identity: tuple[Profile, bytes]
+    """The connections that the clients of one profile share."""
+
+    identity: tuple[Profile, bytes]  # the profile, and the hash of its officers' files
     routes: Routes
-    clients: int = 0
-    was_used: bool = False
+    clients: int = 0  # how many are open
+    was_used: bool = False  # whether a client was closed since the last check for idleness
 
 
 class ConnectionPool:
-    """Lends clients to any thread. Its own thread, called `name`, starts with the first."""
+    """Lends clients to any thread. The first client starts the pool's thread, called `name`."""
 
     def __init__(self, name: str) -> None:
         self._name = name
@@ -58,7 +60,7 @@ class ConnectionPool:
     def call(
         self, profile: Profile, work: Callable[[AsyncClient], Awaitable[T]], *, timeout_s: float
     ) -> T:
-        """Wait for what `work` does with a client. The caller may be on another event loop."""
+        """Run `work` with a client, and return its result. The caller may be in an event loop."""
         with self._borrow(profile, timeout_s) as client:
 
             async def run() -> T:
@@ -68,28 +70,34 @@ class ConnectionPool:
 
     @contextmanager
     def _borrow(self, profile: Profile, timeout_s: float) -> Generator["_Borrower"]:
+        """Lend a client that uses the profile's shared connections, creating those if needed."""
         check_not_forked()
-        identity = profile, _hash_credentials(profile)
+        identity = (profile, _hash_credentials(profile))
         with self._lock:
-            loop = self._loop = self._loop or _start_loop(self._name)
-            entry = next((each for each in self._entries if each.identity == identity), None)
+            if self._loop is None:
+                self._loop = _start_loop(self._name)
+            loop = self._loop
+            entry = next((entry for entry in self._entries if entry.identity == identity), None)
             if entry is None:
-                self._entries.append(entry := _Entry(identity, Routes(profile)))
+                entry = _Entry(identity, Routes(profile))
+                self._entries.append(entry)
                 asyncio.run_coroutine_threadsafe(self._close_when_idle(entry), loop)
             entry.clients += 1
+
         try:
             yield _Borrower(profile, timeout_s, entry.routes, loop)
         finally:
             with self._lock:
-                entry.clients = entry.clients - 1
+                entry.clients -= 1
                 entry.was_used = True
 
     async def _close_when_idle(self, entry: _Entry) -> None:
+        """Close an entry's connections after a whole period without a client (rule 4)."""
         try:
             while True:
                 await asyncio.sleep(IDLE_S)
                 with self._lock:
-                    if not (entry.clients or entry.was_used):
+                    if entry.clients == 0 and not entry.was_used:
                         self._entries.remove(entry)
                         return
                     entry.was_used = False
@@ -114,10 +122,12 @@ class _Borrower(AsyncClient):
         try:
             return future.result()
         finally:
-            future.cancel()
+            future.cancel()  # does nothing if it has ended
 
 
 class _PooledClient(Client):
+    """A synchronous client that runs on the pool's event loop, and so needs none of its own."""
+
     _client: _Borrower
 
     def __init__(self, loan: AbstractContextManager[_Borrower]) -> None:
@@ -135,14 +145,15 @@ class _PooledClient(Client):
 
 def _hash_credentials(profile: Profile) -> bytes:
     """Hash the officers' files. A call that needs an unreadable one reports that."""
-    hashed = sha256()
+    hasher = sha256()
     for officer in profile.officers.values():
         with suppress(LocalError):
-            hashed.update(read_file(officer.certificate) + read_file(officer.key))
-    return hashed.digest()
+            hasher.update(read_file(officer.certificate) + read_file(officer.key))
+    return hasher.digest()
 
 
 def _start_loop(name: str) -> asyncio.AbstractEventLoop:
+    """Start an event loop in a new thread, which runs until the process exits."""
     runner = silence_late_grpc_errors(asyncio.Runner(loop_factory=asyncio.SelectorEventLoop))
     loop = runner.get_loop()
 

@@ -1,4 +1,4 @@
-"""Read tokens, which open the elections and meetings that are for members only."""
+"""Read tokens: secrets that let a client read the elections and meetings for members only."""
 
 from collections.abc import Generator
 from contextlib import contextmanager
@@ -12,13 +12,13 @@ def reading_with(read_token: bytes) -> Generator[None]:
     """Send this read token, and no other, with the queries that are made in this block.
 
     It belongs to the current task or thread, so a web server's visitors can share a client.
-    With an empty token, the queries see only what is public.
+    With an empty token, the queries see only public elections and meetings.
     """
-    before = _READ_TOKEN.set(read_token)
+    reset_token = _READ_TOKEN.set(read_token)
     try:
         yield
     finally:
-        _READ_TOKEN.reset(before)
+        _READ_TOKEN.reset(reset_token)
 
 
 def given_read_token() -> bytes | None:

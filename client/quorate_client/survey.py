@@ -1,9 +1,9 @@
-"""What the nodes' views say about the cluster. It is pure; `api/status.py` does the asking.
+"""Combines the nodes' views into one picture of the cluster. `api/status.py` fetches the views.
 
-A view is one node's status of all members. A node that is cut off reports all others as silent,
-and they report it as silent, so no single view tells a dead node from one that is cut off.
+A view is one node's status of all nodes. A node that is cut off reports all others as silent, and
+they report it as silent, so no single view tells a dead node from one that is cut off.
 
-Rule 1. The best view has the most ready voting members, and then reaches the most members.
+Rule 1. The best view has the most ready voting nodes, and then reaches the most nodes.
 Rule 2. A node is down only if it answers neither this client nor any node that does.
 Rule 3. A node is cut off if it reaches no majority, and misses a node that runs and has started.
         The last survivor of a cluster is not cut off.
@@ -37,9 +37,9 @@ class Survey:
 
     Attributes:
         status: the best view. A node that is cut off from its author is not `reachable` in it.
-        nodes: the members, each with its own report if it answers anybody.
-        conditions: of each member, by name.
-        failures: why a member that is down did not answer this client, by name.
+        nodes: every node, with its own report if it answers anybody.
+        conditions: each node's condition, by name.
+        failures: why a node that is down did not answer this client, by name.
     """
 
     status: GetClusterStatusResponse
@@ -49,79 +49,99 @@ class Survey:
 
 
 def reaches_majority(members: Iterable[NodeStatus | Member]) -> bool:
-    """Return whether most voting members are reachable."""
-    voters = [member for member in members if not member.learner]
-    return 2 * sum(voter.reachable for voter in voters) > len(voters)
+    """Return whether more than half of the voting nodes are reachable."""
+    voting_nodes = [node for node in members if not node.learner]
+    reachable_nodes = [node for node in voting_nodes if node.reachable]
+    return 2 * len(reachable_nodes) > len(voting_nodes)
 
 
 def has_ready_majority(view: View) -> bool:
-    """Return whether a view shows that the cluster takes ballots."""
-    voters = [node for node in view.nodes if not node.learner]
-    return 2 * sum(voter.ready for voter in voters) > len(voters)
+    """Return whether a view shows that the cluster accepts ballots."""
+    voting_nodes = [node for node in view.nodes if not node.learner]
+    ready_nodes = [node for node in voting_nodes if node.ready]
+    return 2 * len(ready_nodes) > len(voting_nodes)
 
 
 def rank_view(view: View) -> tuple[int, int]:
     """Return a key that is greatest for the best view (rule 1)."""
-    ready_voters = sum(node.ready and not node.learner for node in view.nodes)
-    return ready_voters, sum(node.reachable for node in view.nodes)
+    ready_nodes = [node for node in view.nodes if node.ready and not node.learner]
+    reachable_nodes = [node for node in view.nodes if node.reachable]
+    return len(ready_nodes), len(reachable_nodes)
 
 
 def is_conclusive(views: Collection[View]) -> bool:
-    """Return whether further views could not reveal a majority that takes ballots.
+    """Return whether further views could not reveal a majority that accepts ballots.
 
     Any two majorities share a node. So once a majority has answered, one would have shown it.
     """
-    best = max(views, key=rank_view)
-    if has_ready_majority(best) or all(node.reachable for node in best.nodes):
+    best_view = max(views, key=rank_view)
+    if has_ready_majority(best_view) or all(node.reachable for node in best_view.nodes):
         return True
-    voters = {node.name for node in best.nodes if not node.learner}
+    voting_names = {node.name for node in best_view.nodes if not node.learner}
     authors = {view.answered_by for view in views}
-    return 2 * len(voters & authors) > len(voters)
+    return 2 * len(voting_names & authors) > len(voting_names)
 
 
 def merge_views(views: Sequence[View], failures: Mapping[str, str]) -> Survey:
-    """Return the survey of at least one view. Of equally good views, the first is the best."""
+    """Return the survey of at least one view. Of equally good views, the first is the best.
+
+    `failures` says why a node did not answer this client, by name.
+    """
     best_first = sorted(views, key=rank_view, reverse=True)
     status = deepcopy(best_first[0])
-    reports = {node.name: _report_of(node, best_first) for node in status.nodes}
-    own_views = {view.answered_by: view for view in views}
-    conditions = {name: _condition(name, own_views.get(name), reports) for name in reports}
+    reports = {node.name: _find_best_report(node.name, best_first) for node in status.nodes}
+    views_by_author = {view.answered_by: view for view in views}
+    conditions = {
+        name: _judge_condition(name, views_by_author.get(name), reports) for name in reports
+    }
+
     for node in status.nodes:
         report = reports[node.name]
         if conditions[node.name] is NodeCondition.CUT_OFF:
-            report.ready = False  # it takes a moment to miss its leader
-            report.not_ready_reason = _cut_off_reason(report)
+            report.ready = False  # the node may not have noticed yet that its leader is gone
+            report.not_ready_reason = _explain_cut_off(report)
         elif report.ready and not node.reachable:  # only its link to the view's author is broken
             node.CopyFrom(report)
-    down = [name for name in failures if conditions.get(name) is NodeCondition.DOWN]
-    return Survey(
-        status, list(reports.values()), conditions, {name: failures[name] for name in down}
-    )
+
+    failures_of_down_nodes = {
+        name: reason
+        for name, reason in failures.items()
+        if conditions.get(name) is NodeCondition.DOWN
+    }
+    return Survey(status, list(reports.values()), conditions, failures_of_down_nodes)
 
 
-def _report_of(member: NodeStatus, views: Sequence[View]) -> NodeStatus:
-    """Return a copy of the first entry for a member that has reached it, or else knows its key."""
+def _find_best_report(name: str, views: Sequence[View]) -> NodeStatus:
+    """Return a copy of a node's entry in the first view that has reached the node.
+
+    If no view has, prefer one that knows the node's last receipt key.
+    """
     entries: list[NodeStatus] = []
     for view in views:
-        entries += [node for node in view.nodes if node.name == member.name]
-    return deepcopy(max(entries, key=lambda node: (node.reachable, bool(node.last_receipt_key))))
+        entries += [node for node in view.nodes if node.name == name]
+    best_entry = max(entries, key=lambda node: (node.reachable, bool(node.last_receipt_key)))
+    return deepcopy(best_entry)
 
 
-def _condition(
+def _judge_condition(
     name: str, own_view: View | None, reports: Mapping[str, NodeStatus]
 ) -> NodeCondition:
+    """Apply rules 2 and 3 to a node. `own_view` is None if it did not answer this client."""
     if not reports[name].reachable:
         return NodeCondition.DOWN
     if reports[name].starting:
         return NodeCondition.STARTING
     if own_view is None or reaches_majority(own_view.nodes):
         return NodeCondition.UP
-    missed = {node.name for node in own_view.nodes if not node.reachable}
-    started = {node.name for node in reports.values() if node.reachable and not node.starting}
-    return NodeCondition.CUT_OFF if missed & started else NodeCondition.UP
+
+    missed_names = {node.name for node in own_view.nodes if not node.reachable}
+    started_names = {node.name for node in reports.values() if node.reachable and not node.starting}
+    if missed_names & started_names:
+        return NodeCondition.CUT_OFF
+    return NodeCondition.UP
 
 
-def _cut_off_reason(report: NodeStatus) -> str:
+def _explain_cut_off(report: NodeStatus) -> str:
     """Return the likeliest cause. Peers reject a bad certificate, and a disk can stall a node."""
     if report.not_ready_reason.startswith("its certificate"):
         return report.not_ready_reason

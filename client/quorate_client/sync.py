@@ -53,11 +53,10 @@ def _blocking(method: Callable[Concatenate[AsyncClient, P], Awaitable[T]]) -> _M
     def blocking(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
         return self._run(method, self._client, *args, **kwargs)
 
-    result: object = method.__annotations__["return"]
-    if get_origin(result) is Listing:  # awaiting it gives a list
-        blocking.__annotations__ = method.__annotations__ | {
-            "return": GenericAlias(list, get_args(result))
-        }
+    return_type: object = method.__annotations__["return"]
+    if get_origin(return_type) is Listing:  # awaiting a Listing gives a list
+        list_type = GenericAlias(list, get_args(return_type))
+        blocking.__annotations__ = method.__annotations__ | {"return": list_type}
     return cast("_Method[P, T]", blocking)
 
 
@@ -93,7 +92,7 @@ class Client:
 
     def close(self) -> None:
         """Close every connection and the event loop."""
-        if self._closed or has_broken_grpc():  # after a fork, both are the parent's
+        if self._closed or has_broken_grpc():  # after a fork, both belong to the parent process
             return
         with self._exclusive():
             try:
@@ -250,25 +249,30 @@ class Client:
     thaw_roll = unfreeze_roll
 
     def _iterate(self, messages: AsyncIterator[T]) -> Iterator[T]:
+        """Yield the messages of an asynchronous stream, running the event loop for each one."""
         while (message := self._run(anext, messages, None)) is not None:
             yield message
 
     def _run(self, method: Callable[P, Awaitable[T]], *args: P.args, **kwargs: P.kwargs) -> T:
-        # Not the task's result: to restore the SIGINT handler, Python computes the task's `repr`.
-        # That takes 0.4 s for a message of 2 MB.
+        """Call an asynchronous method in the event loop, and return its result."""
+        # The result leaves through this list and not as the task's result. To restore the SIGINT
+        # handler, Python computes the task's `repr`, which takes 0.4 s for a message of 2 MB.
         results = list[T]()
 
-        async def called() -> None:
+        async def call_method() -> None:
             results.append(await method(*args, **kwargs))
 
         with self._exclusive():
-            self._wait(called())
+            self._wait(call_method())
         return results.pop()
 
     def _wait(self, work: Coroutine[Any, Any, None]) -> None:
+        """Run a coroutine to its end. A pool's client overrides this and `_release`."""
+        # The caller's context carries `acting_for` and `reading_with`.
         silence_late_grpc_errors(self._runner).run(work, context=copy_context())
 
     def _release(self) -> None:
+        """Close the connections, and then the event loop."""
         with self._runner:
             self._wait(self._client.close())
 
@@ -299,7 +303,7 @@ def _in_event_loop() -> bool:
 def download_record(
     client: Client, e: bytes, progress: Callable[[int], None] | None = None
 ) -> bytes:
-    """Return the unverified record of a sealed election, leaving no file behind."""
+    """Return the unverified record of the sealed election with hash `e`, leaving no file behind."""
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         path = Path(folder) / "fetched.qrecord"
         client.fetch_record(e, path, progress=progress)

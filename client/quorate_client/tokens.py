@@ -1,5 +1,8 @@
 """Voter authentication: signing a login challenge, and caching the token.
 
+A login has two steps. The client asks a node for a challenge, and returns it signed. It gets a
+token, which later requests carry.
+
 The client builds the signed message from the purpose, the cluster and the voter's name. The server
 contributes only 32 bytes, so a signature given to a false server is useless elsewhere.
 """
@@ -8,7 +11,7 @@ import os
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Self, TypeVar
+from typing import NamedTuple, Self, TypeVar
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
@@ -27,7 +30,7 @@ from quorate_proto.v1.auth_pb2 import (
 )
 from quorate_proto.v1.auth_pb2_grpc import AuthServiceStub
 
-RENEW_BEFORE_END_S = 300.0
+RENEW_BEFORE_END_S = 300.0  # a cached token is not used if it expires sooner than this
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +56,8 @@ class VoterKey:
     @classmethod
     def load(cls, name: str, file: str | os.PathLike[str]) -> Self:
         """Read the keys from a file that `quorate key new` wrote. Raises LocalError."""
-        return cls(name, *load_private_keys(path(file, "file")))
+        login_key, ballot_key = load_private_keys(path(file, "file"))
+        return cls(name, login_key, ballot_key)
 
     @classmethod
     def from_code(cls, name: str, code: str, cluster: bytes) -> Self:
@@ -61,8 +65,10 @@ class VoterKey:
 
         `cluster` is the roll's 16-byte cluster id. `Client.voter_by_code` fetches it for you.
         """
-        seeds = derive_seeds(read_code(code), cluster, name)
-        return cls(normalize_name(name), *map(Ed25519PrivateKey.from_private_bytes, seeds))
+        login_seed, ballot_seed = derive_seeds(read_code(code), cluster, name)
+        login_key = Ed25519PrivateKey.from_private_bytes(login_seed)
+        ballot_key = Ed25519PrivateKey.from_private_bytes(ballot_seed)
+        return cls(normalize_name(name), login_key, ballot_key)
 
     @property
     def public_bytes(self) -> bytes:
@@ -82,6 +88,11 @@ Credential = VoterKey | bytes
 T = TypeVar("T")
 
 
+class _CachedToken(NamedTuple):
+    token: bytes
+    expiry_s: float  # a Unix time
+
+
 class TokenCache:
     """Voters' tokens. A token is valid on every node, so it survives failover.
 
@@ -93,20 +104,25 @@ class TokenCache:
 
     def __init__(self, logins: Callable[[], Mapping[bytes | None, Route]]) -> None:
         self._logins = logins
-        self._tokens: dict[tuple[str, bytes], tuple[bytes, float]] = {}
+        # By name and public key, so that a wrong key never gets the token of the right one.
+        self._tokens: dict[tuple[str, bytes], _CachedToken] = {}
 
     async def get(self, call: Call, voter: VoterKey) -> bytes:
         """Return the voter's token, logging in within `call` if no valid one is cached."""
-        cached = self._tokens.get((voter.name, voter.public_bytes))
-        if cached is not None and time.time() < cached[1] - RENEW_BEFORE_END_S:
-            return cached[0]
-        token, end_s = await self.request_new(call, voter)
-        self._tokens[voter.name, voter.public_bytes] = (token, end_s)
+        cache_key = (voter.name, voter.public_bytes)
+        cached = self._tokens.get(cache_key)
+        if cached is not None and time.time() < cached.expiry_s - RENEW_BEFORE_END_S:
+            return cached.token
+        token, expiry_s = await self.request_new(call, voter)
+        self._tokens[cache_key] = _CachedToken(token, expiry_s)
         return token
 
     def owner(self, token: bytes) -> str:
         """Return the name of the voter who has this token; empty if it is not cached."""
-        return next((name for (name, _), cached in self._tokens.items() if cached[0] == token), "")
+        for (name, _), cached in self._tokens.items():
+            if cached.token == token:
+                return name
+        return ""
 
     async def request_new(self, call: Call, voter: VoterKey) -> tuple[bytes, float]:
         """Return a new, uncached token and its expiry, by the first route that works.
@@ -114,12 +130,15 @@ class TokenCache:
         If most nodes are up, a route with the wrong CA fails at once with a LocalError.
         """
         errors: list[QuorateError] = []
-        for cluster, route in self._logins().items():
+        for ca_hash, route in self._logins().items():
             try:
-                return await _log_in(call, route, cluster, voter)
+                return await _log_in(call, route, ca_hash, voter)
             except (LocalError, Unauthenticated) as error:
                 errors.append(error)
-        raise min(errors, key=lambda error: isinstance(error, LocalError))  # prefer a refusal
+
+        # A node's refusal says more than the LocalError of a route with the wrong CA.
+        refusals = [error for error in errors if isinstance(error, Unauthenticated)]
+        raise refusals[0] if refusals else errors[0]
 
     async def send_as(
         self,
@@ -131,20 +150,20 @@ class TokenCache:
         """Call `send(token)`, and once more with a new token if the response is `refused`."""
         if isinstance(by, bytes):
             return await send(by)
-        answer = await send(await self.get(call, by))
-        if refused(answer):
+        response = await send(await self.get(call, by))
+        if refused(response):
             self._tokens.pop((by.name, by.public_bytes), None)
-            answer = await send(await self.get(call, by))
-        return answer
+            response = await send(await self.get(call, by))
+        return response
 
 
 async def _log_in(
-    call: Call, route: Route, cluster: bytes | None, voter: VoterKey
+    call: Call, route: Route, ca_hash: bytes | None, voter: VoterKey
 ) -> tuple[bytes, float]:
     """Return a token and its expiry as a Unix time."""
     challenge = await request_challenge(call, route, voter.name)
     try:
-        message = login_message(cluster, voter.name, challenge)
+        message = login_message(ca_hash, voter.name, challenge)
     except ValueError as error:
         reason = f"this server sent an invalid login challenge ({error}); nothing was signed"
         raise call.failed(NotDone(reason)) from None
@@ -156,7 +175,8 @@ async def _log_in(
 
 async def request_challenge(call: Call, route: Route, voter: str) -> bytes:
     """Return a login challenge from a node."""
-    return (await look_up_code(call, route, voter, b"")).challenge
+    response = await look_up_code(call, route, voter, lookup=b"")
+    return response.challenge
 
 
 async def look_up_code(call: Call, route: Route, voter: str, lookup: bytes) -> GetChallengeResponse:
@@ -182,7 +202,7 @@ async def redeem_challenge(  # noqa: PLR0913 - a login, and how it is sent
     proof = AuthenticateRequest(
         voter_name=voter, signature=signature, challenge=challenge, electorate=electorate
     )
-    answer = await call.run(
+    response = await call.run(
         route, lambda channel: AuthServiceStub(channel).Authenticate, proof, mutates=False
     )
-    return answer.token, answer.expire_time.seconds
+    return response.token, response.expire_time.seconds

@@ -27,11 +27,11 @@ from quorate_counting.questions import Question, QuestionError
 from quorate_proto.signing.encoding import to_json
 
 REQUEST_ID_BYTES = 16
-MAX_REQUEST_ID_BYTES = 64  # that a node takes
-MAX_PAGE_SIZE = 1000  # that a node sends at once
-MAX_SECONDS = 7 * 86400.0  # that a call may take
-_MAX_QUOTED_CHARS = 60
-_NOT_LISTS: tuple[type, ...] = (str, bytes, AbstractSet, Mapping)
+MAX_REQUEST_ID_BYTES = 64  # the longest id that a node accepts
+MAX_PAGE_SIZE = 1000  # the most items that a node sends at once
+MAX_SECONDS = 7 * 86400.0  # the longest timeout of a call
+_MAX_QUOTED_CHARS = 60  # of a question's text in an error
+_NOT_LISTS: tuple[type, ...] = (str, bytes, AbstractSet, Mapping)  # iterable, but see `texts`
 
 
 def new_request_id() -> bytes:
@@ -156,10 +156,20 @@ def _type_error(name: str, expected: str, value: object) -> TypeError:
     return TypeError(f"{name} must be {expected}, not {type(value).__name__}")
 
 
+# ---------------------------------------------------------------------- times and durations
+
+# The start of an ISO 8601 time: a calendar date or a week date, and then "T" or a space.
 _DATE_AND_SEPARATOR = re.compile(r"[0-9W-]{7,10}[T ]", re.ASCII)
-_UNITS = ("weeks", "days", "hours", "minutes", "seconds")
-_DURATION = re.compile("".join(rf"(?:(?P<{u}>[0-9]{{1,9}}){u[0]})?" for u in _UNITS))
-_LAST_MINUTE = time(23, 59)
+_UNITS = ("weeks", "days", "hours", "minutes", "seconds")  # each is written as its first letter
+_DURATION = re.compile(
+    r"(?:(?P<weeks>[0-9]{1,9})w)?"
+    r"(?:(?P<days>[0-9]{1,9})d)?"
+    r"(?:(?P<hours>[0-9]{1,9})h)?"
+    r"(?:(?P<minutes>[0-9]{1,9})m)?"
+    r"(?:(?P<seconds>[0-9]{1,9})s)?"
+)
+_LAST_MINUTE = time(23, 59)  # the time of day that an error suggests for a bare date
+_NOT_A_TIME = "is not a time such as 2030-01-31T20:00:00Z"
 
 
 def parse_time(text: str) -> datetime:
@@ -172,46 +182,52 @@ def parse_time(text: str) -> datetime:
     except ValueError:
         day = None
     if day is not None:
-        example = _with_local_zone(datetime.combine(day, _LAST_MINUTE))
+        example = _format_in_local_zone(datetime.combine(day, _LAST_MINUTE))
         raise ValueError(f"has no time of day; write for example {example}")
+
+    # Python accepts any separator, and would read 2030-01-31+02:00 as 02:00 on that day.
+    if not _DATE_AND_SEPARATOR.match(text):
+        raise ValueError(_NOT_A_TIME)
     try:
-        # Python accepts any separator, and would read 2030-01-31+02:00 as 02:00 on that day.
-        moment = datetime.fromisoformat(text if _DATE_AND_SEPARATOR.match(text) else "")
+        parsed_time = datetime.fromisoformat(text)
     except ValueError:
-        raise ValueError("is not a time such as 2030-01-31T20:00:00Z") from None
-    if moment.tzinfo is None:
-        here = _with_local_zone(moment)
-        in_utc = f"{moment.isoformat()}Z"
-        either = "" if here == in_utc else f"{here} for the time here, or "
-        raise ValueError(f"has no time zone; write {either}{in_utc} for UTC")
-    return moment.astimezone(UTC)
+        raise ValueError(_NOT_A_TIME) from None
+
+    if parsed_time.tzinfo is None:
+        local_text = _format_in_local_zone(parsed_time)
+        utc_text = f"{parsed_time.isoformat()}Z"
+        local_advice = "" if local_text == utc_text else f"{local_text} for the time here, or "
+        raise ValueError(f"has no time zone; write {local_advice}{utc_text} for UTC")
+    return parsed_time.astimezone(UTC)
 
 
 def parse_duration(text: str) -> timedelta:
     """Parse a duration such as 90s, 5m, 1h30m, 3d or 1w. Raises ValueError."""
     match = _DURATION.fullmatch(text)
-    numbers = {unit: int(n) for unit, n in match.groupdict().items() if n} if match else {}
-    if not numbers:
+    if match is None or not text:  # every unit is optional, so the empty text matches
         raise ValueError("is not a duration such as 90s, 5m, 1h30m, 3d or 1w")
-    return timedelta(**numbers)
+    counts = {unit: int(digits) for unit, digits in match.groupdict().items() if digits}
+    return timedelta(**counts)
 
 
 def format_duration(length: timedelta) -> str:
     """Format a duration in whole seconds, such as `1d12h` or `0`."""
-    text = ""
-    left = length
+    parts = list[str]()
+    remainder = length
     for unit in _UNITS:
-        count, left = divmod(left, timedelta(**{unit: 1}))
-        text += f"{count}{unit[0]}" if count else ""
-    return text or "0"
+        unit_length = timedelta(**{unit: 1})
+        count, remainder = divmod(remainder, unit_length)
+        if count:
+            parts.append(f"{count}{unit[0]}")
+    return "".join(parts) or "0"
 
 
-def _with_local_zone(moment: datetime) -> str:
+def _format_in_local_zone(naive_time: datetime) -> str:
     """Format a naive time in this machine's time zone."""
     try:
-        return moment.astimezone().isoformat().replace("+00:00", "Z")
+        return naive_time.astimezone().isoformat().replace("+00:00", "Z")
     except (OverflowError, ValueError, OSError):  # at the ends of the calendar
-        return f"{moment.isoformat()}Z"
+        return f"{naive_time.isoformat()}Z"
 
 
 def from_microseconds(time_us: int) -> datetime:

@@ -1,9 +1,16 @@
 """The backup file: its format, reader and writer.
 
-Layout, little-endian: magic (8 bytes), format version (u32), header length (u32), the header
-(`BackupHeader` of backup.proto), the state stream, the side files as in backup.proto, their length
-(u64), the state's length (u64), and the SHA-256 of all that. Version 1 has no side files and no
-length for them.
+The parts of the file, in order. Numbers are little-endian.
+
+    magic            8 bytes
+    format version   u32
+    header length    u32
+    header           a `BackupHeader` of backup.proto
+    state            the state stream
+    side files       as in backup.proto; not in version 1
+    their length     u64; not in version 1
+    state length     u64
+    checksum         the SHA-256 of everything before it
 
 Rule 1. It is written atomically, with mode 0600, because it shows who has voted.
 Rule 2. It replaces only an older backup of the same cluster. A recovered cluster counts as the
@@ -29,17 +36,17 @@ from quorate_client.files.io import Download, read_error, write_error
 from quorate_proto.v1.backup_pb2 import BackupEnd, BackupHeader
 
 FORMAT_VERSION = 2
-_WITHOUT_FILES = 1
+_VERSION_WITHOUT_FILES = 1
 MAX_HEADER_BYTES = 64 << 10
 READ_BYTES = 1 << 20
 MAGIC = b"QUORBACK"
-PREFIX = Struct("<8sII")
-_LENGTH = Struct("<Q")
-LENGTHS = Struct("<QQ")
-_HASH_BYTES = 32
-_SIZE_BYTES = 8
+PREFIX = Struct("<8sII")  # magic, format version, header length
+LENGTHS = Struct("<QQ")  # of the side files and of the state
+_STATE_LENGTH = Struct("<Q")  # in place of LENGTHS in version 1
+_CHECKSUM_BYTES = 32
+_FILE_SIZE_BYTES = 8
 _FILE_NAME = re.compile(r"[0-9a-f]{64}|[a-z]+-[0-9a-f]+\.note")
-"""Valid names of side files."""
+"""Valid names of side files. None of them can lead out of the folder that it is restored to."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,10 +82,12 @@ class Backup:
                 file.seek(self.begins_at + self.state_bytes)
                 end = file.tell() + self.files_bytes
                 while file.tell() < end:
-                    name = file.read(file.read(1)[0]).decode()
-                    size = int.from_bytes(file.read(_SIZE_BYTES))
+                    # A side file is the length of its name (1 byte), its name, size and content.
+                    name_length = file.read(1)[0]
+                    name = file.read(name_length).decode()
+                    size = int.from_bytes(file.read(_FILE_SIZE_BYTES), "big")
                     if not _FILE_NAME.fullmatch(name) or file.tell() + size > end:
-                        raise _damaged(self.path)
+                        raise _damaged_error(self.path)
                     yield name, file.read(size)
         except OSError as error:
             raise read_error(self.path, error) from error
@@ -91,67 +100,81 @@ def read_backup(path: Path) -> Backup:
             problem = "not a regular file" if path.exists() else "no such file"
             raise LocalError(f"{path}: {problem}; name a backup that `quorate backup` made")
         with path.open("rb") as file:
-            return _read(path, file)
+            return _read_and_verify(path, file)
     except OSError as error:
         raise read_error(path, error) from error
 
 
 def parse_backup(path: Path, content: bytes) -> Backup:
     """Verify a backup that was decrypted from `path`. Raises LocalError."""
-    return replace(_read(path, io.BytesIO(content)), content=content)
+    return replace(_read_and_verify(path, io.BytesIO(content)), content=content)
 
 
-def _read(path: Path, file: BinaryIO) -> Backup:
-    size = file.seek(0, os.SEEK_END)
+def _read_and_verify(path: Path, file: BinaryIO) -> Backup:
+    """Check a backup's lengths and its checksum, and only then parse its header (rule 3)."""
+    total_bytes = file.seek(0, os.SEEK_END)
     file.seek(0)
-    head = file.read(PREFIX.size)
-    if head[: len(MAGIC)] != MAGIC:
+    prefix = file.read(PREFIX.size)
+    version, header_bytes = _parse_prefix(path, prefix)
+
+    lengths_bytes = _STATE_LENGTH.size if version == _VERSION_WITHOUT_FILES else LENGTHS.size
+    state_offset = PREFIX.size + header_bytes
+    lengths_offset = total_bytes - lengths_bytes - _CHECKSUM_BYTES
+    content_bytes = lengths_offset - state_offset
+    if header_bytes > MAX_HEADER_BYTES or content_bytes < 0:
+        raise _damaged_error(path)
+    encoded_header = file.read(header_bytes)
+
+    file.seek(lengths_offset)
+    encoded_lengths = file.read(lengths_bytes)
+    # Version 1 lacks the side files' length, so the padding makes that 0.
+    files_bytes, state_bytes = LENGTHS.unpack(encoded_lengths.rjust(LENGTHS.size, b"\0"))
+    if files_bytes + state_bytes != content_bytes:
+        raise _damaged_error(path)
+
+    file.seek(state_offset)
+    checksum = sha256(prefix + encoded_header)
+    state_hash = sha256()
+    for chunk in _read_chunks(file, state_bytes):
+        checksum.update(chunk)
+        state_hash.update(chunk)
+    for chunk in _read_chunks(file, files_bytes):
+        checksum.update(chunk)
+    checksum.update(encoded_lengths)
+    file.seek(lengths_bytes, os.SEEK_CUR)
+    if file.read() != checksum.digest():
+        raise _damaged_error(path)
+
+    try:
+        header = BackupHeader.FromString(encoded_header)
+    except DecodeError:
+        raise _damaged_error(path) from None
+    return Backup(path, header, state_bytes, state_hash.digest(), state_offset, files_bytes)
+
+
+def _parse_prefix(path: Path, prefix: bytes) -> tuple[int, int]:
+    """Return a backup's format version and the length of its header. Raises LocalError."""
+    if not prefix.startswith(MAGIC):
         raise LocalError(f"{path}: not a backup; name a file that `quorate backup` made")
-    if len(head) < PREFIX.size:
-        raise _damaged(path)
-    _, version, header_bytes = PREFIX.unpack(head)
+    if len(prefix) < PREFIX.size:
+        raise _damaged_error(path)
+    _, version, header_bytes = PREFIX.unpack(prefix)
     if version > FORMAT_VERSION:
         raise LocalError(
             f"{path}: a backup of format version {version}, which is newer than this program (it "
             f"knows {FORMAT_VERSION}); update it"
         )
-    lengths = _LENGTH.size if version == _WITHOUT_FILES else LENGTHS.size
-    content_bytes = size - PREFIX.size - header_bytes - lengths - _HASH_BYTES
-    if header_bytes > MAX_HEADER_BYTES or content_bytes < 0:
-        raise _damaged(path)
-    packed = file.read(header_bytes)
-    file.seek(size - lengths - _HASH_BYTES)
-    end = file.read(lengths)
-    files_bytes, state_bytes = LENGTHS.unpack(end.rjust(LENGTHS.size, b"\0"))
-    if files_bytes + state_bytes != content_bytes:
-        raise _damaged(path)
-    begins_at = PREFIX.size + header_bytes
-    file.seek(begins_at)
-    everything = sha256(head + packed)
-    state = sha256()
-    for chunk in _read_chunks(file, state_bytes):
-        everything.update(chunk)
-        state.update(chunk)
-    for chunk in _read_chunks(file, files_bytes):
-        everything.update(chunk)
-    everything.update(end)
-    file.seek(lengths, os.SEEK_CUR)
-    if file.read() != everything.digest():
-        raise _damaged(path)
-    try:
-        header = BackupHeader.FromString(packed)
-    except DecodeError:
-        raise _damaged(path) from None
-    return Backup(path, header, state_bytes, state.digest(), begins_at, files_bytes)
+    return version, header_bytes
 
 
 def _read_chunks(file: BinaryIO, size: int) -> Iterator[bytes]:
+    """Yield the next `size` bytes of a file, in chunks."""
     while chunk := file.read(min(size, READ_BYTES)):
         size -= len(chunk)
         yield chunk
 
 
-def _damaged(path: Path) -> LocalError:
+def _damaged_error(path: Path) -> LocalError:
     return LocalError(
         f"{path}: cut short or damaged: the checksum does not match; use another copy, or "
         "an older backup"
@@ -183,40 +206,47 @@ class BackupEncoder(ABC):
         self._start(header)
         self._reset()
         self.header = header
-        packed = header.SerializeToString()
-        self._emit(PREFIX.pack(MAGIC, FORMAT_VERSION, len(packed)) + packed)
-        self._begins_at = PREFIX.size + len(packed)
+        encoded_header = header.SerializeToString()
+        self._emit(PREFIX.pack(MAGIC, FORMAT_VERSION, len(encoded_header)) + encoded_header)
+        self._begins_at = PREFIX.size + len(encoded_header)
 
     def add(self, chunk: bytes) -> None:
         """Write the next chunk of the state."""
         self._emit(chunk)
-        self._state.update(chunk)
+        self._state_hash.update(chunk)
         self._state_bytes += len(chunk)
 
     def add_files(self, chunk: bytes) -> None:
         """Write the next chunk of the side files."""
         self._emit(chunk)
-        self._files.update(chunk)
+        self._files_hash.update(chunk)
         self._files_bytes += len(chunk)
 
     def is_complete(self, end: BackupEnd) -> bool:
         """Return whether the sizes and hashes match those that the node reports."""
-        state = (end.state_bytes, end.sha256) == (self._state_bytes, self._state.digest())
-        if not end.files_sha256:  # a node of version 0.1 has none
-            return state and not self._files_bytes
-        files = self._files_bytes, self._files.digest()
-        return state and (end.files_bytes, end.files_sha256) == files
+        if end.state_bytes != self._state_bytes or end.sha256 != self._state_hash.digest():
+            return False
+        if not end.files_sha256:  # a node of version 0.1 sends no side files
+            return self._files_bytes == 0
+        if end.files_bytes != self._files_bytes:
+            return False
+        return end.files_sha256 == self._files_hash.digest()
 
     def _end(self) -> None:
+        """Write the lengths and the checksum, which complete the file."""
         self._emit(LENGTHS.pack(self._files_bytes, self._state_bytes))
-        self._emit(self._all.digest())
+        self._emit(self._checksum.digest())
 
     def _reset(self) -> None:
-        self._all, self._state, self._files = sha256(), sha256(), sha256()
-        self._state_bytes = self._files_bytes = self._begins_at = 0
+        self._checksum = sha256()  # of all output
+        self._state_hash = sha256()
+        self._files_hash = sha256()
+        self._state_bytes = 0
+        self._files_bytes = 0
+        self._begins_at = 0
 
     def _emit(self, data: bytes) -> None:
-        self._all.update(data)
+        self._checksum.update(data)
         self._output(data)
 
 
@@ -229,7 +259,7 @@ class BackupWriter(BackupEncoder, Download):
 
     def __init__(self, path: Path, former_ids: Collection[str] = ()) -> None:
         self._former_ids = former_ids
-        self._replaced = _replaced_cluster_id(path)
+        self._replaced_cluster_id = _read_replaced_cluster_id(path)
         BackupEncoder.__init__(self)
         Download.__init__(self, path)
 
@@ -241,15 +271,17 @@ class BackupWriter(BackupEncoder, Download):
             path=self._path,
             header=self.header,
             state_bytes=self._state_bytes,
-            sha256=self._state.digest(),
+            sha256=self._state_hash.digest(),
             begins_at=self._begins_at,
             files_bytes=self._files_bytes,
         )
 
     def _start(self, header: BackupHeader) -> None:
-        if self._replaced not in (None, header.cluster_id, *self._former_ids):
+        old_id = self._replaced_cluster_id
+        is_same_cluster = old_id == header.cluster_id or old_id in self._former_ids
+        if old_id is not None and not is_same_cluster:  # rule 2
             raise LocalError(
-                f"{self._path}: exists and is a backup of another cluster, {self._replaced}; name"
+                f"{self._path}: exists and is a backup of another cluster, {old_id}; name"
                 " another file"
             )
         self._restart()
@@ -258,7 +290,7 @@ class BackupWriter(BackupEncoder, Download):
         self._write(data)
 
 
-def _replaced_cluster_id(path: Path) -> str | None:
+def _read_replaced_cluster_id(path: Path) -> str | None:
     """Return the cluster id of the backup at `path`; None if it is absent or damaged.
 
     Raises LocalError if the file is not a backup.
@@ -269,13 +301,14 @@ def _replaced_cluster_id(path: Path) -> str | None:
         if not path.is_file():
             raise LocalError(f"{path}: exists and is not a regular file; name another")
         with path.open("rb") as file:
-            head = file.read(PREFIX.size)
-            if head[: len(MAGIC)] not in (MAGIC, b""):
+            prefix = file.read(PREFIX.size)
+            if prefix and not prefix.startswith(MAGIC):  # an empty file may be replaced
                 raise LocalError(f"{path}: exists and is not a backup; name another file")
-            if len(head) < PREFIX.size:
+            if len(prefix) < PREFIX.size:
                 return None
-            size = min(PREFIX.unpack(head)[2], MAX_HEADER_BYTES)
-            return BackupHeader.FromString(file.read(size)).cluster_id
+            _, _, header_bytes = PREFIX.unpack(prefix)
+            encoded_header = file.read(min(header_bytes, MAX_HEADER_BYTES))
+            return BackupHeader.FromString(encoded_header).cluster_id
     except DecodeError:
         return None
     except OSError as error:

@@ -1,4 +1,4 @@
-"""A plain ballot's file: first the data to repeat the cast, then the receipt.
+"""The file of an unsealed ballot. It holds the data to repeat the cast, and later the receipt.
 
 Rule 1. The request id is synced to it before the first attempt. After any crash, the ballot can
         be cast again with the same id.
@@ -32,9 +32,16 @@ Answers = tuple[Answer, ...]
 
 @dataclass(frozen=True, slots=True)
 class SavedBallot:
-    """The file's content: a `choice` or `vote`, or once counted the `cluster_time` (ISO 8601).
+    """The content of a ballot's file.
 
-    `read_token` is there if the election is for members only. It is in base64url.
+    Attributes:
+        election: the election's name.
+        voter: the voter's login id.
+        ballot_id: the request id with which the ballot is cast.
+        choice: the chosen name, until the ballot is counted.
+        cluster_time: when the ballot was counted (ISO 8601), or None before that.
+        vote: the answers to all questions, instead of `choice`.
+        read_token: the read token in base64url, if the election is for members only.
     """
 
     election: str
@@ -115,12 +122,14 @@ def _create_or_resume(path: Path, file: LockedFile, wanted: SavedBallot) -> Lock
             file.delete()
             raise write_error(path, error) from error
         return LockedBallot(file, saved, new=True)
+
     saved = read_ballot(target)
-    if (saved.election, saved.voter) != (wanted.election, wanted.voter):
+    if saved.election != wanted.election or saved.voter != wanted.voter:
         raise LocalError(
             f"{path}: the file of another ballot (voter or election differ); name another file"
         )
-    if not saved.counted and (saved.choice, saved.vote) != (wanted.choice, wanted.vote):
+    has_other_answers = saved.choice != wanted.choice or saved.vote != wanted.vote
+    if has_other_answers and not saved.counted:
         raise LocalError(
             f"{path}: this ballot was begun with another choice, and may be counted with it; "
             "repeat it with that choice to find out"
@@ -135,13 +144,21 @@ def open_locked(path: Path) -> LockedFile:
             file = LockedFile(path, NONBLOCKING)
         except BlockingIOError:
             raise LocalError(f"{path}: another `quorate vote` is using it; wait for that") from None
-        with ExitStack() as stack:
-            stack.enter_context(file)
+        with ExitStack() as cleanup:
+            cleanup.enter_context(file)
             _check_regular(path, file.descriptor)
-            with suppress(FileNotFoundError):  # it was replaced or deleted between open and lock
-                if os.path.samestat(os.fstat(file.descriptor), path.stat()):
-                    stack.pop_all()
-                    return file
+            if _is_at_path(file, path):
+                cleanup.pop_all()  # keep it open for the caller
+                return file
+        # Another process replaced or deleted the file between our opening and locking it.
+
+
+def _is_at_path(file: LockedFile, path: Path) -> bool:
+    """Return whether `path` still names this open file."""
+    try:
+        return os.path.samestat(os.fstat(file.descriptor), path.stat())
+    except FileNotFoundError:
+        return False
 
 
 def _check_regular(path: Path, descriptor: int) -> None:
@@ -151,31 +168,46 @@ def _check_regular(path: Path, descriptor: int) -> None:
 
 def encode_ballot(saved: SavedBallot) -> bytes:
     """Return the file content for a ballot or a receipt."""
-    document = {k: v for k, v in asdict(saved).items() if v is not None}
+    document = {name: value for name, value in asdict(saved).items() if value is not None}
     document["ballot_id"] = saved.ballot_id.hex()
     return (json.dumps(document, indent=2) + "\n").encode()
 
 
 def _parse_ballot(document: object) -> SavedBallot | None:
+    """Return the ballot in a JSON document, or None if it is incomplete. Raises ValueError."""
     if not isinstance(document, dict):
         return None
-    table = cast("dict[str, object]", document)
-    needed = [table.get(name) for name in ("election", "voter", "ballot_id")]
-    choice = table.get("choice")
-    cluster_time = table.get("cluster_time")
-    election, voter, ballot_id = (text if isinstance(text, str) else "" for text in needed)
-    choice = choice if isinstance(choice, str) else None
-    cluster_time = cluster_time if isinstance(cluster_time, str) else None
-    given = table.get("vote")  # the cluster validates the answers
-    vote = cast("Answers", _frozen(cast("object", given))) if isinstance(given, list) else None
-    saved = SavedBallot(election, voter, bytes.fromhex(ballot_id), choice, cluster_time, vote)
-    if isinstance(read_token := table.get("read_token"), str):
-        from_base64(read_token)
-        saved = replace(saved, read_token=read_token)
-    complete = election and voter and (choice or vote or cluster_time)
-    sized = REQUEST_ID_BYTES <= len(saved.ballot_id) <= MAX_REQUEST_ID_BYTES
-    return saved if complete and sized else None
+    fields = cast("dict[str, object]", document)
+
+    election = _get_text(fields, "election")
+    voter = _get_text(fields, "voter")
+    ballot_id = bytes.fromhex(_get_text(fields, "ballot_id") or "")
+    if not election or not voter:
+        return None
+    if not REQUEST_ID_BYTES <= len(ballot_id) <= MAX_REQUEST_ID_BYTES:
+        return None
+
+    choice = _get_text(fields, "choice")
+    cluster_time = _get_text(fields, "cluster_time")
+    vote = None
+    if isinstance(fields.get("vote"), list):  # the cluster validates the answers
+        vote = cast("Answers", _convert_lists_to_tuples(fields["vote"]))
+    if not choice and not vote and not cluster_time:
+        return None
+
+    read_token = _get_text(fields, "read_token")
+    if read_token is not None:
+        from_base64(read_token)  # raises ValueError if it is malformed
+    return SavedBallot(election, voter, ballot_id, choice, cluster_time, vote, read_token)
 
 
-def _frozen(value: object) -> object:
-    return tuple(map(_frozen, cast("list[object]", value))) if isinstance(value, list) else value
+def _get_text(fields: dict[str, object], name: str) -> str | None:
+    """Return a field if it is a string, and otherwise None."""
+    value = fields.get(name)
+    return value if isinstance(value, str) else None
+
+
+def _convert_lists_to_tuples(value: object) -> object:
+    if not isinstance(value, list):
+        return value
+    return tuple(_convert_lists_to_tuples(item) for item in cast("list[object]", value))

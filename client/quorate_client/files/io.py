@@ -10,7 +10,7 @@ from quorate_common.files.parsing import ParseError, parse_toml
 from quorate_common.files.reading import KIB, FileTooLargeError, read_bytes
 from quorate_common.files.writing import PRIVATE, AtomicFile, atomic_write
 
-MAX_BYTES = 64 * KIB  # of a cluster.toml with hundreds of nodes; a key has a few hundred
+MAX_BYTES = 64 * KIB  # enough for a cluster.toml with hundreds of nodes, and for any key file
 
 
 def read_file(path: Path, *, missing: str = "no such file", limit: int = MAX_BYTES) -> bytes:
@@ -118,10 +118,12 @@ class Download:
             self._pending.file.write(data)
 
     def _restart(self) -> None:
+        """Discard everything that was written so far."""
         with writing(self._path):
             self._pending.file.seek(0)
             self._pending.file.truncate()
 
     def _commit(self) -> None:
+        """Sync the file, and rename it into place."""
         with writing(self._path):
             self._pending.commit()
