@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 
 MAX_PORT = 65535
 MAX_HOST_CHARACTERS = 253
+_IPV6_INTERFACE_BITS = 64  # the part of an address after its /64 network
 
 _LABEL = "[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?"
 _DNS_NAME = re.compile(rf"{_LABEL}(\.{_LABEL})*\.?", re.ASCII)
@@ -20,8 +21,10 @@ def split_address(address: str) -> tuple[str, int]:
     The host is not validated, and the port may be 0. Use `parse_address` for a user's input.
     """
     host, _, port = address.rpartition(":")
-    host = host[1:-1] if host.startswith("[") and host.endswith("]") else host
-    if not host or not (port.isascii() and port.isdigit()) or int(port) > MAX_PORT:
+    if host.startswith("[") and host.endswith("]"):
+        host = host[1:-1]
+    is_number = port.isascii() and port.isdigit()
+    if not host or not is_number or int(port) > MAX_PORT:
         raise ValueError(f"{address} is not HOST:PORT")
     return host, int(port)
 
@@ -41,16 +44,21 @@ def address_problem(address: str) -> str | None:
     """Return what is wrong with an address, or None if it is valid."""
     scheme, _, rest = address.rpartition("://")
     if scheme:
-        rest = rest.partition("/")[0]
-        return "no scheme, no path" if address_problem(rest) else f"write {rest}"
+        host_and_port = rest.partition("/")[0]
+        if address_problem(host_and_port):
+            return "no scheme, no path"
+        return f"write {host_and_port}"
     if bracketed := with_brackets(address):
         return f"write {bracketed}"
+
     host, colon, port = address.rpartition(":")
     if not colon or address.endswith("]"):
         return "the port is missing"
     if not (_PORT.fullmatch(port) and 0 < int(port) <= MAX_PORT):
         return f"ports are 1 to {MAX_PORT}"
-    return None if _is_host(host) else f"{host!r} is not a host name or IP address"
+    if not _is_host(host):
+        return f"{host!r} is not a host name or IP address"
+    return None
 
 
 def with_brackets(address: str) -> str | None:
@@ -58,7 +66,9 @@ def with_brackets(address: str) -> str | None:
     host, _, port = address.rpartition(":")
     if is_ipv6(host):
         return f"[{host}]:{port}"
-    return f"[{address}]:PORT" if is_ipv6(address) else None
+    if is_ipv6(address):
+        return f"[{address}]:PORT"
+    return None
 
 
 def format_host(host: str) -> str:
@@ -80,8 +90,8 @@ def grpc_target(addresses: Iterable[tuple[Any, ...]]) -> str:
     for host, port, *ipv6_fields in addresses:
         if not ipv6_fields:  # a target has one family, so IPv4 is written as IPv6
             targets.append(f"[::ffff:{host}]:{port}")
-        elif scope_id := ipv6_fields[1]:
-            targets.append(f"[{host}%25{scope_id}]:{port}")
+        elif scope_id := ipv6_fields[1]:  # the fields are the flow label and the scope
+            targets.append(f"[{host}%25{scope_id}]:{port}")  # %25 is "%" in a URI
         else:
             targets.append(f"[{host}]:{port}")
     return "ipv6:" + ",".join(targets)
@@ -102,9 +112,12 @@ def client_network(host: str) -> str:
         address = ip_address(host)
     except ValueError:
         return host
-    if isinstance(address, IPv6Address):
-        return str(address.ipv4_mapped or IPv6Address(int(address) >> 64 << 64))
-    return str(address)
+    if not isinstance(address, IPv6Address):
+        return str(address)
+    if address.ipv4_mapped is not None:
+        return str(address.ipv4_mapped)
+    network = (int(address) >> _IPV6_INTERFACE_BITS) << _IPV6_INTERFACE_BITS
+    return str(IPv6Address(network))
 
 
 def is_local_url(url: str) -> bool:
@@ -113,24 +126,24 @@ def is_local_url(url: str) -> bool:
     try:
         host = urlsplit(url).hostname or ""
         return ip_address(host).is_loopback
-    except ValueError:
-        return host.rpartition(".")[2] == "localhost"
+    except ValueError:  # a name, or a malformed URL
+        return host == "localhost" or host.endswith(".localhost")
 
 
 def is_ipv6(host: str) -> bool:
     """Return whether a host, written without brackets, is an IPv6 address."""
-    return _parses(IPv6Address, host)
+    return _is_address_of_kind(IPv6Address, host)
 
 
 def _is_host(host: str) -> bool:
     if host.startswith("[") and host.endswith("]"):
         return is_ipv6(host[1:-1])
-    if host.replace(".", "").isdecimal():
-        return _parses(IPv4Address, host)
+    if host.replace(".", "").isdecimal():  # digits and dots must be a whole IPv4 address
+        return _is_address_of_kind(IPv4Address, host)
     return len(host) <= MAX_HOST_CHARACTERS and _DNS_NAME.fullmatch(host) is not None
 
 
-def _parses(kind: type[IPv4Address | IPv6Address], host: str) -> bool:
+def _is_address_of_kind(kind: type[IPv4Address | IPv6Address], host: str) -> bool:
     try:
         kind(host)
     except ValueError:

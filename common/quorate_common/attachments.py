@@ -1,13 +1,13 @@
 """Attachments: the photos and long statements that a definition names by their SHA-256.
 
-A file's kind follows from its content. SVG is no photo, because it can carry scripts.
+A file's type is detected from its content. SVG is not accepted, because it can carry scripts.
 """
 
 MAX_PHOTO_BYTES = 128 << 10
 MAX_STATEMENT_FILE_BYTES = 20_000
 MAX_ATTACHMENT_BYTES = max(MAX_PHOTO_BYTES, MAX_STATEMENT_FILE_BYTES)
 MAX_TOTAL_BYTES = 256 << 20
-"""All attachments of a cluster together."""
+"""The limit for all attachments of a cluster together."""
 
 
 def photo_type(content: bytes) -> str:
@@ -18,12 +18,16 @@ def photo_type(content: bytes) -> str:
         return "image/jpeg"
     if content.startswith(b"\x89PNG\r\n\x1a\n"):
         return "image/png"
-    return "image/webp" if (content[:4], content[8:12]) == (b"RIFF", b"WEBP") else ""
+    if content.startswith(b"RIFF") and content[8:12] == b"WEBP":  # the file's size lies between
+        return "image/webp"
+    return ""
 
 
 def statement_text(content: bytes) -> str:
     """Return the text of a UTF-8 file within the limit, or ""."""
+    if len(content) > MAX_STATEMENT_FILE_BYTES:
+        return ""
     try:
-        return content.decode() if len(content) <= MAX_STATEMENT_FILE_BYTES else ""
+        return content.decode()
     except UnicodeDecodeError:
         return ""

@@ -7,7 +7,7 @@ BATCHED_METHODS = {
     "MeetingService": ("CheckIn", "GetMyMeeting"),
     "SealedBallotService": ("CastSealedBallot",),
 }
-"""By service of `quorate.v1`, the calls that a web server makes for each voter."""
+"""The calls that a web server makes for each voter, by their service in `quorate.v1`."""
 
 MAX_UNANSWERED_CALLS = 100  # per connection, as many as unary calls
 MAX_BATCH_BYTES = 64 * 1024  # of a message to a node

@@ -15,7 +15,7 @@ def open_privately(link: str, file: Path) -> bool:
     """Open `link` through the private page `file`, and return whether a browser was started.
 
     Other users of the machine can read command lines, so the browser is given only the file's name.
-    Some browsers may read no hidden file. The caller removes it once the link is no longer valid.
+    Some browsers cannot read hidden files. The caller removes the file once the link has expired.
     """
     if not _has_screen():
         return False
@@ -28,4 +28,6 @@ def open_privately(link: str, file: Path) -> bool:
 
 def _has_screen() -> bool:
     """Return whether there is a display. A text browser would take over the terminal."""
-    return MACOS or WINDOWS or any(map(os.environ.get, ("DISPLAY", "WAYLAND_DISPLAY")))
+    if MACOS or WINDOWS:
+        return True
+    return bool(os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY"))

@@ -17,14 +17,15 @@ def command_output(command: str) -> str:
     if not words:
         raise OSError("it is empty")
     try:
-        done = subprocess.run(  # noqa: S603 - the user's own command
+        process = subprocess.run(  # noqa: S603 - the user's own command
             words, stdin=subprocess.DEVNULL, capture_output=True, timeout=TIMEOUT_S, check=False
         )
     except subprocess.TimeoutExpired:
         raise OSError(f"{words[0]} did not end within {TIMEOUT_S} seconds") from None
-    if done.returncode:
-        raise OSError(f"{words[0]} ended with status {done.returncode}; run it to see why")
-    output = done.stdout.strip()
-    if len(output.split()) != 1 or len(output) > MAX_OUTPUT_BYTES or not output.isascii():
+    if process.returncode:
+        raise OSError(f"{words[0]} ended with status {process.returncode}; run it to see why")
+    output = process.stdout.strip()
+    is_one_word = len(output.split()) == 1
+    if not is_one_word or len(output) > MAX_OUTPUT_BYTES or not output.isascii():
         raise OSError(f"{words[0]} must print the token and nothing else")
     return output.decode()

@@ -89,9 +89,13 @@ class _OldPathImporter:
         """Let Python create an empty module."""
 
     def exec_module(self, module: ModuleType) -> None:
-        if new := MOVED_MODULES.get(module.__name__):
-            names = vars(importlib.import_module(new))
-            vars(module).update({name: names[name] for name in names if not name.startswith("__")})
+        """Fill an old module with its replacement's names, and with the names that moved."""
+        replacement = MOVED_MODULES.get(module.__name__)
+        if replacement:
+            for name, value in vars(importlib.import_module(replacement)).items():
+                if not name.startswith("__"):
+                    setattr(module, name, value)
+
         for old_path, new_path in MOVED_NAMES.items():
             old_module, _, old_name = old_path.partition(":")
             if old_module == module.__name__:

@@ -7,8 +7,8 @@ Rule 2. At a limit, a new connection evicts one that the eviction policy chooses
         share the limit. It is refused only if the policy chooses none.
 Rule 3. A connection without an address, such as a trusted proxy's, counts towards the total only.
 
-A listener that accepts its own connections calls `admit`. gRPC accepts them out of sight, so its
-listeners poll their sockets and call `sync` and `trim`.
+A listener that accepts its own connections calls `admit`. gRPC does not report the connections that
+it accepts, so its listeners poll their sockets and call `sync` and `trim`.
 """
 
 import random
@@ -19,6 +19,7 @@ from typing import Generic, TypeVar
 
 C = TypeVar("C", bound=Hashable)
 NEW_SHARE = 1 / 16
+"""New connections count as a flood once they take more than this share of a limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,10 +52,17 @@ class Pool(Generic[C]):
 def evict_oldest(pool: Pool[C]) -> C | None:
     """Choose the longest idle connection, or else the oldest new one, but never a busy one.
 
-    Favoured ones give way to a few new ones, which would otherwise only evict each other.
+    A favoured connection is chosen only while there is no flood. A few new connections would
+    otherwise only evict each other.
     """
     is_flood = len(pool.new) > pool.limit * NEW_SHARE
-    return next(iter(pool.idle or (pool.new if is_flood else pool.favoured or pool.new)), None)
+    if pool.idle:
+        candidates = pool.idle
+    elif pool.favoured and not is_flood:
+        candidates = pool.favoured
+    else:
+        candidates = pool.new
+    return next(iter(candidates), None)
 
 
 def evict_random(pool: Pool[C]) -> C | None:
@@ -64,7 +72,7 @@ def evict_random(pool: Pool[C]) -> C | None:
 
 @dataclass(frozen=True, slots=True)
 class Overflow(Generic[C]):
-    """A new connection met a limit."""
+    """The result of admitting a connection when a limit is reached."""
 
     limit: int
     is_per_address: bool
@@ -89,11 +97,16 @@ class ConnectionLimiter(Generic[C]):
 
     def admit(self, connection: C, address: str | None = None) -> Overflow[C] | None:
         """Count a new connection unless it is refused. Return None if no limit was reached."""
-        own = None if address is None else self._by_address.get(address)
-        full = own if own is not None and own.size >= own.limit else self._all
+        address_pool = None if address is None else self._by_address.get(address)
+        is_per_address = False
+        pool = self._all
+        if address_pool is not None and address_pool.size >= address_pool.limit:
+            is_per_address = True
+            pool = address_pool
+
         overflow = None
-        if full.size >= full.limit:
-            overflow = Overflow(full.limit, full is own, self._policy(full))
+        if pool.size >= pool.limit:
+            overflow = Overflow(pool.limit, is_per_address, self._policy(pool))
             if overflow.evicted is None:
                 return overflow
             self.release(overflow.evicted)
@@ -102,21 +115,22 @@ class ConnectionLimiter(Generic[C]):
 
     def mark_busy(self, connection: C) -> None:
         """Protect a connection from eviction while it has a request in progress."""
-        for pool in self._pools(connection):
+        for pool in self._pools_of(connection):
             pool.idle.pop(connection, None)
             pool.new.pop(connection, None)
             pool.favoured.pop(connection, None)
 
     def mark_idle(self, connection: C, *, is_favoured: bool = False) -> None:
         """Allow a connection to be evicted again."""
-        self.mark_busy(connection)
-        for pool in self._pools(connection):
-            (pool.favoured if is_favoured else pool.idle)[connection] = None
+        self.mark_busy(connection)  # takes it out of the queue that it is in
+        for pool in self._pools_of(connection):
+            queue = pool.favoured if is_favoured else pool.idle
+            queue[connection] = None
 
     def release(self, connection: C) -> None:
         """Stop counting a connection. Does nothing if it is not counted."""
         self.mark_busy(connection)
-        for pool in self._pools(connection):
+        for pool in self._pools_of(connection):
             pool.size -= 1
         address = self._addresses.pop(connection, None)
         if address is not None and not self._by_address[address].size:
@@ -139,7 +153,7 @@ class ConnectionLimiter(Generic[C]):
         """Evict connections in the given order until all limits hold, and return them."""
         evicted: list[C] = []
         for connection in order:
-            if any(pool.size > pool.limit for pool in self._pools(connection)):
+            if any(pool.size > pool.limit for pool in self._pools_of(connection)):
                 self.release(connection)
                 evicted.append(connection)
         return evicted
@@ -148,12 +162,15 @@ class ConnectionLimiter(Generic[C]):
         if address is not None and address not in self._by_address:
             self._by_address[address] = Pool(self.limits.per_address)
         self._addresses[connection] = address
-        for pool in self._pools(connection):
+        for pool in self._pools_of(connection):
             pool.size += 1
             pool.new[connection] = None
 
-    def _pools(self, connection: C) -> tuple[Pool[C], ...]:
+    def _pools_of(self, connection: C) -> tuple[Pool[C], ...]:
+        """Return the pools in which a connection is counted: the total, and its address's."""
         if connection not in self._addresses:
             return ()
         address = self._addresses[connection]
-        return (self._all,) if address is None else (self._all, self._by_address[address])
+        if address is None:
+            return (self._all,)
+        return (self._all, self._by_address[address])

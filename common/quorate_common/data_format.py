@@ -11,7 +11,7 @@ import enum
 
 
 class DataFormat(enum.IntEnum):
-    """The formats, oldest first. Code says `V5`; the names beside the numbers were released."""
+    """The formats, oldest first. Use the names `V1` to `V8`; the others are released aliases."""
 
     INITIAL = V1 = 1
     QUOTAS = V2 = 2
@@ -76,4 +76,6 @@ def upgrade_advice(needed: int) -> str:
         return NEEDS_FORMAT_8
     if needed >= DataFormat.V7:
         return NEEDS_FORMAT_7
-    return NEEDS_FORMAT_6 if needed >= DataFormat.V6 else NEEDS_FORMAT_5
+    if needed >= DataFormat.V6:
+        return NEEDS_FORMAT_6
+    return NEEDS_FORMAT_5

@@ -26,7 +26,7 @@ class JsonFormatter(logging.Formatter):
     def format(self, record: logging.LogRecord) -> str:
         """Return the record as JSON."""
         entry: dict[str, object] = {
-            "time": _utc(record.created),
+            "time": _format_utc(record.created),
             "level": record.levelname.lower(),
             **self._source,
             "logger": record.name,
@@ -45,9 +45,9 @@ def make_formatter(log_format: LogFormat, source: Mapping[str, str]) -> logging.
     return logging.Formatter("%(asctime)s %(levelname)s %(name)s: %(message)s")
 
 
-def _utc(seconds: float) -> str:
-    when = datetime.fromtimestamp(seconds, UTC).isoformat(timespec="milliseconds")
-    return when.replace("+00:00", "Z")
+def _format_utc(seconds: float) -> str:
+    timestamp = datetime.fromtimestamp(seconds, UTC).isoformat(timespec="milliseconds")
+    return timestamp.replace("+00:00", "Z")
 
 
 BURST = 10
@@ -73,7 +73,8 @@ class LogRateLimiter:
     def admit(self) -> str | None:
         """Return None to drop a line, or else a suffix that counts the lines dropped before it."""
         now = self._now()
-        self._tokens = min(self._burst, self._tokens + (now - self._refilled_at) / self._interval_s)
+        new_tokens = (now - self._refilled_at) / self._interval_s
+        self._tokens = min(self._burst, self._tokens + new_tokens)
         self._refilled_at = now
         if self._tokens < 1:
             self._suppressed += 1
@@ -110,7 +111,8 @@ class RateLimitedLog:
         key = message if self._per_message else ""
         if key not in self._limiters:
             self._limiters[key] = self._new_limiter()
-        if (suffix := self._limiters[key].admit()) is not None:
+        suffix = self._limiters[key].admit()
+        if suffix is not None:
             self._log.warning("%s%s", message, "" if self._per_message else suffix)
 
 

@@ -1,13 +1,16 @@
-"""Keeps a long-running process small."""
+"""Tuning of glibc's allocator, to keep the memory use of a long-running process low."""
 
 import ctypes
 from contextlib import suppress
 
 from quorate_common.system import LINUX
 
+# Parameters of mallopt(3).
 _M_MMAP_THRESHOLD = -3
 _M_ARENA_MAX = -8
+
 _LARGE_BYTES = 128 << 10
+"""A block of this size is mapped on its own, so freeing it returns it to the system."""
 
 
 def reuse_freed_memory() -> None:

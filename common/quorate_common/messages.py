@@ -59,6 +59,6 @@ _TEMPLATES: Mapping[str, str] = {
 def describe_setting_error(kind: str, message: str, values: Mapping[str, object]) -> str:
     """Return the message for a pydantic error. Our own validators keep their `message`."""
     template = _TEMPLATES.get(kind)
-    return (
-        message.removeprefix("Value error, ") if template is None else template.format_map(values)
-    )
+    if template is None:
+        return message.removeprefix("Value error, ")
+    return template.format_map(values)

@@ -1,8 +1,7 @@
 """Name resolution for a node's peers and a client's nodes.
 
-A name that gets no answer affects no other name.
 The system's resolver blocks and cannot be cancelled. A stopped container's name, for example, keeps
-it waiting for ten seconds or more.
+it waiting for ten seconds or more. These rules keep such a name from delaying any other.
 
 Rule 1: each lookup has a thread of its own. It waits behind no other, and shutdown does not wait.
 Rule 2: the unanswered lookups of one name are limited.
@@ -31,13 +30,13 @@ MAX_URGENT_LOOKUPS = 2 * MAX_LOOKUPS
 
 
 async def resolve(host: str, port: int) -> list[ResolvedAddress]:
-    """Ask the system's resolver, in a new thread unless the host is a number. See `Resolver`."""
-    if _is_number(host):
+    """Ask the system's resolver, in a new thread unless the host is an IP address."""
+    if _is_ip_address(host):
         return _getaddrinfo(host, port, socket.AI_NUMERICHOST)
     return await _getaddrinfo_in_thread(host, port)
 
 
-def _is_number(host: str) -> bool:
+def _is_ip_address(host: str) -> bool:
     try:
         ipaddress.ip_address(host)
     except ValueError:
@@ -81,12 +80,15 @@ class PeerName:
 
     @property
     def needs_lookup(self) -> bool:
-        """Whether the host is a name. A number is resolved without a thread or a descriptor."""
+        """Whether the host is a name. An IP address needs neither a thread nor a descriptor."""
         host, _ = split_address(self._address)
-        return not _is_number(host)
+        return not _is_ip_address(host)
 
     async def refresh(self, timeout_s: float, *, is_urgent: bool) -> None:
-        """Look the name up, and wait until any of its lookups ends, for at most `timeout_s`."""
+        """Look the name up, and wait until any of its lookups ends, for at most `timeout_s`.
+
+        At the limit (rule 2) no new lookup starts, and this waits for the earlier ones.
+        """
         limit = MAX_URGENT_LOOKUPS if is_urgent else MAX_LOOKUPS
         if len(self._lookups) < limit:
             lookup = asyncio.create_task(self._look_up())
@@ -106,10 +108,12 @@ class PeerName:
 
     async def _look_up(self) -> None:
         try:
-            self.addresses = await self._resolver(*split_address(self._address))
+            host, port = split_address(self._address)
+            self.addresses = await self._resolver(host, port)
         except (OSError, ValueError, RuntimeError) as error:
-            # ValueError: no name that could be looked up; RuntimeError: no thread to do it in
+            # ValueError: the name is malformed. RuntimeError: no thread could be started.
             self.error = error
+            # Only "no such name" is an answer. After other errors the last one stays (rule 3).
             if isinstance(error, socket.gaierror) and error.errno == socket.EAI_NONAME:
                 self.addresses = []
         else:

@@ -1,4 +1,4 @@
-"""Importing a program's modules without the garbage collector, which saves a quarter of a start."""
+"""Faster startup: importing without the garbage collector saves a quarter of the time."""
 
 import gc
 import sys
@@ -8,17 +8,18 @@ from contextlib import contextmanager
 
 @contextmanager
 def importing() -> Generator[None]:
-    """Pause garbage collection for a block of imports, and exempt what they made from later ones.
+    """Pause garbage collection during imports, and exempt their objects from later collections.
 
-    Modules live until the process ends, so every search through them is wasted.
+    Modules live until the process ends, so searching them for garbage is wasted work.
     """
-    modules = len(sys.modules)
+    modules_before = len(sys.modules)
     was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
-        if len(sys.modules) > modules:  # frozen garbage is never freed, so not at every call
+        # Frozen garbage is never freed, so freeze only if something was imported.
+        if len(sys.modules) > modules_before:
             gc.freeze()
         if was_enabled:
             gc.enable()

@@ -19,7 +19,7 @@ else:
     TERMINATION_SIGNALS = (signal.SIGTERM, signal.SIGHUP)
 
 ON_A_LINUX_MACHINE = "run it on a Linux machine (docs/guides/windows-and-macos.md)"
-_EXIT_LOCAL_PROBLEM = 6
+_EXIT_LOCAL_PROBLEM = 6  # the exit status for a problem on this machine
 
 
 def needs_linux(command: str, instead: str = ON_A_LINUX_MACHINE) -> str:
@@ -47,7 +47,9 @@ def quote_word(word: str) -> str:
     """Quote a word for the system's shell, which on Windows is PowerShell."""
     if not WINDOWS:
         return shlex.quote(word)
-    if shlex.quote(word) == word and not {"@", ","} & set(word):
+    has_powershell_operator = "@" in word or "," in word
+    if shlex.quote(word) == word and not has_powershell_operator:
         return word
     quotes = "'\u2018\u2019\u201a\u201b"  # PowerShell takes each of them for an apostrophe
-    return "'" + "".join(char * 2 if char in quotes else char for char in word) + "'"
+    escaped = "".join(char * 2 if char in quotes else char for char in word)
+    return f"'{escaped}'"

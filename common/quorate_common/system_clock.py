@@ -1,4 +1,4 @@
-"""What Linux says about this machine's clocks."""
+"""Queries of the system's clocks: the uptime, and whether the wall clock is synchronised."""
 
 import ctypes
 import sys
@@ -9,7 +9,10 @@ _TIME_ERROR = 5  # the state in which adjtimex(2) reports an unsynchronised cloc
 
 
 def uptime_us() -> int:
-    """Return a monotonic clock that also counts sleep, so that waking is no jump of the time."""
+    """Return a monotonic clock in microseconds.
+
+    On Linux it also runs while the machine sleeps, so waking up does not look like a clock jump.
+    """
     if sys.platform == "linux":
         return time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1000
     return time.monotonic_ns() // 1000
@@ -22,4 +25,6 @@ def is_synchronised() -> bool | None:
         state = int(ctypes.CDLL(None).adjtimex(query))
     except (OSError, AttributeError):
         return None
-    return None if state < 0 else state != _TIME_ERROR
+    if state < 0:  # the call failed
+        return None
+    return state != _TIME_ERROR

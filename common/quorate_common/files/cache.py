@@ -1,4 +1,4 @@
-"""The user's cache, for what each process would otherwise compile again. It holds nobody's data.
+"""The user's cache of compiled code, which saves work at startup. It holds no personal data.
 
 Rule 1. The cache holds code, so only a folder that is private to this user is read or written.
 Rule 2. Everything works without it. An entry that is damaged or outdated is a miss.
@@ -18,12 +18,15 @@ from quorate_common.system import MACOS, WINDOWS
 SUFFIX = ".cache"
 MAX_ENTRY_BYTES = 16 << 20
 _HASH_BYTES = 32
+_ROOT_UID = 0
+_GROUP_AND_OTHERS = 0o077  # their permission bits
 
 
 def load_cached(name: str, inputs: bytes) -> bytes | None:
     """Return the entry that was saved under this name for the same `inputs`, or None."""
     with suppress(OSError), (_private_folder() / f"{name}{SUFFIX}").open("rb") as file:
-        checksum, content = file.read(_HASH_BYTES), file.read(MAX_ENTRY_BYTES)
+        checksum = file.read(_HASH_BYTES)
+        content = file.read(MAX_ENTRY_BYTES)
         if checksum == _checksum(inputs, content):
             return content
     return None
@@ -32,10 +35,12 @@ def load_cached(name: str, inputs: bytes) -> bytes | None:
 def save_cached(name: str, inputs: bytes, content: bytes) -> None:
     """Save an entry if that is possible. `inputs` is everything that `content` depends on."""
     with suppress(OSError):
-        atomic_write(_private_folder() / f"{name}{SUFFIX}", [_checksum(inputs, content), content])
+        path = _private_folder() / f"{name}{SUFFIX}"
+        atomic_write(path, [_checksum(inputs, content), content])
 
 
 def _checksum(inputs: bytes, content: bytes) -> bytes:
+    """Return a hash that differs if the content is damaged, or was made from other inputs."""
     return sha256(sha256(inputs).digest() + content).digest()
 
 
@@ -47,13 +52,18 @@ def _private_folder() -> Path:
     if sys.platform == "win32":  # there, the user's profile is private
         folder.mkdir(parents=True, exist_ok=True)
         return folder
+
     user = os.geteuid()
-    if any(each.exists() and each.stat().st_uid not in {0, user} for each in folder.parents):
-        raise PermissionError(f"{folder}: is in another user's folder")  # as under sudo
+    # Under sudo the home folder may be another user's, who could then replace the cache.
+    for parent in folder.parents:
+        if parent.exists() and parent.stat().st_uid not in {_ROOT_UID, user}:
+            raise PermissionError(f"{folder}: is in another user's folder")
+
     folder.parent.mkdir(0o700, parents=True, exist_ok=True)
     folder.mkdir(0o700, exist_ok=True)
-    found = folder.lstat()
-    if found.st_uid != user or not stat.S_ISDIR(found.st_mode) or found.st_mode & 0o077:
+    status = folder.lstat()  # a symbolic link is not followed, and so is refused
+    is_own_folder = status.st_uid == user and stat.S_ISDIR(status.st_mode)
+    if not is_own_folder or status.st_mode & _GROUP_AND_OTHERS:
         raise PermissionError(f"{folder}: is not private")
     return folder
 

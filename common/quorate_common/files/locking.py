@@ -25,19 +25,21 @@ _POLL_INTERVAL_S = 0.05
 
 
 def lock_descriptor(descriptor: int, *, wait: bool) -> None:
-    """Lock an open file or folder until it is closed. Raises BlockingIOError unless it may wait.
+    """Lock an open file or folder until it is closed.
 
-    Windows has no such lock: use `LockedFile` in code that runs there.
+    Without `wait`, this raises BlockingIOError if it is locked already. Windows has no such lock:
+    use `LockedFile` in code that runs there.
     """
     if sys.platform == "win32":
         raise OSError(errno.ENOSYS, "this lock needs Linux")
-    fcntl.flock(descriptor, fcntl.LOCK_EX if wait else fcntl.LOCK_EX | fcntl.LOCK_NB)
+    operation = fcntl.LOCK_EX if wait else fcntl.LOCK_EX | fcntl.LOCK_NB
+    fcntl.flock(descriptor, operation)
 
 
 class LockedFile:
     """A private file that is opened or created for reading and writing, and locked until `close`.
 
-    `flags` are further ones for `os.open`. Raises BlockingIOError if the file is locked already.
+    `flags` are added to those for `os.open`. Raises BlockingIOError if the file is locked already.
     """
 
     def __init__(self, path: Path, flags: int = 0) -> None:
@@ -45,12 +47,13 @@ class LockedFile:
         with ExitStack() as stack:
             if sys.platform == "win32":
                 _lock_beside(path, stack)
+            # The file has a stack of its own, so that it can be closed before the lock is released.
             self._open_file = stack.enter_context(ExitStack())
             self.descriptor = os.open(path, os.O_RDWR | os.O_CREAT | BINARY | flags, PRIVATE)
             self._open_file.callback(os.close, self.descriptor)
             if not WINDOWS:
                 lock_descriptor(self.descriptor, wait=False)
-            self._held = stack.pop_all()
+            self._resources = stack.pop_all()
 
     def __enter__(self) -> Self:
         return self
@@ -70,7 +73,7 @@ class LockedFile:
 
     def close(self) -> None:
         """Close the file, and release the lock."""
-        self._held.close()
+        self._resources.close()
 
 
 @contextmanager
@@ -90,6 +93,7 @@ def lock_file(path: Path, timeout_s: float) -> Generator[None]:
 
 
 def _try_lock(path: Path) -> LockedFile | None:
+    """Return the locked file, or None if the caller must try again."""
     try:
         lock = LockedFile(path)
     except BlockingIOError:
@@ -97,7 +101,8 @@ def _try_lock(path: Path) -> LockedFile | None:
     with suppress(FileNotFoundError):
         if os.path.samestat(os.fstat(lock.descriptor), path.stat()):
             return lock
-    lock.close()  # its last holder deleted it after it was opened here
+    # The last holder deleted the file after it was opened here. A lock on it excludes nobody.
+    lock.close()
     return None
 
 
@@ -113,7 +118,8 @@ if sys.platform == "win32":
             msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)
         except PermissionError:
             raise BlockingIOError(errno.EAGAIN, "in use by another process", str(path)) from None
-        stack.callback(msvcrt.locking, descriptor, msvcrt.LK_UNLCK, 1)  # closing may do it late
+        # Unlock explicitly: after a mere close, Windows may release the lock late.
+        stack.callback(msvcrt.locking, descriptor, msvcrt.LK_UNLCK, 1)
 
     def _delete_unless_open(lock: Path) -> None:
         with suppress(OSError):  # it fails while anybody has it open, so no lock is ever lost

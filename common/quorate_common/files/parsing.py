@@ -12,25 +12,32 @@ from collections.abc import Callable
 from typing import Any
 
 MAX_DEPTH = 32
-"""Levels of arrays, tables and objects inside one another."""
+"""The most levels of arrays, tables and objects inside one another."""
 MAX_DIGITS = 100
-"""Of an integer. Python refuses to read or print one with thousands of digits."""
+"""The most digits of an integer. Python refuses to read or print thousands of them."""
 
 _TOO_DEEP = f"nested more than {MAX_DEPTH} levels deep"
 _TOO_LONG = f"a number has more than {MAX_DIGITS} digits"
 _INTEGER_BOUND = 10**MAX_DIGITS
 
-# Closing quotes are optional: a string that never ends is scanned once, and the parser reports it.
+# The tokens that matter for nesting. Strings and comments are matched whole, so that brackets in
+# them do not count. Closing quotes are optional: a string that never ends is scanned once, and the
+# parser reports it.
 _TOML_TOKEN = re.compile(
-    r'''"""(?:[^"\\]|\\.|"(?!""))*+"{0,5}'''
-    r"""|'''(?:[^']|'(?!''))*+'{0,5}"""
-    r"""|"(?:[^"\\\n]|\\.)*+"?"""
-    r"""|'[^'\n]*+'?"""
-    r"|#[^\n]*+"
-    r"|[\[\]{}.=,\n]",
+    r'''"""(?:[^"\\]|\\.|"(?!""))*+"{0,5}'''  # a multi-line basic string
+    r"""|'''(?:[^']|'(?!''))*+'{0,5}"""  # a multi-line literal string
+    r"""|"(?:[^"\\\n]|\\.)*+"?"""  # a basic string
+    r"""|'[^'\n]*+'?"""  # a literal string
+    r"|#[^\n]*+"  # a comment
+    r"|[\[\]{}.=,\n]",  # punctuation
     re.DOTALL,
 )
-_JSON_TOKEN = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|([\[{])|([\]}])', re.DOTALL)
+_JSON_TOKEN = re.compile(
+    rb'"(?:[^"\\]++|\\.)*+"?'  # a string
+    rb"|(?P<opening>[\[{])"
+    rb"|(?P<closing>[\]}])",
+    re.DOTALL,
+)
 
 
 class ParseError(ValueError):
@@ -79,14 +86,14 @@ def parse_json(
 def json_is_deeper(content: bytes, limit: int) -> bool:
     """Return whether JSON in UTF-8 nests more than `limit` levels deep, without parsing it."""
     if content.count(b"[") + content.count(b"{") <= limit:
-        return False
+        return False  # too few brackets, wherever they are
     depth = 0
     for token in _JSON_TOKEN.finditer(content):
-        if token[1]:
+        if token["opening"]:
             depth += 1
             if depth > limit:
                 return True
-        elif token[2]:
+        elif token["closing"]:
             depth -= 1
     return False
 
@@ -99,14 +106,20 @@ def _parse_integer(digits: str) -> int:
 
 def _scan_toml(text: str) -> None:
     """Refuse deep brackets and long dotted keys, which the parser must not see."""
-    depth = dots = 0
+    depth = 0
+    dots = 0
     for token in _TOML_TOKEN.finditer(text):
-        mark = text[token.start()]
-        if mark == ".":
+        character = text[token.start()]
+        if character == ".":
             dots += 1
-        elif mark not in "\"'":  # a quoted part continues a dotted key
+        elif character not in "\"'":  # a quoted part continues a dotted key
             dots = 0
-            depth += (mark in "[{") - (mark in "]}")
+
+        if character in "[{":
+            depth += 1
+        elif character in "]}":
+            depth -= 1
+
         if max(depth, dots) > MAX_DEPTH:
             line = text.count("\n", 0, token.start()) + 1
             column = token.start() - text.rfind("\n", 0, token.start())
@@ -114,11 +127,15 @@ def _scan_toml(text: str) -> None:
 
 
 def _check_toml_value(value: object, depth: int) -> None:
-    """Check the whole depth: headers, dotted keys and brackets add up."""
+    """Check a parsed value's integers and its total depth, which the scan cannot see.
+
+    The levels of table headers, dotted keys and brackets add up.
+    """
     if isinstance(value, dict | list):
         if depth > MAX_DEPTH:
             raise ParseError(_TOO_DEEP)
-        for child in value.values() if isinstance(value, dict) else value:
+        children = value.values() if isinstance(value, dict) else value
+        for child in children:
             _check_toml_value(child, depth + 1)
     elif isinstance(value, int) and abs(value) >= _INTEGER_BOUND:
         raise ParseError(_TOO_LONG)

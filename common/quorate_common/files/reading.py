@@ -12,11 +12,11 @@ MIB = 1 << 20
 GIB = 1 << 30
 
 DEFAULT_LIMIT = MIB
-"""For settings, keys and certificates."""
+"""The size limit for settings, keys and certificates."""
 REVOCATION_LIST_LIMIT = 16 * MIB
-"""Enough for a hundred thousand certificates."""
+"""The size limit for a revocation list. It is enough for a hundred thousand certificates."""
 DEVICE_LIMIT = 256 * MIB
-"""For devices, which may never end. A pipe has the limit of a file."""
+"""The size limit for a device, which may never end. A pipe has the same limit as a file."""
 NONBLOCKING: int = getattr(os, "O_NONBLOCK", 0)
 """The flag with which opening a pipe does not wait for a writer. On Windows it never does."""
 
@@ -45,13 +45,14 @@ def read_bytes(path: Path, limit: int = DEFAULT_LIMIT, *, regular_only: bool = F
     extra_flags = NONBLOCKING if regular_only else 0
     with open(path, "rb", opener=lambda name, flags: os.open(name, flags | extra_flags)) as file:
         status = os.fstat(file.fileno())
-        if not stat.S_ISREG(status.st_mode):
-            if regular_only:
-                raise OSError(errno.EINVAL, "not a regular file", str(path))
-            if not stat.S_ISFIFO(status.st_mode):
-                limit = min(limit, DEVICE_LIMIT)
-        elif status.st_size > limit:
-            raise FileTooLargeError(path, limit)
+        if stat.S_ISREG(status.st_mode):
+            if status.st_size > limit:
+                raise FileTooLargeError(path, limit)
+        elif regular_only:
+            raise OSError(errno.EINVAL, "not a regular file", str(path))
+        elif not stat.S_ISFIFO(status.st_mode):  # a device
+            limit = min(limit, DEVICE_LIMIT)
+
         try:
             return _read_to_end(file, path, limit, status.st_size)
         except MemoryError:
@@ -67,9 +68,9 @@ def format_size(size: int) -> str:
     return f"{size} bytes"
 
 
-def _read_to_end(file: BinaryIO, path: Path, limit: int, expected: int) -> bytes:
+def _read_to_end(file: BinaryIO, path: Path, limit: int, expected_size: int) -> bytes:
     # `read(n)` allocates n bytes before it reads, so it is never given the limit.
-    content = io.BytesIO(file.read(expected))
+    content = io.BytesIO(file.read(expected_size))
     content.seek(0, os.SEEK_END)
     while chunk := file.read(_CHUNK_BYTES):  # a pipe, or a file that is growing
         content.write(chunk)

@@ -21,6 +21,7 @@ from quorate_common.files.locking import lock_descriptor
 from quorate_common.files.writing import PUBLIC, AtomicFile, sync_file, sync_folder
 
 STAGING_SUFFIX = ".quorate-scratch"
+PRIVATE_FOLDER = 0o700
 
 
 @contextmanager
@@ -30,8 +31,8 @@ def staging_folder(parent: Path, name: str = "new") -> Generator[Path]:
     while True:
         folder = Path(tempfile.mkdtemp(STAGING_SUFFIX, f".{name}.", parent))
         try:
-            with _locked(folder, wait=True) as locked:
-                if locked:  # otherwise another process removed it as abandoned
+            with _lock_folder(folder, wait=True) as still_exists:
+                if still_exists:  # otherwise another process removed it as abandoned
                     yield folder
                     return
         finally:
@@ -41,13 +42,13 @@ def staging_folder(parent: Path, name: str = "new") -> Generator[Path]:
 def remove_abandoned(parent: Path) -> None:
     """Remove the unlocked staging folders in `parent`, as far as permissions allow."""
     for folder in list(parent.glob(f".*{STAGING_SUFFIX}")):
-        with suppress(OSError), _locked(folder, wait=False) as locked:
-            if locked:
+        with suppress(OSError), _lock_folder(folder, wait=False) as still_exists:
+            if still_exists:
                 shutil.rmtree(folder)
 
 
 @contextmanager
-def _locked(folder: Path, *, wait: bool) -> Generator[bool]:
+def _lock_folder(folder: Path, *, wait: bool) -> Generator[bool]:
     """Lock a folder, and yield whether it still exists."""
     try:
         descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC)
@@ -61,9 +62,6 @@ def _locked(folder: Path, *, wait: bool) -> Generator[bool]:
         yield folder.exists()
     finally:
         os.close(descriptor)
-
-
-PRIVATE_FOLDER = 0o700
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,33 +83,35 @@ def replace_together(files: Sequence[NewContent]) -> None:
     renames leaves old files beside new ones, and repeating the call repairs that. A file keeps its
     owner, or gets its folder's. The `filename` of an OSError is the target that failed.
     """
-    staged: list[tuple[Path, Path]] = []
-    staging_folders: dict[Path, Path] = {}
-    path = Path()
+    renames: list[tuple[Path, Path]] = []
+    staging_folders: dict[Path, Path] = {}  # by the folder of their targets
+    target = Path()  # the file that is being worked on, for the error
     try:
         with ExitStack() as stack:
             for number, file in enumerate(files):
-                path = file.path
-                if path.parent not in staging_folders:
-                    staging_folders[path.parent] = stack.enter_context(staging_folder(path.parent))
-                new = staging_folders[path.parent] / str(number)
-                _stage(file, new)
-                staged.append((new, path))
-            for new, path in staged:
-                new.replace(path)
+                target = file.path
+                folder = target.parent
+                if folder not in staging_folders:
+                    staging_folders[folder] = stack.enter_context(staging_folder(folder))
+                staged_path = staging_folders[folder] / str(number)
+                _stage(file, staged_path)
+                renames.append((staged_path, target))
+
+            for staged_path, target in renames:
+                staged_path.replace(target)
         for folder in staging_folders:
             sync_folder(folder)
     except OSError as error:
-        raise OSError(error.errno, error.strerror, str(path)) from error
+        raise OSError(error.errno, error.strerror, str(target)) from error
 
 
-def _stage(file: NewContent, new: Path) -> None:
-    """Write a file to its staging path `new`, with the target's owner."""
-    path = file.path
-    with AtomicFile(new, replace=False) as pending:
+def _stage(file: NewContent, staged_path: Path) -> None:
+    """Write a file to `staged_path`, with the target's owner."""
+    target = file.path
+    with AtomicFile(staged_path, replace=False) as pending:
         descriptor = pending.file.fileno()
-        owner = (path if path.exists() else path.parent).stat()
-        if os.geteuid() == 0:
+        owner = target.stat() if target.exists() else target.parent.stat()
+        if os.geteuid() == 0:  # only root may give a file away
             os.fchown(descriptor, owner.st_uid, owner.st_gid)
         if not file.secret:
             os.fchmod(descriptor, PUBLIC)
@@ -125,13 +125,13 @@ def atomic_folder(target: Path) -> Generator[Path]:
     with staging_folder(target.parent) as staging:
         yield staging
         for path in staging.rglob("*"):
-            _sync(path)
+            _sync_file_or_folder(path)
         sync_folder(staging)
         staging.rename(target)
     sync_folder(target.parent)
 
 
-def _sync(path: Path) -> None:
+def _sync_file_or_folder(path: Path) -> None:
     if path.is_dir():
         sync_folder(path)
         return

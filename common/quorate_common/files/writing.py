@@ -25,18 +25,26 @@ if sys.platform == "darwin":
 
 PRIVATE = 0o600
 PUBLIC = 0o644
-"""Modes. Windows ignores them: there a file has the permissions of its folder."""
+"""File modes. Windows ignores them: there a file has the permissions of its folder."""
 BINARY: int = getattr(os, "O_BINARY", 0)
 """The flag for `os.open` without which Windows would change line endings."""
 
 LOST_AND_FOUND = "lost+found"
 """The file system's own folder at the top of a volume. It belongs to root; leave it alone."""
+
+_DEFAULT_MODE = 0o666  # as `open` creates files; the umask is taken off
 _DESCRIPTOR_PATHS = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/self/fd/")
 _SPOOL_BYTES = 64 << 20
-_NAME_CHARACTERS = 48  # of the target's name in the hidden file's, which must fit in 255 bytes
-_NO_HARD_LINKS = (errno.EPERM, errno.EOPNOTSUPP, errno.ENOTSUP, errno.ENOSYS)  # FAT, for example
-_NO_FOLDER_SYNC = (errno.EACCES, errno.EINVAL)  # a drop folder; some network file systems
+"""The content for a pipe or device is held in memory up to this size, and then in a file."""
+_NAME_CHARACTERS = 48
+"""How much of the target's name the hidden file's name repeats. A name must fit in 255 bytes."""
+_RANDOM_NAME_BYTES = 6
+_NO_HARD_LINKS = (errno.EPERM, errno.EOPNOTSUPP, errno.ENOTSUP, errno.ENOSYS)
+"""The errors of a file system without hard links, such as FAT."""
+_NO_FOLDER_SYNC = (errno.EACCES, errno.EINVAL)
+"""The errors of syncing a folder that is write-only, or on some network file systems."""
 _IN_USE_PAUSES_S = (0.01, 0.03, 0.1, 0.3, 0.6)
+"""The pauses between attempts to rename a file that another Windows program has open."""
 
 
 def atomic_write(
@@ -48,7 +56,8 @@ def atomic_write(
 ) -> None:
     """Write a file whole or not at all. `AtomicFile` describes the arguments."""
     with AtomicFile(path, mode=mode, replace=replace) as pending:
-        pending.file.writelines([content] if isinstance(content, bytes) else content)
+        pieces = [content] if isinstance(content, bytes) else content
+        pending.file.writelines(pieces)
         pending.commit()
 
 
@@ -69,7 +78,7 @@ class AtomicFile:
     def __init__(self, path: Path, *, mode: int | None = PRIVATE, replace: bool = True) -> None:
         self._replace = replace
         self._target = path
-        self._temporary: Path | None = None
+        self._temporary: Path | None = None  # stays None if the target is a stream
         if not replace:
             _check_absent(path)
         elif is_stream(path):
@@ -77,16 +86,20 @@ class AtomicFile:
             return
         else:
             self._target = Path(os.path.realpath(path))
-        inherited = _mode_to_inherit(self._target) if mode is None else None
+
+        inherited_mode = None
         if mode is None:
-            mode = 0o666 if inherited is None else inherited
-        name = f".{self._target.name[:_NAME_CHARACTERS]}.{secrets.token_hex(6)}.tmp"
-        self._temporary = self._target.parent / name
+            inherited_mode = _mode_to_inherit(self._target)
+            mode = _DEFAULT_MODE if inherited_mode is None else inherited_mode
+
+        prefix = self._target.name[:_NAME_CHARACTERS]
+        random_part = secrets.token_hex(_RANDOM_NAME_BYTES)
+        self._temporary = self._target.parent / f".{prefix}.{random_part}.tmp"
         descriptor = os.open(self._temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL | BINARY, mode)
         self.file = os.fdopen(descriptor, "wb")
-        if inherited is not None and not WINDOWS:
+        if inherited_mode is not None and not WINDOWS:
             with suppress(OSError):  # not every file system has modes
-                os.fchmod(descriptor, inherited)
+                os.fchmod(descriptor, inherited_mode)  # `os.open` took the umask off
 
     def __enter__(self) -> Self:
         return self
@@ -101,6 +114,7 @@ class AtomicFile:
             with self._target.open("ab") as stream:
                 shutil.copyfileobj(self.file, stream)
             return
+
         self.file.flush()
         sync_file(self.file.fileno())
         if WINDOWS:
@@ -110,6 +124,7 @@ class AtomicFile:
             self._temporary.replace(self._target)
         else:
             _rename_exclusively(self._temporary, self._target)
+
         try:
             sync_folder(self._target.parent)
         except OSError as error:
@@ -124,18 +139,24 @@ class AtomicFile:
             self._temporary.unlink(missing_ok=True)
 
     def discard_others(self) -> None:
-        """Remove the target's hidden files that killed writers have left. A living one fails."""
-        if self._temporary is not None:
-            name = glob.escape(self._target.name[:_NAME_CHARACTERS])
-            for path in self._target.parent.glob(f".{name}.{'[0-9a-f]' * 12}.tmp"):
-                with suppress(OSError):
-                    path.unlink()
+        """Remove the hidden files that killed writers have left for this target.
+
+        If another writer is still at work, its commit fails.
+        """
+        if self._temporary is None:
+            return
+        prefix = glob.escape(self._target.name[:_NAME_CHARACTERS])
+        random_part = "[0-9a-f]" * (2 * _RANDOM_NAME_BYTES)
+        for path in self._target.parent.glob(f".{prefix}.{random_part}.tmp"):
+            with suppress(OSError):
+                path.unlink()
 
 
 def write_all(descriptor: int, content: bytes) -> None:
     """Write all of `content` to an open file: a nearly full disk may take only a part at once."""
     while content:
-        content = content[os.write(descriptor, content) :]
+        written = os.write(descriptor, content)
+        content = content[written:]
 
 
 def sync_file(descriptor: int) -> None:
@@ -170,24 +191,28 @@ def folder_entries(folder: Path) -> list[Path]:
 def is_stream(path: Path) -> bool:
     """Return whether a path is a pipe, a device or a descriptor, which cannot be replaced."""
     try:
-        kind = path.stat().st_mode
+        mode = path.stat().st_mode
     except FileNotFoundError:
         return False
-    if stat.S_ISDIR(kind):
-        raise _error(errno.EISDIR, path)
-    return not stat.S_ISREG(kind) or str(path).startswith(_DESCRIPTOR_PATHS)
+    if stat.S_ISDIR(mode):
+        raise _os_error(errno.EISDIR, path)
+    return not stat.S_ISREG(mode) or str(path).startswith(_DESCRIPTOR_PATHS)
 
 
 def _mode_to_inherit(target: Path) -> int | None:
-    """Return the permissions of the file that is there. A write-protected one stays protected."""
+    """Return the target's permissions, or None if it does not exist.
+
+    Raises PermissionError for a write-protected file, which a rename would replace all the same.
+    """
     if not target.exists():
         return None
     if not os.access(target, os.W_OK):
-        raise _error(errno.EACCES, target)
+        raise _os_error(errno.EACCES, target)
     return stat.S_IMODE(target.stat().st_mode)
 
 
 def _rename_exclusively(source: Path, target: Path) -> None:
+    """Rename a file. Raises FileExistsError if the target exists."""
     try:
         os.link(source, target)  # unlike rename, it fails if the target exists
     except OSError as error:
@@ -213,8 +238,8 @@ def _rename_on_windows(source: Path, target: Path, *, replace: bool) -> None:
 
 def _check_absent(path: Path) -> None:
     if os.path.lexists(path):
-        raise _error(errno.EEXIST, path)
+        raise _os_error(errno.EEXIST, path)
 
 
-def _error(number: int, path: Path) -> OSError:
+def _os_error(number: int, path: Path) -> OSError:
     return OSError(number, os.strerror(number), str(path))
