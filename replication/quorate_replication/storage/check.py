@@ -34,6 +34,7 @@ class MemberReport:
     starts: int
     """The number of starts on this disk."""
     known: list[str]
+    """The names of the members that it has met."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,19 +83,23 @@ def inspect_folder(disk: Disk) -> FolderReport:
     problems: list[str] = []
     names = disk.names()
     member = _read_member(disk, names, problems)
-    found = _read_wal(disk, member, problems) if member else None
-    snapshot = _read_snapshot(disk, problems)  # after the log, which may be compacted meanwhile
-    if found is not None and not problems:
-        problem = find_gap(found.state.first_index, snapshot, disk.path)
-        problems.extend([problem] if problem else [])
+    recovered = None if member is None else _read_wal(disk, member, problems)
+    # The snapshot is read after the log, because a running node may compact the log meanwhile.
+    snapshot = _read_snapshot(disk, problems)
+
+    if recovered is not None and not problems:
+        gap = find_gap(recovered.state.first_index, snapshot, disk.path)
+        if gap is not None:
+            problems.append(gap)
     if member is not None and member.standing is Standing.OUTDATED:
         problems.append(outdated_message(disk.path))
+
     return FolderReport(
-        disk.path,
-        _describe_member(member) if member else None,
-        SnapshotReport(snapshot.index, snapshot.term, snapshot.size) if snapshot else None,
-        _describe_wal(found) if found else None,
-        problems,
+        path=disk.path,
+        member=None if member is None else _describe_member(member),
+        snapshot=None if snapshot is None else _describe_snapshot(snapshot),
+        journal=None if recovered is None else _describe_wal(recovered),
+        problems=problems,
     )
 
 
@@ -102,10 +107,11 @@ def render(report: FolderReport) -> str:
     """Format a report as text."""
     lines = [f"Data folder {report.path}"]
     if member := report.member:
+        known_peers = ", ".join(member.known) or "-"
         lines += [
             f"  member    {member.name} of cluster {member.cluster_id}, {member.standing}",
-            f"            incarnation {member.incarnation}, knows {', '.join(member.known) or '-'}",
-            f"            started {member.starts} time{'' if member.starts == 1 else 's'}",
+            f"            incarnation {member.incarnation}, knows {known_peers}",
+            f"            started {_format_count(member.starts, 'time')}",
         ]
     if snapshot := report.snapshot:
         lines.append(
@@ -113,11 +119,13 @@ def render(report: FolderReport) -> str:
             f" {snapshot.bytes} bytes, whole"
         )
     if wal := report.journal:
+        records = _format_count(wal.records, "record")
+        segments = _format_count(wal.segments, "segment")
         lines += [
             f"  journal   entries {wal.first_index} to {wal.last_index}",
             f"            committed at least up to {wal.commit_index}",
             f"            term {wal.term}, vote {wal.voted_for or '-'}",
-            f"            {_sizes(wal)}, all intact",
+            f"            {records} in {segments}, all intact",
         ]
         if wal.torn_bytes:
             lines.append(
@@ -129,9 +137,8 @@ def render(report: FolderReport) -> str:
     return "\n".join(lines)
 
 
-def _sizes(wal: WalReport) -> str:
-    records = f"{wal.records} record{'' if wal.records == 1 else 's'}"
-    return f"{records} in {wal.segments} segment{'' if wal.segments == 1 else 's'}"
+def _format_count(count: int, noun: str) -> str:
+    return f"1 {noun}" if count == 1 else f"{count} {noun}s"
 
 
 def as_dict(report: FolderReport) -> dict[str, Any]:
@@ -140,10 +147,12 @@ def as_dict(report: FolderReport) -> dict[str, Any]:
 
 
 def _read_member(disk: Disk, names: list[str], problems: list[str]) -> MemberFile | None:
+    """Return the member file, or None. Adds to `problems` if it is damaged or should be there."""
     try:
         return data_dir.read(disk)
     except FileNotFoundError:
-        if any(first_sequence(name) or name == SNAPSHOT for name in names):
+        has_log = any(first_sequence(name) or name == SNAPSHOT for name in names)
+        if has_log:
             problems.append(f"{disk.path}/{MEMBER} is missing. {REPLACE_HINT}.")
     except MemberFileError as problem:
         problems.append(str(problem))
@@ -152,52 +161,58 @@ def _read_member(disk: Disk, names: list[str], problems: list[str]) -> MemberFil
 
 def _describe_member(member: MemberFile) -> MemberReport:
     return MemberReport(
-        member.cluster_id,
-        member.name,
-        member.incarnation.hex(),
-        member.standing.name.lower(),
-        member.starts,
-        sorted(member.known),
+        cluster_id=member.cluster_id,
+        name=member.name,
+        incarnation=member.incarnation.hex(),
+        standing=member.standing.name.lower(),
+        starts=member.starts,
+        known=sorted(member.known),
     )
 
 
 def _read_wal(disk: Disk, member: MemberFile, problems: list[str]) -> Recovered | None:
+    """Return the log, or None if there is none. Adds to `problems` if it is unreadable."""
     seed = crc_seed(member.incarnation)
     for _ in range(_ATTEMPTS):
         try:
-            found = recover(disk, seed, member.wal_end)
+            recovered = recover(disk, seed, member.wal_end)
         except WalError as problem:
             problems.append(str(problem))
             return None
         except FileNotFoundError:
-            continue
-        return found if found.state.segments else None
+            continue  # a running node has removed a segment
+        return recovered if recovered.state.segments else None
     problems.append(f"{disk.path} changes while it is read; try again, or stop its node")
     return None
 
 
 def _read_snapshot(disk: Disk, problems: list[str]) -> SnapshotHeader | None:
+    """Return the snapshot's header, or None. Adds to `problems` if any block is damaged."""
     store = SnapshotStore(disk)
     try:
         header = store.header()
         if header is not None:
             for _ in store.stream():
-                pass
+                pass  # reading a block verifies it
     except SnapshotDamaged as problem:
         problems.append(str(problem))
         return None
     return header
 
 
-def _describe_wal(found: Recovered) -> WalReport:
-    state = found.state
+def _describe_snapshot(header: SnapshotHeader) -> SnapshotReport:
+    return SnapshotReport(index=header.index, term=header.term, bytes=header.size)
+
+
+def _describe_wal(recovered: Recovered) -> WalReport:
+    state = recovered.state
     return WalReport(
         segments=len(state.segments),
-        records=found.records,
+        records=recovered.records,
         first_index=state.first_index,
         last_index=state.last_index,
         term=state.term,
         voted_for=state.voted_for,
         commit_index=state.commit_index,
-        torn_bytes=found.torn.lose if found.torn else 0,
+        torn_bytes=recovered.torn.lose if recovered.torn else 0,
     )

@@ -31,12 +31,14 @@ from quorate_replication.storage.disk import (
 from quorate_replication.storage.wal_format import first_sequence
 from quorate_replication.transport.messages import INCARNATION_BYTES, Standing
 
-_WITHOUT_CHECKSUM = 1
+_VERSION_WITHOUT_CHECKSUM = 1
 """The version without a checksum or start count. It is read, but never written. Version 2 has the
 members' names, and version 3 the whole cluster configuration.
 """
 MAX_BYTES = 1 << 20
+"""The size limit for the member file and the bootstrap marker."""
 _CHECKSUM = b',\n  "checksum": '
+"""The start of the last field. The checksum covers everything before it."""
 
 
 class MemberFileError(ValueError):
@@ -64,6 +66,7 @@ class MemberFile:
     name: str
     incarnation: bytes
     standing: Standing
+    """Whether it counts in elections and commits."""
     starts: int = 0
     """The number of starts on this disk."""
     runs: tuple[bytes, ...] = ()
@@ -113,30 +116,35 @@ def _parse(data: bytes) -> MemberFile | int:
     version = content["version"]
     if not isinstance(version, int):
         raise TypeError("not a version")
-    if version != _WITHOUT_CHECKSUM or _CHECKSUM in data:  # a flipped bit may make it a 1
+    # A flipped bit may turn the version into 1, so a checksum that is there is always checked.
+    if version != _VERSION_WITHOUT_CHECKSUM or _CHECKSUM in data:
         covered = data.rpartition(_CHECKSUM)[0]
         if data != covered + _checksum_suffix(covered):
             raise ValueError("the checksum is another one")
         if version > LATEST_FORMAT:
             return version
+
+    if "roster" in content:
+        config = _parse_config(content["roster"])
+    else:
+        config = _parse_legacy_config(content)
     return MemberFile(
-        cluster_id=_text(content["cluster_id"]),
-        name=_text(content["name"]),
-        incarnation=_incarnation(content["incarnation"]),
-        standing=Standing[_text(content["standing"]).upper()],
-        starts=_count(content.get("starts", 0)),
-        runs=tuple(map(_incarnation, content.get("runs", ()))),
-        wal_end=_wal_end(content.get("journal_end")),
-        known={peer: _known(value) for peer, value in content["known"].items()},
-        config=_parse_config(content["roster"]) if "roster" in content else _legacy_config(content),
+        cluster_id=_parse_text(content["cluster_id"]),
+        name=_parse_text(content["name"]),
+        incarnation=_parse_random_id(content["incarnation"]),
+        standing=Standing[_parse_text(content["standing"]).upper()],
+        starts=_parse_count(content.get("starts", 0)),
+        runs=tuple(_parse_random_id(run) for run in content.get("runs", ())),
+        wal_end=_parse_wal_end(content.get("journal_end")),
+        known={peer: _parse_known_peer(value) for peer, value in content["known"].items()},
+        config=config,
         log_format=max(version, DataFormat.V2),
     )
 
 
 def write(disk: Disk, member: MemberFile) -> None:
-    """Replace the file; durable when this returns. Raises OSError."""
-    has_config = member.version > DataFormat.V2
-    content = {
+    """Replace the member file durably. Raises OSError."""
+    content: dict[str, object] = {
         "version": member.version,
         "cluster_id": member.cluster_id,
         "name": member.name,
@@ -145,97 +153,110 @@ def write(disk: Disk, member: MemberFile) -> None:
         "starts": member.starts,
         "runs": [run.hex() for run in member.runs],
         "journal_end": member.wal_end,
-        **(
-            {"roster": _config_to_json(member.config)}
-            if has_config
-            else {"members": member.config.names}
-        ),
-        "known": {
-            peer: {
-                "incarnation": of.incarnation.hex(),
-                "starts": of.starts,
-                "run": of.run.hex(),
-                "answered": of.answered.hex(),
-            }
-            for peer, of in sorted(member.known.items())
-        },
     }
+    if member.version > DataFormat.V2:
+        content["roster"] = _config_to_json(member.config)
+    else:
+        content["members"] = member.config.names
+    content["known"] = {
+        peer: _known_peer_to_json(known) for peer, known in sorted(member.known.items())
+    }
+
+    # The checksum is added as the last field, before the closing brace.
     covered = json.dumps(content, indent=2).encode().removesuffix(b"\n}")
     replace_file(disk, MEMBER, covered + _checksum_suffix(covered))
 
 
 def _checksum_suffix(covered: bytes) -> bytes:
-    """Return what follows the bytes that the checksum covers."""
+    """Return the end of the file: the checksum field and the closing brace."""
     return _CHECKSUM + f'"{crc32c(covered):08x}"\n}}\n'.encode()
 
 
-def _text(value: object) -> str:
+def _parse_text(value: object) -> str:
     if not isinstance(value, str):
         raise TypeError("not a text")
     return value
 
 
-def _count(value: object) -> int:
+def _parse_count(value: object) -> int:
     if not isinstance(value, int) or value < 0:
         raise TypeError("not a count")
     return value
 
 
-def _incarnation(value: object) -> bytes:
-    incarnation = bytes.fromhex(_text(value))
-    if len(incarnation) != INCARNATION_BYTES:
+def _parse_random_id(value: object) -> bytes:
+    """Parse an incarnation or a run id."""
+    random_id = bytes.fromhex(_parse_text(value))
+    if len(random_id) != INCARNATION_BYTES:
         raise ValueError("not an incarnation")
-    return incarnation
+    return random_id
 
 
-def _known(value: object) -> KnownPeer:
-    if isinstance(value, str):  # the version without starts
-        return KnownPeer(_incarnation(value))
+def _parse_known_peer(value: object) -> KnownPeer:
+    if isinstance(value, str):  # version 1 has only the incarnation
+        return KnownPeer(_parse_random_id(value))
     content = cast(dict[str, Any], value)
-    starts = _count(content["starts"])
-    run = _incarnation(content["run"])
-    answered = _incarnation(content["answered"]) if content.get("answered") else b""
-    return KnownPeer(_incarnation(content["incarnation"]), starts, run, answered)
+    starts = _parse_count(content["starts"])
+    run = _parse_random_id(content["run"])
+    answered = _parse_random_id(content["answered"]) if content.get("answered") else b""
+    return KnownPeer(_parse_random_id(content["incarnation"]), starts, run, answered)
+
+
+def _known_peer_to_json(known: KnownPeer) -> dict[str, object]:
+    return {
+        "incarnation": known.incarnation.hex(),
+        "starts": known.starts,
+        "run": known.run.hex(),
+        "answered": known.answered.hex(),
+    }
 
 
 def _config_to_json(config: ClusterConfig) -> dict[str, object]:
-    members = [asdict(entry) for entry in config.members]
+    members = [asdict(member) for member in config.members]
     return {"seats": members, "number": config.number, "format": config.format}
 
 
 def _parse_config(value: object) -> ClusterConfig:
     content = cast(dict[str, Any], value)
-    entries = [
+    members = tuple(
         ClusterMember(
-            **{key: _text(entry[key]) for key in ("name", "peer", "client", "officer")},
-            votes=_flag(entry["votes"]),
-            since=_count(entry["since"]),
+            name=_parse_text(seat["name"]),
+            peer=_parse_text(seat["peer"]),
+            client=_parse_text(seat["client"]),
+            officer=_parse_text(seat["officer"]),
+            votes=_parse_flag(seat["votes"]),
+            since=_parse_count(seat["since"]),
         )
-        for entry in content["seats"]
-    ]
-    config = ClusterConfig(tuple(entries), _count(content["number"]), _count(content["format"]))
+        for seat in content["seats"]
+    )
+    config = ClusterConfig(
+        members, number=_parse_count(content["number"]), format=_parse_count(content["format"])
+    )
     if config.find_problem() is not None:
         raise ValueError("no cluster configuration")
     return config
 
 
-def _legacy_config(content: dict[str, Any]) -> ClusterConfig:
-    """Derive a configuration from an older file's member names or known peers, if any."""
-    names = sorted(map(_text, content.get("members", ())))
-    return ClusterConfig(tuple(map(ClusterMember, names)))
+def _parse_legacy_config(content: dict[str, Any]) -> ClusterConfig:
+    """Derive a configuration from an older file's member names. It is empty if there are none."""
+    return _config_of_names([_parse_text(name) for name in content.get("members", ())])
 
 
-def _flag(value: object) -> bool:
+def _config_of_names(names: list[str]) -> ClusterConfig:
+    return ClusterConfig(tuple(ClusterMember(name) for name in sorted(names)))
+
+
+def _parse_flag(value: object) -> bool:
     if not isinstance(value, bool):
         raise TypeError("not a flag")
     return value
 
 
-def _wal_end(value: object) -> tuple[str, int] | None:
+def _parse_wal_end(value: object) -> tuple[str, int] | None:
     if value is None:
         return None
     name, size = cast(list[object], value)
-    return _text(name), _count(size)
+    return _parse_text(name), _parse_count(size)
 
 
 BOOTSTRAP_MARKER = "newborn.json"
@@ -245,31 +266,35 @@ It has "cluster_id" and "name", and either the initial "members" and "format" or
 "begins_with" names the initial state file, if any (`raft.bootstrap`).
 """
 _MARKER_FIELDS = {"cluster_id", "name", "joining", "members", "format", "begins_with"}
-_OWN_FILES = {"lock", f"{MEMBER}.partial"}  # what a new folder may hold
+_OWN_FILES = {"lock", f"{MEMBER}.partial"}  # a folder with only these counts as empty
 _LEGACY_FILES = {"raft.journal", "raft.snapshot"}  # Quorate 0.1 kept its log in these
 
 
-def check_version(disk: Disk, names: set[str]) -> None:
+def check_version(disk: Disk, file_names: set[str]) -> None:
     """Refuse a data folder in an unsupported format."""
-    if legacy := sorted(_LEGACY_FILES & names):
+    legacy_files = sorted(_LEGACY_FILES & file_names)
+    if legacy_files:
         raise EngineStartError(
-            f"{disk.path}/{legacy[0]} is of an older version of Quorate, which this one can't read;"
-            " make a new cluster with `quorate init`"
+            f"{disk.path}/{legacy_files[0]} is of an older version of Quorate, which this one can't"
+            " read; make a new cluster with `quorate init`"
         )
 
 
-def load_member(  # noqa: PLR0913 - what `open` was given
+def load_member(  # noqa: PLR0913 - the arguments of `NodeIdentity.open`
     disk: Disk,
-    names: set[str],
+    file_names: set[str],
     *,
     cluster_id: str,
     name: str,
     listed: ClusterConfig,
     replacing: bool,
 ) -> MemberFile:
-    """Return the member file, if it is this member's and its log exists."""
+    """Return the member file, if it is this member's and its log exists.
+
+    `listed` holds the members in the settings. They supply the addresses that the file lacks.
+    """
     member = read(disk)
-    if (member.cluster_id, member.name) != (cluster_id, name):
+    if member.cluster_id != cluster_id or member.name != name:
         raise EngineStartError(
             f"{disk.path} belongs to another node or cluster: it is {member.name!r} of"
             f" {member.cluster_id!r}, this is {name!r} of {cluster_id!r}"
@@ -286,15 +311,18 @@ def load_member(  # noqa: PLR0913 - what `open` was given
         # It was rejected as unknown, and has now been restarted with --replace.
         member = member.with_standing(Standing.REPLACING)
         write(disk, member)
-    if member.known and not _has_log(names):  # it was running, so it had a log
+    if member.known and not _has_log(file_names):  # it was running, so it had a log
         raise EngineStartError(f"the journal in {disk.path} is missing. {REPLACE_HINT}")
-    noted = member.config.names or tuple({name, *listed.names, *member.known})
-    return replace(member, config=_with_addresses(member.config, noted, listed))
+
+    member_names = member.config.names
+    if not member_names:  # version 1 of the file has no list of members
+        member_names = tuple({name, *listed.names, *member.known})
+    return replace(member, config=_with_addresses(member.config, member_names, listed))
 
 
-def create_member(  # noqa: PLR0913 - what `open` was given
+def create_member(  # noqa: PLR0913 - the arguments of `NodeIdentity.open`
     disk: Disk,
-    names: set[str],
+    file_names: set[str],
     *,
     cluster_id: str,
     name: str,
@@ -303,28 +331,39 @@ def create_member(  # noqa: PLR0913 - what `open` was given
     replacing: bool,
 ) -> MemberFile:
     """Return the initial member file for a folder that has none."""
-    if _has_log(names):
+    if _has_log(file_names):
         raise EngineStartError(
             f"{disk.path} holds a log or a snapshot, but {MEMBER} is missing. {REPLACE_HINT}"
         )
+
     marker: Mapping[str, Any] = {}
-    if BOOTSTRAP_MARKER in names:
+    if BOOTSTRAP_MARKER in file_names:
         marker = _read_marker(disk, cluster_id, name)
-    elif unexpected := sorted(name for name in names - _OWN_FILES if not name.startswith(".")):
+    else:
+        _check_empty(disk, file_names)
+        if not replacing and listed.names == (name,):
+            raise EngineStartError(_empty_folder_message(name, disk.path))
+
+    initial_members = marker.get("members", listed.names)
+    config = _with_addresses(EMPTY_CONFIG, initial_members, listed)
+    config = replace(config, format=marker.get("format", DataFormat.V2))
+
+    if replacing or "joining" in marker:
+        standing = Standing.REPLACING
+    elif marker:
+        standing = Standing.VOTER
+    else:
+        standing = Standing.ASKING  # the disk may be new, or may have been wiped
+    return MemberFile(cluster_id, name, incarnation, standing, config=config)
+
+
+def _check_empty(disk: Disk, file_names: set[str]) -> None:
+    """Refuse a folder that holds other files than our own and hidden ones."""
+    unexpected = sorted(name for name in file_names - _OWN_FILES if not name.startswith("."))
+    if unexpected:
         raise EngineStartError(
             f"{disk.path} is not empty: it holds {unexpected[0]}. Give this node its own folder"
         )
-    elif not replacing and listed.names == (name,):
-        raise EngineStartError(_empty_folder_message(name, disk.path))
-    initial_members = marker.get("members", listed.names)
-    config = replace(
-        _with_addresses(EMPTY_CONFIG, initial_members, listed),
-        format=marker.get("format", DataFormat.V2),
-    )
-    standing = Standing.VOTER if marker else Standing.ASKING
-    if replacing or "joining" in marker:
-        standing = Standing.REPLACING
-    return MemberFile(cluster_id, name, incarnation, standing, config=config)
 
 
 def outdated_message(path: str) -> str:
@@ -348,58 +387,61 @@ def _with_addresses(
     config: ClusterConfig, names: tuple[str, ...] | list[str], listed: ClusterConfig
 ) -> ClusterConfig:
     """Return a configuration of these names, with missing addresses from the settings."""
-    entries = (
-        (config.get(name) or ClusterMember(name)).with_defaults(
-            listed.get(name) or ClusterMember(name)
-        )
-        for name in sorted(names)
-    )
-    return replace(config, members=tuple(entries))
+    members: list[ClusterMember] = []
+    for name in sorted(names):
+        member = config.get(name) or ClusterMember(name)
+        listed_member = listed.get(name) or ClusterMember(name)
+        members.append(member.with_defaults(listed_member))
+    return replace(config, members=tuple(members))
 
 
-def _has_log(names: set[str]) -> bool:
-    return SNAPSHOT in names or any(first_sequence(name) for name in names)
+def _has_log(file_names: set[str]) -> bool:
+    """Return whether there is a snapshot or a segment of the write-ahead log."""
+    return SNAPSHOT in file_names or any(first_sequence(name) for name in file_names)
 
 
 def _read_marker(disk: Disk, cluster_id: str, name: str) -> Mapping[str, Any]:
+    """Return the bootstrap marker, if it is this member's and can be acted on."""
     path = f"{disk.path}/{BOOTSTRAP_MARKER}"
     try:
         content: object = parse_json(read_whole(disk, BOOTSTRAP_MARKER, MAX_BYTES))
         marker = _validate_marker(content)
     except (ValueError, KeyError, TypeError):
         raise EngineStartError(f"{path} can't be read; copy it there again, or remove it") from None
-    if (marker["cluster_id"], marker["name"]) != (cluster_id, name):
+
+    if marker["cluster_id"] != cluster_id or marker["name"] != name:
         raise EngineStartError(
             f"{path} belongs to another node or cluster: it is of {marker['name']!r} of"
             f" {marker['cluster_id']!r}"
         )
     if marker.get("format", DataFormat.V2) > LATEST_FORMAT:
         raise EngineStartError(f"{path} is of a newer version of Quorate than this one; update it")
-    state = marker.get("begins_with")
-    if state is not None and state not in disk.names():
+    state_file = marker.get("begins_with")
+    if state_file is not None and state_file not in disk.names():
         raise EngineStartError(
-            f"{disk.path}/{state} is missing, the state that this cluster begins with: copy this"
-            " node's whole folder there once more"
+            f"{disk.path}/{state_file} is missing, the state that this cluster begins with: copy"
+            " this node's whole folder there once more"
         )
     return marker
 
 
 def _validate_marker(content: object) -> Mapping[str, Any]:
-    """Return the marker if its fields are valid. Raises ValueError and the like."""
+    """Return the marker if its fields are valid. Raises ValueError, KeyError or TypeError."""
     marker = cast(dict[str, Any], content)
     if not marker.keys() <= _MARKER_FIELDS:
         raise ValueError("fields that nobody knows")
-    own = marker["name"]
+
+    own_name = marker["name"]
     if not isinstance(marker.get("members", []), list):
         raise TypeError("no list of members")
-    members: list[str] = marker.get("members", [own])
-    if own not in members:
+    members: list[str] = marker.get("members", [own_name])
+    if own_name not in members:
         raise ValueError("founded by others")
-    if ClusterConfig(tuple(map(ClusterMember, sorted(members)))).find_problem() is not None:
+    if _config_of_names(members).find_problem() is not None:
         raise ValueError("no list of members")
-    if (
-        not isinstance(marker.get("format", DataFormat.V2), int)
-        or marker.get("joining", True) is not True
-    ):
-        raise TypeError("of another type")
+
+    if not isinstance(marker.get("format", DataFormat.V2), int):
+        raise TypeError("the format is not a number")
+    if marker.get("joining", True) is not True:
+        raise TypeError("`joining` must be true or absent")
     return marker

@@ -1,11 +1,13 @@
-"""The disk: one flat folder with explicit durability, its real implementation, and file helpers.
+"""The interface to a member's data folder, its real implementation, and helpers for whole files.
+
+The folder has no subfolders, and nothing in it is durable until it is synced.
 
 Rule 1: appended data is durable only once `sync` has returned.
 Rule 2: a creation, rename or removal is durable only once `sync_folder` has returned.
 Rule 3: every method raises OSError. After an error of `append`, `sync` or `sync_folder` the file's
 content is unknown, and the node must stop (DiskFailure).
 
-`OsDisk` is the real implementation. The simulator's loses and tears unsynced writes.
+`OsDisk` is the real implementation. The simulator's disk loses and tears unsynced writes.
 
 `OsDisk` does not buffer: appended data survives a kill of the process. Synced data survives a power
 cut, if the device reports syncs truthfully.
@@ -131,12 +133,14 @@ def replace_file(disk: Disk, name: str, content: bytes, partial: str = "") -> No
     partial = partial or f"{name}.partial"
     with closing(disk.create(partial)) as file:
         file.append(content)
-        file.sync()  # before the rename: else a power cut may leave the new name with no content
+        # Sync before the rename, or a power cut could leave the new name without its content.
+        file.sync()
     disk.rename(partial, name)
     disk.sync_folder()
 
 
 Timing = Callable[[], AbstractContextManager[None]]
+"""Returns a context manager that measures one sync."""
 _REWRITE_BYTES = 1 << 20
 
 
@@ -212,8 +216,8 @@ class OsDisk:
     """A member's data folder; it must exist.
 
     Args:
-        folder: where it is.
-        descriptors: opens its files; none is in reserve by default.
+        folder: the path of the folder.
+        descriptors: opens its files. By default no descriptor is held in reserve.
         timing: wraps each sync, for metrics.
     """
 
@@ -232,8 +236,8 @@ class OsDisk:
         return str(self._folder)
 
     def names(self) -> list[str]:
-        with os.scandir(self._folder) as found:
-            return sorted(item.name for item in found if item.is_file(follow_symlinks=False))
+        with os.scandir(self._folder) as entries:
+            return sorted(entry.name for entry in entries if entry.is_file(follow_symlinks=False))
 
     def create(self, name: str) -> OsAppendFile:
         flags = os.O_CREAT | os.O_TRUNC
@@ -246,11 +250,11 @@ class OsDisk:
         return OsReadFile(self._descriptors, self._folder / name)
 
     def truncate(self, name: str, size: int) -> None:
-        with self._synced(self._folder / name, os.O_WRONLY) as descriptor:
+        with self._open_and_sync(self._folder / name, os.O_WRONLY) as descriptor:
             os.ftruncate(descriptor, size)
 
     def rewrite(self, name: str, offset: int) -> None:
-        with self._synced(self._folder / name, os.O_RDWR) as descriptor:
+        with self._open_and_sync(self._folder / name, os.O_RDWR) as descriptor:
             while piece := os.pread(descriptor, _REWRITE_BYTES, offset):
                 offset += os.pwrite(descriptor, piece, offset)
 
@@ -261,11 +265,11 @@ class OsDisk:
         (self._folder / name).unlink()
 
     def sync_folder(self) -> None:
-        with self._synced(self._folder, os.O_RDONLY | os.O_DIRECTORY):
+        with self._open_and_sync(self._folder, os.O_RDONLY | os.O_DIRECTORY):
             pass
 
     @contextmanager
-    def _synced(self, path: Path, flags: int) -> Generator[int]:
+    def _open_and_sync(self, path: Path, flags: int) -> Generator[int]:
         """Open a file for a block, and sync it afterwards."""
         descriptor = self._descriptors.open(path, flags)
         try:

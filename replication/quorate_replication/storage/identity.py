@@ -48,6 +48,12 @@ from quorate_replication.transport.messages import (
     Welcome,
 )
 
+_STANDING_AFTER_REJECTION = {
+    RejectReason.REMOVED: Standing.REMOVED,
+    RejectReason.OTHER_START: Standing.OUTDATED,
+}
+"""The rejections after which a data folder never starts again."""
+
 
 def build_hello(member: MemberFile, run: bytes, peer: str, version: int) -> Hello:
     """Return the `Hello` of this `run`, for a peer that supports format `version`."""
@@ -64,34 +70,51 @@ def _previous_runs(member: MemberFile, peer: str) -> tuple[bytes, ...]:
     known = member.known.get(peer)
     if known is None or not known.answered:
         return ()
-    return (known.answered, *member.runs[:-1])
+    earlier_runs = member.runs[:-1]  # the last is this run
+    return (known.answered, *earlier_runs)
 
 
 def peer_format(hello: Hello) -> int:
     """Return the newest format that the sender of a `Hello` supports."""
-    return hello.format or (DataFormat.V2 if hello.starts else DataFormat.V1)
+    if hello.format:
+        return hello.format
+    # Older versions announce no format. The start count came with format 2.
+    return DataFormat.V2 if hello.starts else DataFormat.V1
 
 
 def check_caller(
     member: MemberFile, hello: Hello, current: ClusterConfig, applied: ClusterConfig
 ) -> RejectReason | None:
-    """Return why a peer is rejected, or None if it is a member or has a newer configuration."""
+    """Return why a peer is rejected, or None if it is a member or has a newer configuration.
+
+    `current` is the configuration in effect, and `applied` the newest that is applied.
+    """
     if hello.cluster_id != member.cluster_id:
         return RejectReason.WRONG_CLUSTER
     if hello.name == member.name:
         return RejectReason.NOT_A_MEMBER
+    # A peer that announces no format knows neither TOO_OLD nor REMOVED as a reason.
+    knows_all_reasons = hello.format != 0
     if current.format > max(hello.format, DataFormat.V2):
-        return RejectReason.TOO_OLD if hello.format else RejectReason.NOT_A_MEMBER
+        return RejectReason.TOO_OLD if knows_all_reasons else RejectReason.NOT_A_MEMBER
     if hello.config_number > current.number:
-        return None
+        return None  # it may be a member that we do not know yet, even the leader
+
+    # A member that is being removed is accepted until its removal is applied.
     entry = current.get(hello.name) or applied.get(hello.name)
-    new = hello.standing is Standing.REPLACING
-    if entry is not None and (new or hello.config_number >= entry.since):
-        return None
-    if entry is not None and hello.standing is Standing.ASKING:
-        return RejectReason.OTHER_INCARNATION  # an emptied disk, not a removed member's
-    was_member = not new and hello.format and hello.config_number <= applied.number > 0
-    return RejectReason.REMOVED if was_member else RejectReason.NOT_A_MEMBER
+    has_new_disk = hello.standing is Standing.REPLACING
+    if entry is not None:
+        if has_new_disk or hello.config_number >= entry.since:
+            return None
+        if hello.standing is Standing.ASKING:
+            return RejectReason.OTHER_INCARNATION  # an emptied disk, not a removed member's
+
+    # REMOVED stops the peer for good. So it is sent only on the strength of an applied
+    # configuration that is at least as new as the peer's, and never to a disk that is joining.
+    is_removal_certain = applied.number > 0 and hello.config_number <= applied.number
+    if is_removal_certain and knows_all_reasons and not has_new_disk:
+        return RejectReason.REMOVED
+    return RejectReason.NOT_A_MEMBER
 
 
 class NodeIdentity:
@@ -106,11 +129,11 @@ class NodeIdentity:
         self._disk = disk
         self._member = member
         self._welcomed_by: set[str] = set()
-        self._run = bytes(INCARNATION_BYTES)
+        self._run = bytes(INCARNATION_BYTES)  # this start's random id; see `record_start`
         self._peer_formats: dict[str, int] = {}  # from each peer's last handshake
 
     @classmethod
-    def open(  # noqa: PLR0913 - each is a setting of its own
+    def open(  # noqa: PLR0913 - each argument is a separate setting
         cls,
         disk: Disk,
         *,
@@ -126,12 +149,12 @@ class NodeIdentity:
         to an empty folder.
         """
         try:
-            names = set(disk.names())
-            check_version(disk, names)
-            if MEMBER in names:
+            file_names = set(disk.names())
+            check_version(disk, file_names)
+            if MEMBER in file_names:
                 member = load_member(
                     disk,
-                    names,
+                    file_names,
                     cluster_id=cluster_id,
                     name=name,
                     listed=listed,
@@ -140,7 +163,7 @@ class NodeIdentity:
             else:
                 member = create_member(
                     disk,
-                    names,
+                    file_names,
                     cluster_id=cluster_id,
                     name=name,
                     listed=listed,
@@ -148,7 +171,7 @@ class NodeIdentity:
                     replacing=replacing,
                 )
                 data_dir.write(disk, member)
-            if BOOTSTRAP_MARKER in names:
+            if BOOTSTRAP_MARKER in file_names:
                 disk.remove(BOOTSTRAP_MARKER)  # bootstrap only once
                 disk.sync_folder()
         except MemberFileError as error:
@@ -207,9 +230,12 @@ class NodeIdentity:
         name = self._member.name
         if config == saved or config.number < saved.number:
             return
-        ours = saved.get(name)
-        now = config.get(name)
-        if self.counts and ours is not None and now is not None and now.since > ours.since:
+        old_entry = saved.get(name)
+        new_entry = config.get(name)
+        is_added_again = (
+            old_entry is not None and new_entry is not None and new_entry.since > old_entry.since
+        )
+        if self.counts and is_added_again:
             self.record_rejection(RejectReason.REMOVED)
             raise rejection_error(RejectReason.REMOVED, "the log", name, self._disk.path)
         self._save(replace(self._member, config=config))
@@ -221,14 +247,16 @@ class NodeIdentity:
 
     def caught_up(self) -> None:
         """Let a new disk count, now that it has all committed entries. Raises DiskFailure."""
-        if self.standing is Standing.REPLACING and self.config.number:
-            standing = Standing.VOTER if self._all_know_us(self.config) else Standing.REPLACED
-            self._save(self._member.with_standing(standing))
+        if self.standing is not Standing.REPLACING or not self.config.number:  # rule 3
+            return
+        is_known_to_all = self._is_welcomed_by_all(self.config)
+        standing = Standing.VOTER if is_known_to_all else Standing.REPLACED
+        self._save(self._member.with_standing(standing))
 
     def record_rejection(self, refusal: RejectReason) -> None:
         """Record a rejection that no restart can undo. Raises DiskFailure."""
-        if refusal in _PERMANENT:
-            self._save(self._member.with_standing(_PERMANENT[refusal]))
+        if refusal in _STANDING_AFTER_REJECTION:
+            self._save(self._member.with_standing(_STANDING_AFTER_REJECTION[refusal]))
 
     # ------------------------------------------------------------------ the others
 
@@ -273,28 +301,32 @@ class NodeIdentity:
         if not self._accept(hello.name, hello.incarnation, hello.standing):
             return Rejected(RejectReason.OTHER_INCARNATION)
         if not self._is_latest(hello):
-            return Rejected(
-                RejectReason.OTHER_START if hello.starts else RejectReason.OTHER_INCARNATION
-            )
+            # A peer without a start count does not know the reason OTHER_START.
+            reason = RejectReason.OTHER_START if hello.starts else RejectReason.OTHER_INCARNATION
+            return Rejected(reason)
         return Welcome(self._member.incarnation, self.standing)
 
     def on_welcome(self, peer: str, welcome: Welcome, current: ClusterConfig) -> bool:
         """Return False if the peer is not the one we know. Raises DiskFailure."""
         if not self._accept(peer, welcome.incarnation, welcome.standing):
             return False
+
         self._welcomed_by.add(peer)
         known = self._member.known[peer]
         if known.answered != self._run:
             self._save(self._member.with_peer(peer, replace(known, answered=self._run)))
-        waiting = self.standing in (Standing.ASKING, Standing.REPLACED)
-        if waiting and self._all_know_us(current):
+
+        awaits_peers = self.standing in (Standing.ASKING, Standing.REPLACED)
+        if awaits_peers and self._is_welcomed_by_all(current):
             self._save(self._member.with_standing(Standing.VOTER))
         return True
 
-    def _all_know_us(self, config: ClusterConfig) -> bool:
-        return self._welcomed_by >= set(config.names) - {self._member.name}
+    def _is_welcomed_by_all(self, config: ClusterConfig) -> bool:
+        other_members = set(config.names) - {self._member.name}
+        return other_members.issubset(self._welcomed_by)
 
     def _accept(self, peer: str, incarnation: bytes, standing: Standing) -> bool:
+        """Return whether the peer may use this disk, and record a new one (rule 1)."""
         known = self._member.known.get(peer)
         if known is not None and known.incarnation == incarnation:
             return True
@@ -306,15 +338,17 @@ class NodeIdentity:
     def _is_latest(self, hello: Hello) -> bool:
         """Return whether this run follows the disk's latest known one; record it (rule 2)."""
         known = self._member.known[hello.name]
-        if (hello.starts, hello.run) == (known.starts, known.run):
-            return True
+        if hello.starts == known.starts and hello.run == known.run:
+            return True  # the same run has connected again
         if hello.starts <= known.starts:
             return False
-        if known.starts and hello.previous_runs and known.run not in hello.previous_runs:
+        # A copy that was started often enough has a higher count, but lacks the run that we know.
+        can_compare_runs = known.starts > 0 and len(hello.previous_runs) > 0
+        if can_compare_runs and known.run not in hello.previous_runs:
             return False
-        self._save(
-            self._member.with_peer(hello.name, replace(known, starts=hello.starts, run=hello.run))
-        )
+
+        latest = replace(known, starts=hello.starts, run=hello.run)
+        self._save(self._member.with_peer(hello.name, latest))
         return True
 
     def _save(self, member: MemberFile) -> None:
@@ -323,6 +357,3 @@ class NodeIdentity:
         except OSError as error:
             raise disk_failure("write", f"{self._disk.path}/{MEMBER}", error) from error
         self._member = member
-
-
-_PERMANENT = {RejectReason.REMOVED: Standing.REMOVED, RejectReason.OTHER_START: Standing.OUTDATED}

@@ -26,7 +26,8 @@ from dataclasses import dataclass
 from struct import Struct
 from threading import Lock
 
-from google_crc32c import extend, value
+from google_crc32c import extend
+from google_crc32c import value as crc32c
 
 from quorate_replication.runtime import Job
 from quorate_replication.storage.disk import REPLACE_HINT, SNAPSHOT, AppendFile, Disk, ReadFile
@@ -37,11 +38,11 @@ from quorate_replication.transport.messages import MAX_SNAPSHOT_BYTES
 FORMAT_VERSION = 1
 BLOCK_BYTES = 256 << 10
 _MAGIC = b"QUORSNAP"
-_FIELDS = Struct("<8sIQQ")
+_HEADER_FIELDS = Struct("<8sIQQ")  # magic, format version, last index, last term
 _U32 = Struct("<I")
-_BLOCK = Struct("<II")
-_END = Struct("<QI")
-HEADER_BYTES = _FIELDS.size + _U32.size
+_BLOCK_HEADER = Struct("<II")  # length, CRC
+_TRAILER = Struct("<QI")  # the length and the CRC of the whole stream
+HEADER_BYTES = _HEADER_FIELDS.size + _U32.size
 
 
 class SnapshotDamaged(ValueError):  # noqa: N818 - named after the condition
@@ -60,39 +61,51 @@ class SnapshotHeader:
 
 
 def encode(index: int, term: int, stream: Iterable[bytes]) -> Generator[bytes, None, None]:
-    """Return the file in pieces: the header, each block, the end."""
-    fields = _FIELDS.pack(_MAGIC, FORMAT_VERSION, index, term)
-    yield fields + _U32.pack(value(fields))
-    total = crc = 0
+    """Yield the file in pieces: the header, each block, and the trailer."""
+    fields = _HEADER_FIELDS.pack(_MAGIC, FORMAT_VERSION, index, term)
+    yield fields + _U32.pack(crc32c(fields))
+
+    stream_bytes = 0
+    stream_crc = 0
+    for block in _split_into_blocks(stream):
+        stream_bytes += len(block)
+        stream_crc = extend(stream_crc, block)
+        yield _encode_block(len(block), block)
+
+    # The trailer is framed like a block, with a length of 0.
+    yield _encode_block(0, _TRAILER.pack(stream_bytes, stream_crc))
+
+
+def _split_into_blocks(stream: Iterable[bytes]) -> Iterator[bytes]:
+    """Yield a stream in blocks of `BLOCK_BYTES`. The last may be shorter, but is never empty."""
     buffer = bytearray()
     for piece in stream:
         buffer += piece
         while len(buffer) >= BLOCK_BYTES:
             block = bytes(buffer[:BLOCK_BYTES])
             del buffer[:BLOCK_BYTES]
-            total = total + len(block)
-            crc = extend(crc, block)
-            yield _encode_block(block)
+            yield block
     if buffer:
-        block = bytes(buffer)
-        total = total + len(block)
-        crc = extend(crc, block)
-        yield _encode_block(block)
-    yield _encode_block(b"", _END.pack(total, crc))
+        yield bytes(buffer)
 
 
-def _encode_block(block: bytes, end: bytes = b"") -> bytes:
-    length = _U32.pack(len(block))
-    return b"".join((length, _U32.pack(extend(value(length), block + end)), block, end))
+def _encode_block(length: int, data: bytes) -> bytes:
+    return _BLOCK_HEADER.pack(length, _block_crc(length, data)) + data
+
+
+def _block_crc(length: int, data: bytes) -> int:
+    return extend(crc32c(_U32.pack(length)), data)
 
 
 def read_header(file: ReadFile, path: str) -> SnapshotHeader:
     """Check and return the header. Raises SnapshotDamaged, OSError."""
-    head = file.read(0, HEADER_BYTES)
-    if len(head) < HEADER_BYTES:
+    header = file.read(0, HEADER_BYTES)
+    if len(header) < HEADER_BYTES:
         raise _damaged(path, "it is cut short")
-    magic, version, index, term = _FIELDS.unpack_from(head)
-    if magic != _MAGIC or _U32.unpack_from(head, _FIELDS.size) != (value(head[: _FIELDS.size]),):
+    fields = header[: _HEADER_FIELDS.size]
+    magic, version, index, term = _HEADER_FIELDS.unpack(fields)
+    (crc,) = _U32.unpack_from(header, _HEADER_FIELDS.size)
+    if magic != _MAGIC or crc != crc32c(fields):
         raise _damaged(path, "its header can't be read")
     if version != FORMAT_VERSION:
         raise SnapshotDamaged(
@@ -109,34 +122,47 @@ def read_blocks(file: ReadFile, path: str) -> Generator[bytes, None, None]:
     """
     read_header(file, path)
     offset = HEADER_BYTES
-    total = 0
-    crc = 0
+    stream_bytes = 0
+    stream_crc = 0
     while True:
-        head = file.read(offset, _BLOCK.size)
-        if len(head) < _BLOCK.size:
-            raise _damaged(path, f"it ends at byte {file.size}, before its end")
-        length, checked = _BLOCK.unpack(head)
-        if length > BLOCK_BYTES:
-            raise _damaged(path, f"the block at byte {offset} can't be read")
-        rest = file.read(offset + _BLOCK.size, length or _END.size)
-        if extend(value(head[: _U32.size]), rest) != checked or len(rest) < (length or _END.size):
-            raise _damaged(path, f"the block at byte {offset} can't be read")
-        offset += _BLOCK.size + len(rest)
-        if not length:
+        length, data = _read_block(file, path, offset)
+        offset += _BLOCK_HEADER.size + len(data)
+        if length == 0:  # the trailer
             break
-        total = total + length
-        crc = extend(crc, rest)
-        yield rest
-    if _END.unpack(rest) != (total, crc) or offset != file.size:
+        stream_bytes += length
+        stream_crc = extend(stream_crc, data)
+        yield data
+
+    # Each block is valid by itself, but one may be missing, repeated or out of order.
+    expected_bytes, expected_crc = _TRAILER.unpack(data)
+    if stream_bytes != expected_bytes or stream_crc != expected_crc or offset != file.size:
         raise _damaged(path, "its parts don't belong together")
 
 
-def _damaged(path: str, what: str) -> SnapshotDamaged:
-    return SnapshotDamaged(f"{path} is damaged: {what}. {REPLACE_HINT}.")
+def _read_block(file: ReadFile, path: str, offset: int) -> tuple[int, bytes]:
+    """Return the length field and the verified data of the block or trailer at `offset`."""
+    block_header = file.read(offset, _BLOCK_HEADER.size)
+    if len(block_header) < _BLOCK_HEADER.size:
+        raise _damaged(path, f"it ends at byte {file.size}, before its end")
+    length, crc = _BLOCK_HEADER.unpack(block_header)
+    if length > BLOCK_BYTES:
+        raise _damaged(path, f"the block at byte {offset} can't be read")
+
+    data_bytes = _TRAILER.size if length == 0 else length
+    data = file.read(offset + _BLOCK_HEADER.size, data_bytes)
+    if _block_crc(length, data) != crc or len(data) < data_bytes:
+        raise _damaged(path, f"the block at byte {offset} can't be read")
+    return length, data
+
+
+def _damaged(path: str, problem: str) -> SnapshotDamaged:
+    return SnapshotDamaged(f"{path} is damaged: {problem}. {REPLACE_HINT}.")
 
 
 PARTIAL = "snapshot.partial"
+"""The file name of a snapshot that this member is writing."""
 INCOMING = "snapshot.incoming"
+"""The file name of a snapshot that it is receiving."""
 
 
 class SnapshotReceiver:
@@ -177,11 +203,12 @@ class SnapshotStore:
     def __init__(self, disk: Disk) -> None:
         self._disk = disk
         self._receiver: SnapshotReceiver | None = None
-        self._install_lock = Lock()  # of one written here and one received, the newer must win
+        # A snapshot written here and a received one are installed by different threads (rule 2).
+        self._install_lock = Lock()
 
     def header(self) -> SnapshotHeader | None:
         """Return the current snapshot's header, or None without one. Raises SnapshotDamaged."""
-        return self._header(SNAPSHOT)
+        return self._header_of(SNAPSHOT)
 
     def open(self) -> tuple[SnapshotHeader, ReadFile]:
         """Open the current snapshot for sending. It stays readable when it is replaced.
@@ -215,15 +242,15 @@ class SnapshotStore:
         if not 0 < size <= MAX_SNAPSHOT_BYTES:
             raise ValueError(f"a snapshot of {size} bytes, {MAX_SNAPSHOT_BYTES} are the limit")
         if self._receiver is not None:
-            self._receiver.close()  # else it could still write into the file
+            self._receiver.close()  # otherwise it could still write into the file
         self._receiver = SnapshotReceiver(self._disk.create(INCOMING), index, term, size)
         return self._receiver
 
     def verify_incoming(self, index: int, term: int) -> Job[bool]:
         """Verify and sync the received file. Return False if it is damaged or unexpected."""
         try:
-            header = self._header(INCOMING)
-            if header is None or (header.index, header.term) != (index, term):
+            header = self._header_of(INCOMING)
+            if header is None or header.index != index or header.term != term:
                 return False
             for _ in self.stream(INCOMING):
                 yield
@@ -243,7 +270,7 @@ class SnapshotStore:
             self._disk.remove(name)
             self._disk.sync_folder()
 
-    def _header(self, name: str) -> SnapshotHeader | None:
+    def _header_of(self, name: str) -> SnapshotHeader | None:
         try:
             file = self._disk.open(name)
         except FileNotFoundError:
@@ -252,27 +279,29 @@ class SnapshotStore:
             return read_header(file, f"{self._disk.path}/{name}")
 
     def _install(self, name: str) -> SnapshotHeader:
+        """Rename a file to `snapshot` unless the current one is newer. Return the one in place."""
         with self._install_lock:
-            new = self._header(name)
-            old = self.header()
-            if new is None:
+            new_header = self._header_of(name)
+            old_header = self.header()
+            if new_header is None:
                 raise FileNotFoundError(f"{self._disk.path}/{name} is gone")
-            if old is not None and old.index > new.index:
+            if old_header is not None and old_header.index > new_header.index:
                 self._disk.remove(name)
-                return old
+                return old_header
             self._disk.rename(name, SNAPSHOT)
             self._disk.sync_folder()
-            return new
+            return new_header
 
 
 def find_gap(first_index: int, header: SnapshotHeader | None, path: str) -> str | None:
     """Describe the gap between the snapshot and the log's first index, if there is one."""
-    covered = 1 if header is None else header.index  # entry 1 never is more than a no-op
-    if first_index <= covered:
+    # Entry 1 is always a no-op, so a log may begin with it without any snapshot.
+    covered_index = 1 if header is None else header.index
+    if first_index <= covered_index:
         return None
-    state = "is missing" if header is None else f"ends with entry {header.index}"
+    finding = "is missing" if header is None else f"ends with entry {header.index}"
     return (
-        f"the journal in {path} begins with entry {first_index}, but {path}/{SNAPSHOT} {state}:"
+        f"the journal in {path} begins with entry {first_index}, but {path}/{SNAPSHOT} {finding}:"
         f" what lies between is lost. {REPLACE_HINT}."
     )
 

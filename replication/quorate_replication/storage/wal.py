@@ -38,17 +38,19 @@ from quorate_replication.transport.messages import Entry
 class SegmentWriter:
     """Numbers and buffers records, appends them to the newest segment, and rotates segments."""
 
-    def __init__(self, disk: Disk, found: Recovered, seed: int) -> None:
+    def __init__(self, disk: Disk, recovered: Recovered, seed: int) -> None:
         self._disk = disk
         self._seed = seed
-        self._sequence = found.next_sequence
-        self._synced = found.next_sequence - 1
-        self._durable = found.durable  # according to the last record
-        self._content = found.last_content  # the last record whose loss would matter
+        self._next_sequence = recovered.next_sequence
+        self._synced_sequence = recovered.next_sequence - 1
+        self._proven_sequence = recovered.durable
+        """The `durable` field of the last record: how far a reader can tell that it was synced."""
+        self._last_content = recovered.last_content
+        """The sequence number of the last record whose loss would matter."""
         self._buffer = bytearray()
         self._name = ""
         self._file: AppendFile | None = None
-        self._failure: str | None = None
+        self._failure: str | None = None  # the message of the first disk error (rule 4)
 
     @property
     def dirty(self) -> bool:
@@ -57,13 +59,13 @@ class SegmentWriter:
 
     @property
     def size(self) -> int:
-        """Bytes in the newest segment's file."""
+        """The size of the newest segment's file, in bytes."""
         return 0 if self._file is None else self._file.size
 
     @property
     def needs_mark(self) -> bool:
         """Whether a sync has happened that no record proves yet."""
-        return not self._buffer and self._durable < self._content
+        return not self._buffer and self._proven_sequence < self._last_content
 
     @property
     def usable(self) -> bool:
@@ -80,37 +82,40 @@ class SegmentWriter:
     def encode(self, body: Body) -> bytes:
         """Return the next record. Raises ValueError if it is too large."""
         self.check_usable()
-        return encode(body, self._sequence, self._synced, self._seed)
+        return encode(body, self._next_sequence, self._synced_sequence, self._seed)
 
     def add(self, body: Body, record: bytes) -> None:
         """Buffer the record that `encode` has just returned."""
         self._buffer += record
         if not isinstance(body, Commit | Mark):
-            self._content = self._sequence
-        self._durable = self._synced
-        self._sequence += 1
+            self._last_content = self._next_sequence
+        self._proven_sequence = self._synced_sequence
+        self._next_sequence += 1
 
     def reopen(self, name: str) -> None:
         """Open the existing newest segment. Raises OSError."""
-        self._disk.rewrite(name, 0)  # what was read from it may be in the system's cache only
-        self._name, self._file = name, self._disk.append_to(name)
+        self._disk.rewrite(name, 0)  # what was read from it may be only in the system's cache
+        self._file = self._disk.append_to(name)
+        self._name = name
 
     def begin(self, body: Begin) -> str:
         """Create the next segment, durably, and return its name. Raises OSError.
 
-        A crash in here leaves one that `wal_recovery` calls incomplete.
+        A crash in this method leaves a segment that `wal_recovery` reports as incomplete.
         """
         if self._file is not None:
             self._file.close()
-        self._name = segment_name(self._sequence)
+        self._name = segment_name(self._next_sequence)
         self._file = self._disk.create(self._name)
-        record = encode(body, self._sequence, self._synced, self._seed)
-        self._file.append(encode_header(self._sequence) + record)
+        record = encode(body, self._next_sequence, self._synced_sequence, self._seed)
+        self._file.append(encode_header(self._next_sequence) + record)
         self._file.sync()
         self._disk.sync_folder()
-        self._content, self._durable = self._sequence, self._synced
-        self._synced = self._sequence
-        self._sequence += 1
+
+        self._last_content = self._next_sequence
+        self._proven_sequence = self._synced_sequence
+        self._synced_sequence = self._next_sequence
+        self._next_sequence += 1
         return self._name
 
     def flush(self) -> None:
@@ -123,11 +128,11 @@ class SegmentWriter:
                 self._file.append(buffer)
             with self.guarded("sync", self._name):
                 self._file.sync()
-        self._synced = self._sequence - 1
+        self._synced_sequence = self._next_sequence - 1
 
     def next_name(self) -> str:
         """Return the next segment's file name."""
-        return segment_name(self._sequence)
+        return segment_name(self._next_sequence)
 
     def close(self) -> None:
         """Close the file."""
@@ -152,13 +157,13 @@ SEGMENT_BYTES = 16 << 20
 class WriteAheadLog:
     """The log, term, vote and commit index of one member."""
 
-    def __init__(self, disk: Disk, found: Recovered, segment_bytes: int, seed: int) -> None:
+    def __init__(self, disk: Disk, recovered: Recovered, segment_bytes: int, seed: int) -> None:
         """Use `open`."""
         self._disk = disk
-        self._state = found.state
-        self._writer = SegmentWriter(disk, found, seed)
+        self._state = recovered.state
+        self._writer = SegmentWriter(disk, recovered, seed)
         self._segment_bytes = segment_bytes
-        self._committed = found.state.commit_index  # according to the records
+        self._written_commit_index = recovered.state.commit_index  # the last one in a record
 
     @classmethod
     def open(
@@ -170,25 +175,35 @@ class WriteAheadLog:
         must_exist: bool = False,
         min_end: tuple[str, int] | None = None,
     ) -> "WriteAheadLog":
-        """Recover what is there and go on behind it, or begin a log.
+        """Recover the existing log and continue it, or begin a new one.
 
-        `key` seeds the checksums: the member's incarnation (`wal_format`, rule 3). `min_end` is
-        what `close` returned when the node was stopped: then nothing before it is a torn tail.
+        Args:
+            disk: the data folder.
+            key: seeds the checksums. It is the member's incarnation (`wal_format`, rule 3).
+            segment_bytes: the size beyond which the log continues in a new segment.
+            must_exist: refuse a folder without a log.
+            min_end: what `close` returned when the node was stopped. Nothing before it can be a
+                torn tail.
 
-        Raises WalError if acknowledged data is damaged, or if there is none though it
-        `must_exist`; OSError as the disk does.
+        Raises:
+            WalError: acknowledged data is damaged, or the log is missing though it must exist.
+            OSError: the disk failed.
         """
-        found = recover(disk, crc_seed(key), min_end)
-        if must_exist and not found.state.segments:
+        seed = crc_seed(key)
+        recovered = recover(disk, seed, min_end)
+        if must_exist and not recovered.state.segments:
             raise WalError(f"the journal in {disk.path} is empty, but it was not. {REPLACE_HINT}.")
-        if found.torn:
-            disk.truncate(found.torn.name, found.torn.keep)
-        if found.incomplete:
-            disk.remove(found.incomplete)
-        disk.sync_folder()  # before anything is appended to the segment in front of it
-        wal = cls(disk, found, segment_bytes, crc_seed(key))
-        if found.state.segments:
-            wal._writer.reopen(found.state.segments[-1].name)
+
+        if recovered.torn:
+            disk.truncate(recovered.torn.name, recovered.torn.keep)
+        if recovered.incomplete:
+            disk.remove(recovered.incomplete)
+        # The removal must be durable before anything is appended to the previous segment.
+        disk.sync_folder()
+
+        wal = cls(disk, recovered, segment_bytes, seed)
+        if recovered.state.segments:
+            wal._writer.reopen(recovered.state.segments[-1].name)
         else:
             wal._begin_segment()
         return wal
@@ -197,7 +212,7 @@ class WriteAheadLog:
 
     @property
     def log(self) -> list[Entry]:
-        """The entries; not to be changed. The first may be a sentinel: never send it on."""
+        """The entries. Do not change them. The first may be a sentinel, which must not be sent."""
         return self._state.log
 
     @property
@@ -232,7 +247,7 @@ class WriteAheadLog:
 
     @property
     def rewinds(self) -> int:
-        """Rises with every truncation and reset. Their entries stay in the segments."""
+        """The number of truncations and resets. The dropped entries stay in the segments."""
         return self._state.rewinds
 
     @property
@@ -284,10 +299,11 @@ class WriteAheadLog:
         """
         segments = self._state.segments
         for _ in range(self._state.segments_covered_by(index)):
-            self.sync()  # what makes it unneeded must be durable first
+            self.sync()  # the records that make the segment unnecessary must be durable first
             with self._writer.guarded("remove", segments[0].name):
                 self._disk.remove(segments[0].name)
-                self._disk.sync_folder()  # each: if only a newer one were gone, there'd be a gap
+                # Sync each removal: if only a newer one reached the disk, there would be a gap.
+                self._disk.sync_folder()
             del segments[0]
 
     def save_vote(self, term: int, voted_for: str | None) -> None:
@@ -296,9 +312,10 @@ class WriteAheadLog:
         Raises FailStop for an older term, or another vote in the same term.
         """
         self._writer.check_usable()
-        if (term, voted_for) == (self.term, self.voted_for):
+        if term == self.term and voted_for == self.voted_for:
             return
-        if term < self.term or (term == self.term and self.voted_for is not None):
+        is_second_vote = term == self.term and self.voted_for is not None
+        if term < self.term or is_second_vote:
             raise FailStop(
                 f"a vote for {voted_for} in term {term} was to replace the one for"
                 f" {self.voted_for} in term {self.term}"
@@ -318,7 +335,7 @@ class WriteAheadLog:
         This does nothing if that is already recorded, so an idle member writes nothing.
         """
         self._writer.check_usable()
-        if self._committed != self.commit_index:
+        if self._written_commit_index != self.commit_index:
             self._write_commit()
         elif self._writer.needs_mark:
             self._write(Mark())
@@ -328,7 +345,7 @@ class WriteAheadLog:
         self._writer.check_usable()
         if not self.dirty:
             return
-        if self._committed != self.commit_index:
+        if self._written_commit_index != self.commit_index:
             self._write_commit()
         self._writer.flush()
         if self._writer.size > self._segment_bytes:
@@ -356,15 +373,17 @@ class WriteAheadLog:
             self._writer.close()
 
     def _write(self, body: Body) -> None:
+        # Encode first: a record that is too large must not change the state.
         record = self._writer.encode(body)
         self._state.apply(body)
         self._writer.add(body, record)
 
     def _write_commit(self) -> None:
-        self._committed = self.commit_index
+        self._written_commit_index = self.commit_index
         self._write(Commit(self.commit_index))
 
     def _begin_segment(self) -> None:
         body = self._state.begin_record()
-        self._state.begin(self._writer.begin(body), body)
-        self._committed = body.commit_index
+        name = self._writer.begin(body)
+        self._state.begin(name, body)
+        self._written_commit_index = body.commit_index

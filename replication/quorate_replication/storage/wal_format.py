@@ -41,7 +41,7 @@ MAX_CHECKED_BYTES = 32 << 30
 _PREFIX = Struct("<4sI")  # magic, CRC
 _FIELDS = Struct("<IQQB")  # length, sequence, durable, type
 HEADER_BYTES = _PREFIX.size + _FIELDS.size
-_HEADER = Struct("<4sIIQQB")
+_HEADER = Struct("<4sIIQQB")  # both together
 _INDEX = Struct("<Q")
 _INDEX_TERM = Struct("<QQ")
 _VOTE = Struct("<QB")  # term, whether a name follows
@@ -95,6 +95,7 @@ class Mark:
 
 
 Body = Entry | Truncate | SaveVote | Commit | Reset | Begin | Mark
+"""The content of a record."""
 
 
 class RecordType(enum.IntEnum):
@@ -110,7 +111,7 @@ class RecordType(enum.IntEnum):
 
 
 class Frame(NamedTuple):
-    """A record whose CRC is right; its payload lies from `start` to `end`."""
+    """A record with a valid CRC. Its payload lies between the offsets `start` and `end`."""
 
     sequence: int
     durable: int
@@ -126,11 +127,11 @@ def crc_seed(key: bytes) -> int:
 
 def encode(body: Body, sequence: int, durable: int, seed: int = 0) -> bytes:
     """Return a record's bytes. Raises ValueError if it is too large."""
-    kind, payload = _payload(body)
+    kind, payload = _encode_payload(body)
     if len(payload) > MAX_PAYLOAD_BYTES:
         raise ValueError(f"a record of {len(payload)} bytes, {MAX_PAYLOAD_BYTES} are the limit")
-    checked = _FIELDS.pack(len(payload), sequence, durable, kind) + payload
-    return _PREFIX.pack(MAGIC, extend(seed, checked)) + checked
+    covered = _FIELDS.pack(len(payload), sequence, durable, kind) + payload
+    return _PREFIX.pack(MAGIC, extend(seed, covered)) + covered
 
 
 def frame_at(data: bytes, offset: int, seed: int = 0) -> Frame | None:
@@ -150,19 +151,22 @@ def frame_at(data: bytes, offset: int, seed: int = 0) -> Frame | None:
 def proves_durable(data: bytes, offset: int, sequence: int, seed: int = 0) -> bool:
     """Return whether any valid record from `offset` on proves that record `sequence` was synced.
 
-    Only what looks right is checksummed, and that only up to `MAX_CHECKED_BYTES` (some seconds);
-    whatever is made to exceed this (no write of ours does) counts as proof.
+    The bytes before such a record may be damaged, so the search goes by the magic bytes. Only a
+    plausible header is checksummed. The search ends after `MAX_CHECKED_BYTES`, which takes some
+    seconds, and that counts as proof: no torn write of ours has so many plausible headers.
     """
     budget = MAX_CHECKED_BYTES
-    at = data.find(MAGIC, offset)
-    while 0 <= at <= len(data) - HEADER_BYTES:
-        _, _, length, found, durable, _ = _HEADER.unpack_from(data, at)
-        fits = length <= min(MAX_PAYLOAD_BYTES, len(data) - at - HEADER_BYTES)
-        if fits and sequence <= durable < found:
+    start = data.find(MAGIC, offset)
+    while 0 <= start <= len(data) - HEADER_BYTES:
+        _, _, length, record_sequence, durable, _ = _HEADER.unpack_from(data, start)
+        fits = length <= MAX_PAYLOAD_BYTES and start + HEADER_BYTES + length <= len(data)
+        # A record can vouch only for records before itself.
+        claims_durable = sequence <= durable < record_sequence
+        if fits and claims_durable:
             budget -= HEADER_BYTES + length
-            if budget < 0 or frame_at(data, at, seed) is not None:
+            if budget < 0 or frame_at(data, start, seed) is not None:
                 return True
-        at = data.find(MAGIC, at + 1)
+        start = data.find(MAGIC, start + 1)
     return False
 
 
@@ -173,12 +177,13 @@ def decode(data: bytes, frame: Frame) -> Body:
         if frame.kind == RecordType.ENTRY:
             index, term = _INDEX_TERM.unpack_from(payload)
             return Entry(payload[_INDEX_TERM.size :], index, term)
-        return _decode_small(frame.kind, payload)
+        return _decode_control_record(frame.kind, payload)
     except (StructError, UnicodeDecodeError):
         raise ValueError(f"a record of type {frame.kind} has a payload of no known form") from None
 
 
-def _decode_small(kind: int, payload: bytes) -> Body:
+def _decode_control_record(kind: int, payload: bytes) -> Body:
+    """Decode any record but a log entry."""
     match kind:
         case RecordType.TRUNCATE:
             return Truncate(*_INDEX.unpack(payload))
@@ -198,7 +203,8 @@ def _decode_small(kind: int, payload: bytes) -> Body:
             raise ValueError(f"a record of unknown type {kind}; is this program too old?")
 
 
-def _payload(body: Body) -> tuple[int, bytes]:
+def _encode_payload(body: Body) -> tuple[int, bytes]:
+    """Return a record's type and payload."""
     match body:
         case Entry(command, index, term):
             return RecordType.ENTRY, _INDEX_TERM.pack(index, term) + command
@@ -225,9 +231,9 @@ def _encode_vote(vote: SaveVote) -> bytes:
 
 
 def _decode_vote(payload: bytes) -> SaveVote:
-    term, named = _VOTE.unpack_from(payload)
+    term, has_name = _VOTE.unpack_from(payload)
     name = payload[_VOTE.size :].decode()
-    return SaveVote(term, name if named else None)
+    return SaveVote(term, name if has_name else None)
 
 
 FORMAT_VERSION = 1
@@ -236,16 +242,16 @@ _SEGMENT_MAGIC = b"QUORJRNL"
 _SEGMENT_FIELDS = Struct("<8sIQ")
 _CRC = Struct("<I")
 SEGMENT_HEADER_BYTES = _SEGMENT_FIELDS.size + _CRC.size
-_NAME = re.compile(r"journal-([0-9]{20})")
+_SEGMENT_NAME = re.compile(r"journal-([0-9]{20})")
 
 
 class WalError(ValueError):
     """The write-ahead log is unusable."""
 
 
-def damaged(disk: Disk, name: str, offset: int, what: str) -> WalError:
+def damaged(disk: Disk, name: str, offset: int, problem: str) -> WalError:
     """Return the error for damage at an offset of a file."""
-    return WalError(f"{disk.path}/{name} is damaged at offset {offset}: {what}. {REPLACE_HINT}.")
+    return WalError(f"{disk.path}/{name} is damaged at offset {offset}: {problem}. {REPLACE_HINT}.")
 
 
 class Tail(enum.Enum):
@@ -260,7 +266,7 @@ class Tail(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class SegmentScan:
-    """A segment that was read."""
+    """The result of reading one segment."""
 
     bodies: list[Body]
     """The valid records, in sequence order."""
@@ -274,46 +280,54 @@ class SegmentScan:
 
 
 def segment_name(first_sequence: int) -> str:
-    """Return the name of the segment that begins with a record."""
+    """Return the name of the segment whose first record has this sequence number."""
     return f"journal-{first_sequence:020}"
 
 
 def first_sequence(name: str) -> int | None:
     """Return a segment's first sequence number, or None if `name` is not a segment's."""
-    matched = _NAME.fullmatch(name)
-    return int(matched[1]) if matched else None
+    match = _SEGMENT_NAME.fullmatch(name)
+    return int(match[1]) if match else None
 
 
 def encode_header(first: int) -> bytes:
-    """Return the header of a segment file."""
+    """Return the header of a segment file. `first` is its first sequence number."""
     fields = _SEGMENT_FIELDS.pack(_SEGMENT_MAGIC, FORMAT_VERSION, first)
     return fields + _CRC.pack(crc32c(fields))
 
 
 def scan(disk: Disk, name: str, first: int, seed: int = 0) -> SegmentScan:
-    """Read a segment and check every record.
+    """Read a segment and check every record. `first` is the sequence number in its name.
 
-    Raises OSError, and WalError for what no crash and no damage explains: another format
-    version, another file under this name, a record that this program never writes.
+    Raises:
+        WalError: for a fault that no torn write explains: another format version, another
+            segment under this name, or a record that this program never writes.
+        OSError: the file cannot be read.
     """
     try:
         data = read_whole(disk, name, MAX_SEGMENT_BYTES)
     except ValueError as error:
         raise WalError(f"{error}. {REPLACE_HINT}.") from None
+
     bodies: list[Body] = []
-    durable = end = 0
+    durable = 0
+    end = 0
     if _header_is_valid(disk, name, data, first):
         end = SEGMENT_HEADER_BYTES
-        while (frame := frame_at(data, end, seed)) and frame.sequence == first + len(bodies):
+        while frame := frame_at(data, end, seed):
+            if frame.sequence != first + len(bodies):  # rule 1
+                break
             try:
                 bodies.append(decode(data, frame))
             except ValueError as error:
                 raise damaged(disk, name, end, str(error)) from None
             durable = frame.durable
             end = frame.end
+
+    next_sequence = first + len(bodies)
     if end == len(data) and bodies:
         tail = Tail.NOTHING
-    elif proves_durable(data, end, first + len(bodies), seed):
+    elif proves_durable(data, end, next_sequence, seed):
         tail = Tail.DAMAGE
     else:
         tail = Tail.TORN
@@ -321,9 +335,10 @@ def scan(disk: Disk, name: str, first: int, seed: int = 0) -> SegmentScan:
 
 
 def _header_is_valid(disk: Disk, name: str, data: bytes, first: int) -> bool:
+    """Return False for a torn or damaged header. Raises WalError for another file's valid one."""
     if len(data) < SEGMENT_HEADER_BYTES:
         return False
-    magic, version, found = _SEGMENT_FIELDS.unpack_from(data)
+    magic, version, stored_first = _SEGMENT_FIELDS.unpack_from(data)
     (crc,) = _CRC.unpack_from(data, _SEGMENT_FIELDS.size)
     if magic != _SEGMENT_MAGIC or crc32c(data[: _SEGMENT_FIELDS.size]) != crc:
         return False
@@ -332,6 +347,6 @@ def _header_is_valid(disk: Disk, name: str, data: bytes, first: int) -> bool:
             f"{disk.path}/{name} has format version {version}, which is newer than this program"
             f" (it knows {FORMAT_VERSION}); update it."
         )
-    if found != first:
-        raise damaged(disk, name, 0, f"it is the segment {segment_name(found)}, renamed")
+    if stored_first != first:
+        raise damaged(disk, name, 0, f"it is the segment {segment_name(stored_first)}, renamed")
     return True
