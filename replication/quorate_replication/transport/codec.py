@@ -59,7 +59,7 @@ from quorate_replication.transport.messages import (
     WireError,
 )
 
-_ENTRY = struct.Struct(">QI")  # ENTRY_OVERHEAD_BYTES
+_ENTRY = struct.Struct(">QI")  # an entry's term and length; see ENTRY_OVERHEAD_BYTES
 
 
 class Field(NamedTuple):
@@ -69,27 +69,27 @@ class Field(NamedTuple):
     convert: Callable[[Any], Any]
 
 
-def _number(value: int) -> int:
+def _check_number(value: int) -> int:
     if value > MAX_NUMBER:
         raise WireError("a number is higher than any that is used")
     return value  # `struct` rejects negative numbers
 
 
-def _flag(value: int) -> bool:
+def _check_flag(value: int) -> bool:
     if value not in (0, 1):
         raise WireError("a flag is neither 0 nor 1")
     return value == 1
 
 
-def _incarnation(value: bytes) -> bytes:
+def _check_incarnation(value: bytes) -> bytes:
     if len(value) != INCARNATION_BYTES:
         raise WireError(f"an incarnation is not {INCARNATION_BYTES} bytes long")
     return value
 
 
-NUMBER = Field("Q", _number)
-FLAG = Field("B", _flag)
-INCARNATION = Field(f"{INCARNATION_BYTES}s", _incarnation)
+NUMBER = Field("Q", _check_number)
+FLAG = Field("B", _check_flag)
+INCARNATION = Field(f"{INCARNATION_BYTES}s", _check_incarnation)
 STANDING = Field("B", Standing)
 REFUSAL = Field("B", RejectReason)
 
@@ -98,78 +98,90 @@ class TailCodec(Protocol):
     """Encodes the bytes after the fixed fields."""
 
     def pack(self, message: Any) -> bytes:  # noqa: ANN401 - the layout knows its own messages
-        """Return the bytes."""
+        """Return the bytes of a message's tail."""
         ...
 
-    def unpack(self, frame: bytes, at: int, found: dict[str, Any]) -> dict[str, Any]:
-        """Return the message's further attributes; `found` are those of the fixed fields."""
+    def unpack(self, frame: bytes, offset: int, attributes: dict[str, Any]) -> dict[str, Any]:
+        """Return the attributes in the tail at `offset`, given those of the fixed fields."""
         ...
 
 
 class Blob(NamedTuple):
-    """All the rest, as bytes."""
+    """A tail that is one attribute, as raw bytes up to the end of the frame."""
 
     name: str
+    """The name of that attribute."""
 
     def pack(self, message: Any) -> bytes:  # noqa: ANN401
         data: bytes = getattr(message, self.name)
         return data
 
-    def unpack(self, frame: bytes, at: int, found: dict[str, Any]) -> dict[str, Any]:  # noqa: ARG002
-        return {self.name: frame[at:]}
+    def unpack(self, frame: bytes, offset: int, attributes: dict[str, Any]) -> dict[str, Any]:  # noqa: ARG002
+        return {self.name: frame[offset:]}
 
 
 class Names(NamedTuple):
-    """Short texts, each a length byte and UTF-8; the last may be an address, which may be empty.
-
-    `runs`: what follows them, `INCARNATION_BYTES` each, up to the end.
-    """
+    """A tail of short texts, each a length byte and UTF-8. Run ids may follow up to the end."""
 
     names: tuple[str, ...]
+    """The attributes that hold names."""
     address: str = ""
+    """The attribute that holds an address, if any. Unlike a name, an address may be empty."""
     runs: str = ""
+    """The attribute that holds run ids of `INCARNATION_BYTES` each, if any."""
 
     def pack(self, message: Any) -> bytes:  # noqa: ANN401
         parts: list[bytes] = []
-        for name in self._all():
-            text = str(getattr(message, name)).encode()
-            self._check(name, text)
-            parts += (bytes((len(text),)), text)
+        for attribute in self._text_attributes():
+            text = str(getattr(message, attribute)).encode()
+            self._check_text(attribute, text)
+            parts.append(bytes([len(text)]) + text)
         if self.runs:
             runs: tuple[bytes, ...] = getattr(message, self.runs)
-            parts += map(_incarnation, _check_runs(runs))
+            _check_run_count(runs)
+            parts += [_check_incarnation(run) for run in runs]
         return b"".join(parts)
 
-    def unpack(self, frame: bytes, at: int, found: dict[str, Any]) -> dict[str, Any]:  # noqa: ARG002
-        texts: dict[str, Any] = {}
-        for name in self._all():
-            start = at + 1
-            length = frame[at] if at < len(frame) else 0
-            at = start + length
-            self._check(name, frame[start:at])
-            texts[name] = _check_complete(frame[start:at], length).decode()
-        if self.runs:
-            starts = range(at, len(frame), INCARNATION_BYTES)
-            runs = (_incarnation(frame[each : each + INCARNATION_BYTES]) for each in starts)
-            texts[self.runs] = _check_runs(tuple(runs))
-        elif at != len(frame):
-            raise WireError("bytes follow its end")
-        return texts
+    def unpack(self, frame: bytes, offset: int, attributes: dict[str, Any]) -> dict[str, Any]:  # noqa: ARG002
+        values: dict[str, Any] = {}
+        for attribute in self._text_attributes():
+            length = frame[offset] if offset < len(frame) else 0
+            offset += 1
+            text = frame[offset : offset + length]
+            offset += length
+            self._check_text(attribute, text)
+            values[attribute] = _check_complete(text, length).decode()
 
-    def _all(self) -> tuple[str, ...]:
+        if self.runs:
+            starts = range(offset, len(frame), INCARNATION_BYTES)
+            runs = tuple(
+                _check_incarnation(frame[start : start + INCARNATION_BYTES]) for start in starts
+            )
+            _check_run_count(runs)
+            values[self.runs] = runs
+        elif offset != len(frame):
+            raise WireError("bytes follow its end")
+        return values
+
+    def _text_attributes(self) -> tuple[str, ...]:
         return (*self.names, self.address) if self.address else self.names
 
-    def _check(self, name: str, text: bytes) -> None:
-        minimum, maximum = (0, MAX_ADDRESS_BYTES) if name == self.address else (1, MAX_NAME_BYTES)
-        if not minimum <= len(text) <= maximum:
-            what = "an address" if name == self.address else "a name"
-            raise WireError(f"{what} is not {minimum} to {maximum} bytes long")
+    def _check_text(self, attribute: str, text: bytes) -> None:
+        if attribute == self.address:
+            if len(text) > MAX_ADDRESS_BYTES:
+                raise WireError(f"an address is not 0 to {MAX_ADDRESS_BYTES} bytes long")
+        elif not 1 <= len(text) <= MAX_NAME_BYTES:
+            raise WireError(f"a name is not 1 to {MAX_NAME_BYTES} bytes long")
 
 
 class Entries(NamedTuple):
-    """Log entries up to the end: term, length, command. Their indexes follow one another."""
+    """A tail of log entries, each a term, a length and a command.
+
+    Their indexes are not sent: they count on from the message's `previous_index`.
+    """
 
     name: str
+    """The attribute that holds the entries."""
 
     def pack(self, message: Any) -> bytes:  # noqa: ANN401
         entries: tuple[Entry, ...] = getattr(message, self.name)
@@ -178,14 +190,14 @@ class Entries(NamedTuple):
             parts += (_ENTRY.pack(term, len(command)), command)
         return b"".join(parts)
 
-    def unpack(self, frame: bytes, at: int, found: dict[str, Any]) -> dict[str, Any]:
-        index = found["previous_index"]
+    def unpack(self, frame: bytes, offset: int, attributes: dict[str, Any]) -> dict[str, Any]:
+        index = attributes["previous_index"]
         entries: list[Entry] = []
-        while at < len(frame):
-            term, length = _ENTRY.unpack_from(frame, at)
-            at += _ENTRY.size
-            command = _check_complete(frame[at : at + length], length)
-            at += length
+        while offset < len(frame):
+            term, length = _ENTRY.unpack_from(frame, offset)
+            offset += _ENTRY.size
+            command = _check_complete(frame[offset : offset + length], length)
+            offset += length
             index += 1
             entries.append(Entry(command, index, term))
         return {self.name: tuple(entries)}
@@ -200,80 +212,85 @@ class Version(NamedTuple):
 
 
 class Layout:
-    """One kind of message; `fields` in the order of the wire.
+    """The wire layout of one kind of message.
 
     Args:
-        kind: its type byte; never given to another kind.
-        make: its class.
-        tail: what follows the fixed fields.
-        check: raises WireError for a message that must be neither sent nor taken.
-        version: follows the type byte; a frame with a newer one is refused.
+        kind: its type byte, which is never given to another kind.
+        message_class: its class.
+        tail: encodes what follows the fixed fields.
+        check: raises WireError for a message that must be neither sent nor accepted.
+        version: follows the type byte. A frame with a newer one is refused.
+        fields: the fixed fields by attribute name, in their order on the wire.
     """
 
     def __init__(
         self,
         kind: int,
-        make: Callable[..., Message | HandshakeMessage],
+        message_class: Callable[..., Message | HandshakeMessage],
         tail: TailCodec | None = None,
         check: Callable[[Any], None] | None = None,
         version: "Version | None" = None,
         **fields: Field,
     ) -> None:
         self.kind = kind
-        self.make = make
+        self.message_class = message_class
         self._tail = tail
         self._check = check
         self._version = version
         self._fields = tuple(fields.items())
+
+        # A frame begins with a preamble: the type byte, and perhaps two bytes of version.
         self._preamble = (kind,) if version is None else (kind, version.number)
-        start = ">B" if version is None else ">BH"
-        self._start = struct.Struct(start)
-        self._head = struct.Struct(start + "".join(field.code for field in fields.values()))
+        preamble_format = ">B" if version is None else ">BH"
+        fields_format = "".join(field.code for field in fields.values())
+        self._preamble_struct = struct.Struct(preamble_format)
+        self._head_struct = struct.Struct(preamble_format + fields_format)
 
     def pack(self, message: Message | HandshakeMessage) -> bytes:
         """Return a message's frame. Raises ValueError or struct.error if it may not be sent."""
         if self._check is not None:
             self._check(message)
         values = (field.convert(getattr(message, name)) for name, field in self._fields)
-        head = self._head.pack(*self._preamble, *values)
+        head = self._head_struct.pack(*self._preamble, *values)
         return head if self._tail is None else head + self._tail.pack(message)
 
     def unpack(self, frame: bytes) -> Message | HandshakeMessage:
         """Return a frame's message. Raises ValueError or struct.error if it is malformed."""
         if self._version is not None:
-            announced = self._start.unpack_from(frame)[1]
+            _, announced = self._preamble_struct.unpack_from(frame)
             _check_version(announced, self._version.number)
             if announced < self._version.number and self._version.previous is not None:
                 return self._version.previous.unpack(frame)
-        values = self._head.unpack_from(frame)[len(self._preamble) :]
-        found = {
+
+        values = self._head_struct.unpack_from(frame)[len(self._preamble) :]
+        attributes = {
             name: field.convert(value)
             for (name, field), value in zip(self._fields, values, strict=True)
         }
         if self._tail is not None:
-            found |= self._tail.unpack(frame, self._head.size, found)
-        elif len(frame) != self._head.size:
+            attributes |= self._tail.unpack(frame, self._head_struct.size, attributes)
+        elif len(frame) != self._head_struct.size:
             raise WireError("bytes follow its end")
-        message = self.make(**found)
+
+        message = self.message_class(**attributes)
         if self._check is not None:
             self._check(message)
         return message
 
 
-def _check_version(announced: int, own: int) -> None:
-    if announced > own:
+def _check_version(announced: int, supported: int) -> None:
+    if announced > supported:
         raise WireError(
-            f"the peer speaks version {announced} of the protocol, this member only up to {own}: "
-            "upgrade this member"
+            f"the peer speaks version {announced} of the protocol, this member only up to "
+            f"{supported}: upgrade this member"
         )
     if announced < 1:
         raise WireError("there is no version 0 of the protocol")
 
 
-def _check_runs(runs: tuple[bytes, ...]) -> tuple[bytes, ...]:
+def _check_run_count(runs: tuple[bytes, ...]) -> None:
     if len(runs) > MAX_PREVIOUS_RUNS:
         raise WireError(f"it tells more than {MAX_PREVIOUS_RUNS} former starts")
-    return runs
 
 
 def _check_complete(data: bytes, length: int) -> bytes:
@@ -283,7 +300,7 @@ def _check_complete(data: bytes, length: int) -> bytes:
 
 
 _CONFIG_ENTRY = 2
-_COMMANDS = (0, 1, _CONFIG_ENTRY)
+_COMMAND_TYPES = (0, 1, _CONFIG_ENTRY)
 """PySyncObj's regular and no-op commands, and our own. It would unpickle its other types."""
 
 
@@ -292,7 +309,7 @@ def encode(message: Message | HandshakeMessage) -> bytes:
     layout = _BY_CLASS.get(type(message))
     if layout is None:
         raise WireError(f"{type(message).__name__} is no message")
-    if isinstance(message, Hello) and not message.format:
+    if isinstance(message, Hello) and not message.format:  # it is for a peer of an older version
         layout = _HELLO_V2 if message.starts else _HELLO_V1
     try:
         frame = layout.pack(message)
@@ -313,7 +330,7 @@ def decode(frame: bytes) -> Message | HandshakeMessage:
     try:
         return layout.unpack(frame)
     except (struct.error, ValueError) as error:
-        name = getattr(layout.make, "__name__", "message")
+        name = getattr(layout.message_class, "__name__", "message")
         raise WireError(f"bad {name}: {error}") from None
 
 
@@ -321,6 +338,7 @@ def decode(frame: bytes) -> Message | HandshakeMessage:
 
 
 def _check_entries(message: AppendEntries) -> None:
+    """Refuse entries that no correct leader sends."""
     index = message.previous_index
     term = message.previous_term
     for entry in message.entries:
@@ -331,10 +349,12 @@ def _check_entries(message: AppendEntries) -> None:
             raise WireError("the terms of its entries fall")
         term = entry.term
         _check_length(entry.command, 1, MAX_ENTRY_BYTES)
-        if entry.command[0] not in _COMMANDS:
-            raise WireError(f"a command of type {entry.command[0]} is not admitted")
-        if entry.command[0] == _CONFIG_ENTRY:
-            decode_config(entry.command[1:])
+        command_type = entry.command[0]
+        if command_type not in _COMMAND_TYPES:
+            raise WireError(f"a command of type {command_type} is not admitted")
+        if command_type == _CONFIG_ENTRY:
+            decode_config(entry.command[1:])  # raises ValueError if it is invalid
+
     if term > message.term:
         raise WireError("an entry's term is later than its own")
     if index > MAX_NUMBER:
@@ -357,7 +377,7 @@ def _check_proposal(message: Propose) -> None:
 
 def _check_config(message: ProposeConfig) -> None:
     _check_length(message.config, 1, MAX_CONFIG_BYTES)
-    decode_config(message.config)
+    decode_config(message.config)  # raises ValueError if it is invalid
 
 
 def _check_content(message: RpcRequest | RpcResponse) -> None:
@@ -469,7 +489,7 @@ _LAYOUTS = (
     Layout(0x51, RpcResponse, tail=Blob("content"), check=_check_content, id=NUMBER),
 )
 _BY_KIND = {layout.kind: layout for layout in _LAYOUTS}
-_BY_CLASS = {layout.make: layout for layout in _LAYOUTS}
+_BY_CLASS = {layout.message_class: layout for layout in _LAYOUTS}
 
 
 _LENGTH_BYTES = 4
@@ -481,7 +501,10 @@ def framed(frame: bytes) -> bytes:
 
 
 class Deframer:
-    """Cuts a stream into frames; does no I/O. Holds at most one frame and what was last fed."""
+    """Cuts a byte stream into frames, without I/O.
+
+    It buffers at most one frame and the bytes that were last fed.
+    """
 
     def __init__(self) -> None:
         self._buffer = bytearray()

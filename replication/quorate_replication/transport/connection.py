@@ -32,31 +32,31 @@ class Timeouts:
     """Connection timeouts in seconds. The defaults suit latencies up to about 200 ms."""
 
     resolve_s: float = 1.0
-    """For the resolver's answer. A later one serves the next attempt."""
+    """The wait for the resolver's answer. A later answer serves the next attempt."""
     connect_s: float = 2.0
-    """For a TCP connection, for each address of a name."""
+    """The wait for a TCP connection, for each IP address of a name."""
     handshake_s: float = 5.0
-    """For a caller's TLS and handshake together; for each of the two when dialing.
+    """The wait for an inbound TLS handshake and `Hello` together. A dialer gives each this long.
 
     A slow disk blocks a member between the steps. So a dialer waits longer after each failure, up
     to `MAX_HANDSHAKE_GROWTH` times as long.
     """
     called_s: float = 1.0
-    """For a TLS handshake that is still unanswered when the peer itself calls."""
+    """The further wait for an unanswered TLS handshake, once the peer itself has called."""
     stall_s: float = 5.0
-    """For a peer to read anything while the send buffer is full."""
+    """The wait for a peer to read anything while the send buffer is full."""
     redial_s: tuple[float, float] = (0.1, 1.0)
     """The first and the longest delay between two dials. Half of each delay is random."""
     slow_redial_s: float = 5.0
-    """Between two dials of a member that rejected this one or has the wrong identity."""
+    """The delay between two dials of a member that rejected this one or has the wrong identity."""
     duplicate_check_s: float = 2.5
     """How long to watch a member's connection when another run of it connects. It exceeds the
     interval between its status requests (`quorate_node.cluster.peers`).
     """
     flush_s: float = 0.5
-    """For sending queued messages at shutdown."""
+    """The wait for queued messages to be sent at shutdown."""
     accept_s: float = 0.1
-    """Between two tries to accept, when there is no file descriptor left."""
+    """The delay between two attempts to accept, when no file descriptor is left."""
 
 
 MAX_HANDSHAKE_GROWTH = 4
@@ -65,21 +65,20 @@ REVOCATION_CHECK_S = 1.0  # between two checks of a peer's certificate
 
 @dataclass(frozen=True, slots=True)
 class LocalNode:
-    """What connections need from this member. `handshake` and `events` must not raise.
-
-    `source` is the address to dial from (`source_address`). `descriptors` is a reserve for
-    inbound connections, in case clients on another port use up all others. `on_call` is told the
-    name of each peer whose connection is accepted.
-    """
+    """The parts of this member that connections use. `handshake` and `events` must not raise."""
 
     name: str
     handshake: HandshakeHandler
     events: NetworkEvents
     timeouts: Timeouts
     source: str | None
+    """The address to dial from; see `source_address`."""
     descriptors: DescriptorReserve
+    """A reserve for inbound connections, in case clients on another port use up all others."""
     is_revoked: Callable[[bytes], bool]
+    """Returns whether a certificate (DER) is revoked."""
     on_call: Callable[[str], None]
+    """Is called with the name of each peer whose connection is accepted."""
 
 
 class Connection(asyncio.Protocol):
@@ -89,8 +88,11 @@ class Connection(asyncio.Protocol):
         self.sock = sock
         self._is_revoked = local.is_revoked
         self.closed = False
+        """Set as soon as either side ends the connection."""
         self.ended = asyncio.Event()
+        """Set once asyncio has released the connection."""
         self.transport: asyncio.Transport | None = None
+        """None until the TLS handshake is done."""
         self._deframer = Deframer()
 
     @abstractmethod
@@ -114,19 +116,23 @@ class Connection(asyncio.Protocol):
         self.closed = True
         if self.transport is not None:
             self.transport.abort()
-        else:  # the socket is still asyncio's: make the handshake fail, and it is closed
+        else:
+            # asyncio still owns the socket. It closes the socket when the handshake fails.
             with suppress(OSError):
                 self.sock.shutdown(socket.SHUT_RDWR)
 
-    def _revoked(self) -> bool:
-        """Disconnect if the peer's certificate is revoked, else schedule the next check."""
+    def _disconnect_if_revoked(self) -> bool:
+        """Disconnect if the peer's certificate is revoked, or else schedule the next check.
+
+        Returns whether the connection is over.
+        """
         if self.closed or self.transport is None:
             return True
         tls = self.transport.get_extra_info("ssl_object")
         if self._is_revoked(tls.getpeercert(binary_form=True)):
             self.disconnect("its certificate was revoked")
             return True
-        asyncio.get_running_loop().call_later(REVOCATION_CHECK_S, self._revoked)
+        asyncio.get_running_loop().call_later(REVOCATION_CHECK_S, self._disconnect_if_revoked)
         return False
 
     # ------------------------------------------------------------------ asyncio's calls
@@ -135,7 +141,7 @@ class Connection(asyncio.Protocol):
         self.transport = cast("asyncio.Transport", transport)
         if self.closed:
             self.transport.abort()
-        elif not self._revoked():
+        elif not self._disconnect_if_revoked():
             self.identified(peer_name(transport.get_extra_info("peercert")))
 
     def data_received(self, data: bytes) -> None:
@@ -181,17 +187,18 @@ def clear_tracebacks(error: BaseException) -> None:
     garbage collection would free it, so unauthenticated clients could consume hundreds of
     megabytes.
     """
-    each: BaseException | None = error
-    while each is not None:
-        traceback.clear_frames(each.__traceback__)
-        each = each.__context__
+    cause: BaseException | None = error
+    while cause is not None:
+        traceback.clear_frames(cause.__traceback__)
+        cause = cause.__context__
 
 
 BACKLOG = 128
 _USUAL_LOOPBACK = "127.0.0.1"
-_EVERY_ADDRESS = ("0.0.0.0", "::")  # noqa: S104 - compared with what somebody has set
-_BIND_ADDRESS_NO_PORT = 24  # Linux: the port is chosen at the connect (`socket` knows it from 3.12)
-_OPTIONS = (
+_EVERY_ADDRESS = ("0.0.0.0", "::")  # noqa: S104 - used only if the settings ask for it
+_BIND_ADDRESS_NO_PORT = 24
+"""Linux's option to choose the source port only at `connect`. `socket` has it from Python 3.12."""
+_SOCKET_OPTIONS = (
     (socket.IPPROTO_TCP, "TCP_NODELAY", 1),
     (socket.SOL_SOCKET, "SO_KEEPALIVE", 1),
     (socket.IPPROTO_TCP, "TCP_KEEPIDLE", 2),  # seconds of silence before the first probe
@@ -203,7 +210,7 @@ _OPTIONS = (
 
 def set_socket_options(sock: socket.socket) -> None:
     """Disable Nagle's algorithm and detect dead links within seconds, where supported."""
-    for level, name, value in _OPTIONS:
+    for level, name, value in _SOCKET_OPTIONS:
         option = getattr(socket, name, None)
         if option is not None:
             sock.setsockopt(level, option, value)
@@ -254,31 +261,34 @@ async def listen(bind: str) -> list[socket.socket]:
     try:
         host, port = split_address(bind)
         hosts = _EVERY_ADDRESS if host in _EVERY_ADDRESS else (host,)
-        resolved = [each for one in hosts for each in await resolve(one, port)]
-        return _listen_on_all(dict.fromkeys(resolved))
+        resolved: list[ResolvedAddress] = []
+        for listen_host in hosts:
+            resolved += await resolve(listen_host, port)
+        return _listen_on_all(dict.fromkeys(resolved))  # without duplicates
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
         raise EngineStartError(f"cannot listen for peers on {bind}: {reason}") from error
 
 
 def _listen_on_all(resolved: Iterable[ResolvedAddress]) -> list[socket.socket]:
+    """Listen on those of the addresses that this machine has. Raises OSError if it has none."""
     listeners: list[socket.socket] = []
-    missing = OSError("it has no address")
+    last_error = OSError("it has no address")
     for family, address in resolved:
         try:
-            listeners.append(_listener(family, address))
+            listeners.append(_open_listener(family, address))
         except OSError as error:
             if error.errno not in (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
                 for listener in listeners:
                     listener.close()
                 raise
-            missing = error  # `localhost` may have an address that this machine has not
+            last_error = error  # `localhost` may have an address that this machine lacks
     if not listeners:
-        raise missing
+        raise last_error
     return listeners
 
 
-def _listener(family: int, address: SocketAddress) -> socket.socket:
+def _open_listener(family: int, address: SocketAddress) -> socket.socket:
     listener = socket.socket(family, socket.SOCK_STREAM)
     try:
         listener.setblocking(False)

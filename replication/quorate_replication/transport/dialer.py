@@ -45,6 +45,7 @@ log = logging.getLogger(__name__)
 
 
 MAX_QUEUED_BYTES = 8 << 20
+"""The limit for one peer's send queue."""
 WRITE_CHUNK_BYTES = 64 << 10  # the size of one write, and the transport's high-water mark
 
 
@@ -60,57 +61,57 @@ class SendQueue:
     ) -> None:
         self._transport = transport
         self._stall_s = stall_s
-        self._stalled = stalled
+        self._on_stalled = stalled
         self._queue: deque[memoryview] = deque()
-        self._queued = 0
-        self._stall_timer: asyncio.TimerHandle | None = None
+        self._queued_bytes = 0
+        self._stall_timer: asyncio.TimerHandle | None = None  # runs while writing is paused
         self._closing = False
         transport.set_write_buffer_limits(high=WRITE_CHUNK_BYTES)
 
     @property
     def room(self) -> int:
-        """Bytes that may be added now."""
-        return 0 if self._closing else MAX_QUEUED_BYTES - self._queued
+        """The number of bytes that may be added now."""
+        return 0 if self._closing else MAX_QUEUED_BYTES - self._queued_bytes
 
     def add(self, data: bytes) -> bool:
-        """Queue `data`; False if there is no room."""
+        """Queue `data`. Return False if there is no room."""
         if len(data) > self.room:
             return False
         self._queue.append(memoryview(data))
-        self._queued += len(data)
-        self._pump()
+        self._queued_bytes += len(data)
+        self._write_queued()
         return True
 
     def pause(self) -> None:
         """Stop writing to the transport."""
         if self._stall_timer is None:
             loop = asyncio.get_running_loop()
-            self._stall_timer = loop.call_later(self._stall_s, self._stalled)
+            self._stall_timer = loop.call_later(self._stall_s, self._on_stalled)
 
     def resume(self) -> None:
         """Resume writing to the transport."""
         self._cancel_stall_timer()
-        self._pump()
+        self._write_queued()
 
     def close(self) -> None:
-        """Close the transport once all is sent; add nothing more."""
+        """Accept no more data, and close the transport once the queue is sent."""
         self._closing = True
-        self._pump()
+        self._write_queued()
 
     def drop(self) -> None:
         """Discard the queue after the connection is lost."""
         self._closing = True
         self._cancel_stall_timer()
         self._queue.clear()
-        self._queued = 0
+        self._queued_bytes = 0
 
-    def _pump(self) -> None:
-        while self._queue and self._stall_timer is None:  # writing may pause us
+    def _write_queued(self) -> None:
+        while self._queue and self._stall_timer is None:  # a write may call `pause`
             piece = self._queue.popleft()
             if len(piece) > WRITE_CHUNK_BYTES:
                 self._queue.appendleft(piece[WRITE_CHUNK_BYTES:])
                 piece = piece[:WRITE_CHUNK_BYTES]
-            self._queued -= len(piece)
+            self._queued_bytes -= len(piece)
             self._transport.write(piece)
         if self._closing and not self._queue:
             self._transport.close()
@@ -129,23 +130,24 @@ class OutboundConnection(Connection):
     ) -> None:
         super().__init__(sock, local)
         self.established = False
+        """Whether the peer has welcomed this member."""
         self.rejected = False
-        """It turned us away, or we it: there is no hurry to dial again."""
+        """Whether either side rejected the other. The next dial then waits longer."""
         self.why = ""
-        """Why it ended."""
+        """The first reason why the connection ended."""
         self._local = local
         self._peer = peer
         self._handshake_s = handshake_s
         self._send_queue: SendQueue | None = None
-        self._deadline: asyncio.TimerHandle | None = None
+        self._handshake_timer: asyncio.TimerHandle | None = None
 
     @property
     def room(self) -> int:
-        """Bytes that may be sent now; 0 until it is welcomed."""
+        """The number of bytes that may be sent now. It is 0 until the connection is established."""
         return 0 if self.closed or self._send_queue is None else self._send_queue.room
 
     def send(self, message: Message) -> bool:
-        """Queue a message; False if there is no room for it, or it has ended."""
+        """Queue a message. Return False if there is no room, or the connection has ended."""
         if self.closed or self._send_queue is None:
             return False
         return self._send_queue.add(framed(encode(message)))
@@ -161,7 +163,7 @@ class OutboundConnection(Connection):
             self.abort()
 
     def abort_if_unanswered(self) -> None:
-        """End it if the TLS handshake is not done. It may lead to a port that stays silent."""
+        """Abort if the TLS handshake is not done. The address may lead to a silent port."""
         if self.transport is None:
             self.abort()
 
@@ -171,7 +173,7 @@ class OutboundConnection(Connection):
             return
         self._send_hello()
         loop = asyncio.get_running_loop()
-        self._deadline = loop.call_later(
+        self._handshake_timer = loop.call_later(
             self._handshake_s, self.disconnect, "the handshake timed out"
         )
 
@@ -184,15 +186,16 @@ class OutboundConnection(Connection):
             self.rejected = True
             self.disconnect("it has another disk than the one known for it")
         else:
-            self._connected()
+            self._on_welcomed()
 
     def disconnect(self, why: str) -> None:
         self.why = self.why or why
         self.abort()
 
     def lost(self, error: Exception | None) -> None:
-        self._cancel_deadline()
-        self.why = self.why or ("it hung up" if error is None else describe_error(error))
+        self._cancel_handshake_timer()
+        if not self.why:
+            self.why = "it hung up" if error is None else describe_error(error)
         if self._send_queue is not None:
             self._send_queue.drop()
         if self.established:
@@ -214,12 +217,12 @@ class OutboundConnection(Connection):
             hello = self._local.handshake.hello(self._peer, up_to_date=up_to_date)
             self.transport.write(framed(encode(hello)))
 
-    def _cancel_deadline(self) -> None:
-        if self._deadline is not None:
-            self._deadline.cancel()
+    def _cancel_handshake_timer(self) -> None:
+        if self._handshake_timer is not None:
+            self._handshake_timer.cancel()
 
-    def _connected(self) -> None:
-        self._cancel_deadline()
+    def _on_welcomed(self) -> None:
+        self._cancel_handshake_timer()
         if self.transport is None:
             return
         limit_s = self._local.timeouts.stall_s
@@ -236,9 +239,13 @@ class OutboundConnection(Connection):
             self._local.events.refused(self._peer, refusal)
 
 
-MAX_LOGGED_REASONS = 5  # per outage
-RESOLVER_DESCRIPTORS = 3  # descriptors: files and sockets of the system's resolver
-DIALER_DESCRIPTORS = 2 * RESOLVER_DESCRIPTORS  # in reserve, for a lookup and then the connection
+MAX_LOGGED_REASONS = 5
+"""The most distinct reasons that are logged during one outage."""
+RESOLVER_DESCRIPTORS = 3
+"""The files and sockets that the system's resolver opens for a lookup."""
+DIALER_DESCRIPTORS = 2 * RESOLVER_DESCRIPTORS
+"""Each dialer's reserve of descriptors, for a lookup and then the connection."""
+_MAX_DOUBLINGS = 16  # keeps the factor of the backoff a small number
 
 
 class Dialer:
@@ -256,43 +263,47 @@ class Dialer:
         self._tls = tls
         self._peer = peer
         self.addresses = addresses
-        """Where it may be; each is tried in turn."""
+        """The peer's possible addresses. Each is tried in turn."""
         self._resolver = resolver
         self._names: dict[str, PeerName] = {}  # by address
         self._descriptors = DescriptorReserve(DIALER_DESCRIPTORS)
-        self._has_called = False  # since the last lookup
+        self._peer_has_called = False  # since the last lookup
         self._loop = asyncio.get_running_loop()
         self._connection: OutboundConnection | None = None
         self._failed_handshakes = 0  # in a row
         self._in_tls_handshake = False
         self._is_rejected = False  # at the last attempt
         self._stopping = False
-        self._address = ""
-        self._logged: set[str] = set()
+        self._address = ""  # the one that was dialed last
+        self._logged_reasons: set[str] = set()
         self._log = RateLimitedLog(log, self._loop.time)
         self._task = self._loop.create_task(self._run())
 
     @property
     def room(self) -> int:
-        """Bytes that may be sent now."""
+        """The number of bytes that may be sent now."""
         return 0 if self._connection is None else self._connection.room
 
     def send(self, message: Message) -> bool:
-        """Queue a message; False if there is no connection, or no room."""
+        """Queue a message. Return False if there is no connection, or no room."""
         connection = self._connection
         return connection is not None and connection.send(message)
 
     def dial_now(self) -> None:
-        """Give up waiting for a lookup, an old address or the next attempt (rule 5)."""
+        """Dial at once, because the peer has called (rule 5).
+
+        This gives up waiting for a lookup, for an old address or for the next attempt.
+        """
         connection = self._connection
         if self._in_tls_handshake and connection is not None:
             self._loop.call_later(self._local.timeouts.called_s, connection.abort_if_unanswered)
             return
-        if self._stopping or (connection is not None and not connection.closed):
+        has_open_connection = connection is not None and not connection.closed
+        if self._stopping or has_open_connection:
             return
         if self._is_rejected:  # two members that reject each other would dial without a pause
             return
-        self._has_called = True
+        self._peer_has_called = True
         self._task.cancel()
         self._task = self._loop.create_task(self._run())
 
@@ -314,6 +325,7 @@ class Dialer:
         for name in self._names.values():
             await name.close()
         self._descriptors.release()
+
         if connection is None or connection.transport is None:
             return
         connection.finish()
@@ -325,30 +337,37 @@ class Dialer:
     # ------------------------------------------------------------------ dialing
 
     async def _run(self) -> None:
+        """Dial, wait for the connection to end, and dial again."""
         failures = 0
         while not self._stopping:
             self._is_rejected = False
             try:
                 connection = await self._dial(failures)
-            except Exception as error:  # noqa: BLE001 - whatever it is, it must dial again
+            except Exception as error:  # noqa: BLE001 - no error may end the dialing
                 self._log_failure(describe_error(error))
                 failures += 1
             else:
                 await connection.ended.wait()
-                failures = 0 if connection.established else failures + 1
                 self._is_rejected = connection.rejected
                 if connection.established:
+                    failures = 0
                     self._failed_handshakes = 0
+                else:
+                    failures += 1
                 self._log_end(connection)
             if not self._stopping:
                 await asyncio.sleep(self._backoff_s(failures, slowly=self._is_rejected))
 
     def _backoff_s(self, failures: int, *, slowly: bool) -> float:
-        least, most = self._local.timeouts.redial_s
-        limit = min(most, least * (2 << min(failures, 16)))
+        """Return the pause before the next dial. It doubles with each failure, up to a limit."""
         if slowly:
-            limit = self._local.timeouts.slow_redial_s
-        return limit * random.uniform(0.5, 1.0)  # noqa: S311 - apart from the others, no secret
+            limit_s = self._local.timeouts.slow_redial_s
+        else:
+            shortest_s, longest_s = self._local.timeouts.redial_s
+            doublings = 1 + min(failures, _MAX_DOUBLINGS)
+            limit_s = min(longest_s, shortest_s * (1 << doublings))
+        # The random part keeps members from dialing in step.
+        return limit_s * random.uniform(0.5, 1.0)  # noqa: S311 - not a secret
 
     async def _dial(self, failures: int) -> OutboundConnection:
         """Resolve and dial one of the peer's addresses, and the next one after a failure."""
@@ -356,12 +375,14 @@ class Dialer:
             raise OSError("its address is not known yet")
         self._address = self.addresses[failures % len(self.addresses)]
         resolved = await self._resolve()
-        failures //= len(self.addresses)
+
+        # A name may resolve to several IP addresses. Each attempt at it begins with the next one.
+        earlier_attempts = failures // len(self.addresses)
+        first = earlier_attempts % max(1, len(resolved))
         last_error = OSError("its name has no address")
-        first = failures % max(1, len(resolved))
-        for each in resolved[first:] + resolved[:first]:
+        for ip_address in resolved[first:] + resolved[:first]:
             try:
-                sock = await self._connect(each)
+                sock = await self._connect(ip_address)
             except OSError as error:
                 last_error = error
             else:
@@ -369,14 +390,17 @@ class Dialer:
         raise last_error
 
     async def _resolve(self) -> list[ResolvedAddress]:
-        """Return where the current address leads, or last led. Raises OSError."""
+        """Return the current address's IP addresses, or its last known ones. Raises OSError."""
         if self._address not in self._names:
             self._names[self._address] = PeerName(self._address, self._resolver)
         name = self._names[self._address]
-        is_urgent = self._has_called
-        self._has_called = False
-        with self._descriptors.lend(RESOLVER_DESCRIPTORS if name.needs_lookup else 0):
+        is_urgent = self._peer_has_called
+        self._peer_has_called = False
+
+        needed_descriptors = RESOLVER_DESCRIPTORS if name.needs_lookup else 0
+        with self._descriptors.lend(needed_descriptors):
             await name.refresh(self._local.timeouts.resolve_s, is_urgent=is_urgent)
+
         if name.error is not None:
             why = f"its name did not resolve: {describe_error(name.error)}"
             if not name.addresses:
@@ -401,9 +425,10 @@ class Dialer:
         return sock
 
     async def _start_tls(self, sock: socket.socket) -> OutboundConnection:
+        """Run the TLS handshake. Its timeout grows with each failure, in case a disk is slow."""
         growth = min(1 + self._failed_handshakes, MAX_HANDSHAKE_GROWTH)
         handshake_s = growth * self._local.timeouts.handshake_s
-        self._failed_handshakes += 1  # unless it succeeds
+        self._failed_handshakes += 1  # `_run` resets it if this one succeeds
         connection = OutboundConnection(self._local, self._peer, sock, handshake_s)
         self._connection = connection
         self._in_tls_handshake = True
@@ -416,7 +441,7 @@ class Dialer:
                 ssl_handshake_timeout=handshake_s,
             )
         except BaseException:
-            connection.closed = True  # asyncio tells a protocol nothing of a failed handshake
+            connection.closed = True  # asyncio does not report a failed handshake to the protocol
             raise
         finally:
             self._in_tls_handshake = False
@@ -428,14 +453,16 @@ class Dialer:
 
     def _log_end(self, connection: OutboundConnection) -> None:
         if connection.established:
-            self._logged.clear()
+            self._logged_reasons.clear()
             log.warning("lost the connection to %s: %s", self._peer, connection.why)
         else:
             self._log_failure(connection.why)
 
     def _log_failure(self, why: str) -> None:
-        # Once, not at every dial: while a machine is away, "no answer" and "no route" take turns.
-        if why in self._logged or len(self._logged) == MAX_LOGGED_REASONS or self._stopping:
+        # Each reason is logged once per outage, not only when it changes: while a machine is away,
+        # "no answer" and "no route" take turns.
+        logged = self._logged_reasons
+        if why in logged or len(logged) == MAX_LOGGED_REASONS or self._stopping:
             return
-        self._logged.add(why)
+        self._logged_reasons.add(why)
         self._log.warning(f"cannot connect to {self._peer} at {self._address}: {why}")

@@ -19,19 +19,19 @@ class NetworkEvents(Protocol):
     """Callbacks from the transport to its member."""
 
     def connected(self, peer: str) -> None:
-        """Messages to that peer can be sent from now on."""
+        """Handle a new connection. Messages to the peer can be sent from now on."""
         ...
 
     def disconnected(self, peer: str) -> None:
-        """The connection to the peer is lost, possibly with messages in flight."""
+        """Handle a lost connection. Messages in flight may be lost with it."""
         ...
 
     def received(self, peer: str, message: Message) -> None:
-        """A message has come from that peer."""
+        """Handle a message from a peer."""
         ...
 
     def refused(self, peer: str, refusal: RejectReason) -> None:
-        """A peer rejects this member permanently."""
+        """Handle a peer's permanent rejection of this member."""
         ...
 
 
@@ -47,11 +47,11 @@ class Network(Protocol):
         ...
 
     def send(self, peer: str, message: Message) -> bool:
-        """Queue a message; False if there is no connection, or no room for it."""
+        """Queue a message. Return False if there is no connection, or no room for it."""
         ...
 
     def room(self, peer: str) -> int:
-        """Return how many bytes more may be queued now; 0 without a connection."""
+        """Return how many more bytes may be queued now, or 0 without a connection."""
         ...
 
     async def stop(self) -> None:
@@ -86,7 +86,8 @@ REJECTION_SUMMARIES = {
     RejectReason.REMOVED: "this member was removed",
     RejectReason.TOO_OLD: "this member's program is too old",
 }
-_PERMANENT = {
+"""What the dialer logs for each reason. "It" is the peer that rejects."""
+_PERMANENT_REJECTION_ADVICE = {
     RejectReason.OTHER_INCARNATION: (
         "{peer} knows {name} with another disk: either this data folder was emptied or is an old"
         " copy, or what {peer} has noted is wrong. Delete nothing yet: run `quorate-node check` on"
@@ -110,14 +111,16 @@ _PERMANENT = {
         " that the other nodes run"
     ),
 }
+"""The reasons that stop a node, each with the message for its operator."""
 
 
 def is_permanent(refusal: RejectReason) -> bool:
     """Return whether retrying cannot help."""
-    return refusal in _PERMANENT
+    return refusal in _PERMANENT_REJECTION_ADVICE
 
 
 def rejection_error(refusal: RejectReason, peer: str, name: str, folder: str) -> FailStop:
     """Return the fail-stop error for a permanent rejection. Its advice never loses data."""
-    kind = Removed if refusal is RejectReason.REMOVED else RejectedByCluster
-    return kind(f"{_PERMANENT[refusal].format(peer=peer, name=name)} (its data: {folder})")
+    advice = _PERMANENT_REJECTION_ADVICE[refusal].format(peer=peer, name=name)
+    error_class = Removed if refusal is RejectReason.REMOVED else RejectedByCluster
+    return error_class(f"{advice} (its data: {folder})")

@@ -41,6 +41,9 @@ log = logging.getLogger(__name__)
 
 MAX_UNAUTHENTICATED = 64
 DEADLINE_STEPS = 10
+"""The handshake's timeout is slept in this many parts; see `Listener._expire`."""
+SETTLING_SHARE = 1 / 5
+"""In this first share of a duplicate check, the previous run's messages are still ignored."""
 
 
 class Listener:
@@ -51,34 +54,35 @@ class Listener:
         self._tls = tls
         self._loop = asyncio.get_running_loop()
         self._unauthenticated_log = RateLimitedLog(log, self._loop.time)
-        self._member_log = RateLimitedLog(log, self._loop.time)  # unknown clients can't drown these
+        # A limit of its own, so that unauthenticated callers cannot drown out these warnings.
+        self._member_log = RateLimitedLog(log, self._loop.time)
         self._sockets: Collection[socket.socket] = ()
         self._closed = False
         self._receiving: dict[asyncio.Task[None], InboundConnection] = {}
         limits = ConnectionLimits(MAX_UNAUTHENTICATED, MAX_UNAUTHENTICATED)
         self._unauthenticated = ConnectionLimiter[InboundConnection](limits, evict_random)
-        self._members: dict[str, InboundConnection] = {}
-        self._count = 0
+        self._members: dict[str, InboundConnection] = {}  # each member's accepted connection
+        self._accepted_count = 0
 
     def open(self, sockets: Collection[socket.socket]) -> None:
         """Accept callers on these sockets; `close` closes them."""
         self._sockets = sockets
-        for each in sockets:
-            self._watch(each)
+        for listening in sockets:
+            self._start_accepting(listening)
 
     async def close(self) -> None:
         """Stop accepting, and end all connections."""
         sockets = self._sockets
         self._sockets = ()
         self._closed = True
-        for each in sockets:
-            self._loop.remove_reader(each)
-            each.close()
+        for listening in sockets:
+            self._loop.remove_reader(listening)
+            listening.close()
         for connection in self._receiving.values():
             connection.abort()
         await asyncio.gather(*self._receiving, return_exceptions=True)
 
-    def _watch(self, listening: socket.socket) -> None:
+    def _start_accepting(self, listening: socket.socket) -> None:
         if not self._closed:
             self._loop.add_reader(listening, self._accept, listening)
 
@@ -91,26 +95,28 @@ class Listener:
         except OSError as error:  # no descriptors left, or the caller has gone already
             self._unauthenticated_log.warning(f"cannot accept a peer: {describe_error(error)}")
             self._loop.remove_reader(listening)
-            self._loop.call_later(self.local.timeouts.accept_s, self._watch, listening)
+            self._loop.call_later(self.local.timeouts.accept_s, self._start_accepting, listening)
             return
         try:
             self._admit(sock)
         except OSError:
-            sock.close()  # it has gone already
+            sock.close()  # the caller has gone already
 
     def _admit(self, sock: socket.socket) -> None:
         sock.setblocking(False)
         set_socket_options(sock)
         host = str(sock.getpeername()[0])
-        self._count += 1
-        connection = InboundConnection(self, sock, host, self._count)
-        if (overflow := self._unauthenticated.admit(connection)) and overflow.evicted:
+        self._accepted_count += 1
+        connection = InboundConnection(self, sock, host, self._accepted_count)
+        overflow = self._unauthenticated.admit(connection)
+        if overflow is not None and overflow.evicted is not None:
             overflow.evicted.disconnect("too many callers have not proven who they are")
         task = self._loop.create_task(self._receive(connection))
         self._receiving[task] = connection
         task.add_done_callback(self._receiving.pop)
 
     async def _receive(self, connection: "InboundConnection") -> None:
+        """Run the TLS handshake, and wait until the connection ends."""
         limit_s = self.local.timeouts.handshake_s
         deadline = self._loop.create_task(self._expire(connection, limit_s))
         try:
@@ -122,7 +128,7 @@ class Listener:
             )
             if connection.transport is not None:
                 await connection.ended.wait()
-        except OSError as error:  # of TLS too
+        except OSError as error:  # includes TLS errors
             connection.disconnect(describe_error(error))
             clear_tracebacks(error)
         finally:
@@ -131,21 +137,22 @@ class Listener:
             self._loop.call_soon(self.local.descriptors.fill)
 
     async def _expire(self, connection: "InboundConnection", limit_s: float) -> None:
-        # In steps: a sync that blocks this thread then uses up one step, however long it takes.
+        """Disconnect a caller that has not authenticated in time."""
+        # Sleep in steps: a sync that blocks this thread uses up one step, however long it takes.
         for _ in range(DEADLINE_STEPS):
             await asyncio.sleep(limit_s / DEADLINE_STEPS)
         if connection in self._unauthenticated:
             connection.disconnect("the handshake timed out")
 
     def keep_only(self, members: Collection[str]) -> None:
-        """End the connections of all others: they learn why when they reconnect."""
+        """End the connections of all other nodes. They learn why when they reconnect."""
         for name in self._members.keys() - set(members):
             self._members[name].disconnect("it is no longer a member")
 
-    # ------------------------------------------------------------------ for callers
+    # ------------------------------------------------------------------ used by InboundConnection
 
     def welcome(self, connection: "InboundConnection") -> bool:
-        """Make this the connection of its member; False if a later one already is."""
+        """Make this the connection of its member. Return False if a later one already is."""
         current = self._members.get(connection.peer)
         if current is not None:
             if current.number > connection.number:
@@ -159,9 +166,11 @@ class Listener:
     def previous_run(
         self, connection: "InboundConnection", run: bytes
     ) -> "InboundConnection | None":
-        """Return the connection of another run of the same member."""
+        """Return the member's current connection if it belongs to another run, or else None."""
         current = self._members.get(connection.peer)
-        return None if current is None or current.run == run else current
+        if current is None or current.run == run:
+            return None
+        return current
 
     def forget(self, connection: "InboundConnection") -> None:
         """Forget a connection that has ended."""
@@ -192,8 +201,10 @@ class InboundConnection(Connection):
         self._local = listener.local
         self._loop = asyncio.get_running_loop()
         self._welcomed = False
-        self.incarnation = self.run = b""
-        """The incarnation and run id from its `Hello`."""
+        self.incarnation = b""
+        """The incarnation from its `Hello`, or empty before that."""
+        self.run = b""
+        """The run id from its `Hello`, or empty before that."""
         self.last_message_at = 0.0
         """The loop time of its last message."""
 
@@ -225,22 +236,24 @@ class InboundConnection(Connection):
 
     def _check_duplicate(self, hello: Hello) -> None:
         """Answer at once, or after watching the previous run's connection (rule 4)."""
-        previous = self._listener.previous_run(self, hello.run)
         if hello.name != self.peer:
             self.disconnect(f"its certificate says {self.peer}, it says {hello.name!r}")
-        elif previous is None or (
-            previous.incarnation != self.incarnation and not hello.standing.is_new_disk
-        ):
-            self._answer_hello(hello)  # another disk is no copy: the handshake handler decides
+            return
+
+        previous = self._listener.previous_run(self, hello.run)
+        if previous is None:
+            self._ask_handshake_handler(hello)
+        elif previous.incarnation != self.incarnation and not hello.standing.is_new_disk:
+            self._ask_handshake_handler(hello)  # another disk is not a copy of the previous one
         else:
             wait_s = self._local.timeouts.duplicate_check_s
-            self._loop.call_later(
-                wait_s, self._resolve_duplicate, hello, previous, self.last_message_at + wait_s / 5
-            )
+            silent_since = self.last_message_at + wait_s * SETTLING_SHARE
+            self._loop.call_later(wait_s, self._resolve_duplicate, hello, previous, silent_since)
 
     def _resolve_duplicate(
         self, hello: Hello, previous: "InboundConnection", silent_since: float
     ) -> None:
+        """Reject this caller if the previous run has sent anything after `silent_since`."""
         if self.closed:
             return
         if not previous.closed and previous.last_message_at > silent_since:
@@ -248,13 +261,13 @@ class InboundConnection(Connection):
             self._answer(Rejected(RejectReason.OTHER_START))
             self._finish()
         else:
-            self._answer_hello(hello)
+            self._ask_handshake_handler(hello)
 
-    def _answer_hello(self, hello: Hello) -> None:
+    def _ask_handshake_handler(self, hello: Hello) -> None:
         answer = self._local.handshake.on_hello(hello)
         if isinstance(answer, Rejected):
-            program = "" if hello.format else ": its program is older than version 0.2"
-            self._listener.log_disconnect(self, f"turned away, {answer.refusal.name}{program}")
+            hint = "" if hello.format else ": its program is older than version 0.2"
+            self._listener.log_disconnect(self, f"turned away, {answer.refusal.name}{hint}")
             self._answer(answer)
             self._finish()
         elif self._listener.welcome(self):

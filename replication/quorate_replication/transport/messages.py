@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 
 class Entry(NamedTuple):
-    """A log entry; a plain tuple to PySyncObj. `command` is its type byte, then a batch."""
+    """A log entry, which PySyncObj uses as a plain tuple. `command` begins with a type byte."""
 
     command: bytes
     index: int  # type: ignore[assignment]  # nobody calls tuple.index on an entry
@@ -23,10 +23,11 @@ class Standing(enum.IntEnum):
     """Whether a member counts in elections and commits."""
 
     VOTER = 1
+    """It votes and counts."""
     ASKING = 2
     """Its disk is empty for no known reason, so it asks every other member whether it is known."""
     REPLACING = 3
-    """On a new disk, in place of a lost one or as a new member: it catches up before it votes."""
+    """It has a new disk, as a new member or after a loss. It catches up before it votes."""
     REPLACED = 4
     """It has caught up and counts; not every other member has met its new disk yet."""
     REMOVED = 5
@@ -59,13 +60,13 @@ class Hello:
     run: bytes = bytes(16)
     """16 random bytes, made at this start."""
     format: int = 0
-    """The newest data format that it reads (`LATEST_FORMAT`); 0 from an older version."""
+    """The newest data format that the sender reads (`LATEST_FORMAT`); 0 from an older version."""
     config_number: int = 0
-    """The number of the newest configuration in its log."""
+    """The number of the newest configuration in the sender's log."""
     last_index: int = 0
-    """The last entry of its log: it must have all that it has acknowledged."""
+    """The last index of the sender's log. It must still have all that it has acknowledged."""
     address: str = ""
-    """host:port where it listens for us, as far as it knows."""
+    """The host:port on which the sender listens for peers, according to its settings."""
     previous_runs: tuple[bytes, ...] = ()
     """The last run id that the receiver accepted, and those since. Empty if unknown."""
 
@@ -105,12 +106,13 @@ class Rejected:
 
 @dataclass(frozen=True, slots=True)
 class RequestVote:
-    """Raft figure 2. `transfer`: the leader itself asked for this election."""
+    """A candidate's request for a vote (Raft paper, figure 2)."""
 
     term: int
     last_index: int
     last_term: int
     transfer: bool = False
+    """Whether the leader itself asked for this election."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,7 +147,7 @@ class TimeoutNow:
 
 @dataclass(frozen=True, slots=True)
 class AppendEntries:
-    """Raft figure 2; without entries it is a heartbeat."""
+    """The leader's new entries (Raft paper, figure 2). Without entries it is a heartbeat."""
 
     term: int
     commit_index: int
@@ -158,16 +160,17 @@ class AppendEntries:
 class AppendReply:
     """The answer to AppendEntries, and to a snapshot's last chunk.
 
-    `success`: all before `next_index` is durable here and matches. `reset`: there is a gap or a
-    contradiction; go on at `next_index`. Neither: only a sign of life, and of the term.
-    `counts`: whether this member's copy counts towards a commit (`Standing.VOTER`).
+    If neither `success` nor `reset` is set, it only shows that the sender is alive, and its term.
     """
 
     term: int
     next_index: int
     success: bool
+    """Whether the sender's log matches the leader's before `next_index`, and is durable."""
     reset: bool
+    """Whether there is a gap or a conflict, so that the leader must continue at `next_index`."""
     counts: bool = True
+    """Whether the sender's copy counts towards a commit (`Standing.counts`)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,7 +188,10 @@ class SnapshotChunk:
 
 @dataclass(frozen=True, slots=True)
 class SnapshotReply:
-    """The bytes received of a snapshot. With `refused`, the leader restarts or sends entries."""
+    """A follower's progress: it has received `offset` bytes of the snapshot at `index`.
+
+    With `refused`, it could not use the snapshot, and the leader restarts or sends entries.
+    """
 
     term: int
     index: int
@@ -244,7 +250,7 @@ class RequestReadIndex:
 
 @dataclass(frozen=True, slots=True)
 class ReadIndex:
-    """To a follower: a read of a state that has applied `index` is current."""
+    """The leader's answer: a read is current once the follower has applied `index`."""
 
     id: int
     index: int
@@ -252,7 +258,7 @@ class ReadIndex:
 
 @dataclass(frozen=True, slots=True)
 class NoReadIndex:
-    """To a follower: this member cannot confirm a read index."""
+    """The answer of a member that cannot confirm a read index."""
 
     id: int
 
@@ -330,18 +336,18 @@ number, the last index and an address. For rolling upgrades, a peer is addressed
 it last used, until its TLS handshake announces this one (`transport.tls`).
 """
 MAX_FRAME_BYTES = 2 << 20
-"""A frame without the four bytes of its length."""
+"""The limit for a frame, without the four bytes of its length."""
 MAX_PROPOSAL_BYTES = 256 << 10
 MAX_ENTRY_BYTES = MAX_PROPOSAL_BYTES + 1
-"""A log entry's command: its type byte, then the proposal."""
+"""The limit for a log entry's command: its type byte, then the proposal."""
 ENTRY_OVERHEAD_BYTES = 12
 """The size of a log entry in a frame, without its command."""
 MAX_CHUNK_BYTES = 256 << 10
-"""A snapshot chunk's data."""
+"""The limit for a snapshot chunk's data."""
 MAX_RPC_BYTES = 16 << 10
-"""The payload of an RPC request or response."""
+"""The limit for the content of an RPC request or response."""
 MAX_NAME_BYTES = 64
-"""A member's name or a cluster's id, in UTF-8."""
+"""The limit for a member's name or a cluster's id, in UTF-8."""
 MAX_ADDRESS_BYTES = 255
 MAX_CONFIG_BYTES = 16 << 10
 INCARNATION_BYTES = 16

@@ -44,36 +44,38 @@ class TlsNetwork:
         self._timeouts = timeouts or Timeouts()
         self._listener: Listener | None = None
         self._dialers: dict[str, Dialer] = {}
-        self._make_dialer: Callable[[str, tuple[str, ...]], Dialer]
-        self._closing: set[asyncio.Task[None]] = set()
+        self._make_dialer: Callable[[str, tuple[str, ...]], Dialer]  # `start` sets it
+        self._leaving_tasks: set[asyncio.Task[None]] = set()  # they close removed peers' dialers
         self._stopping = False
-        self._descriptors = DescriptorReserve()
+        self._descriptors = DescriptorReserve()  # empty until `start`
         self.port = 0
-        """The port that it listens on, once it does."""
+        """The port that it listens on, or 0 before `start`."""
 
     async def start(self, events: NetworkEvents) -> None:
         check_own_name(self._tls, self._name)
         tls = PeerContexts(self._tls)
         sockets = await listen(self._bind)
         self.port = sockets[0].getsockname()[1]
-        source = source_address(self._bind)
+
         self._descriptors = DescriptorReserve(RESERVED_DESCRIPTORS)
         local = LocalNode(
-            self._name,
-            self._handshake,
-            events,
-            self._timeouts,
-            source,
-            self._descriptors,
-            self._tls.is_revoked,
-            self._on_call,
+            name=self._name,
+            handshake=self._handshake,
+            events=events,
+            timeouts=self._timeouts,
+            source=source_address(self._bind),
+            descriptors=self._descriptors,
+            is_revoked=self._tls.is_revoked,
+            on_call=self._on_call,
         )
         self._listener = Listener(local, tls)
         self._listener.open(sockets)
         self._make_dialer = partial(Dialer, local, tls, resolver=self._resolver)
 
     def _on_call(self, peer: str) -> None:
-        if (dialer := self._dialers.get(peer)) is not None:
+        """Dial a peer back at once when it has connected to us."""
+        dialer = self._dialers.get(peer)
+        if dialer is not None:
             dialer.dial_now()
 
     def set_peers(self, peers: Mapping[str, tuple[str, ...]]) -> None:
@@ -85,10 +87,12 @@ class TlsNetwork:
                 self._dialers[peer] = self._make_dialer(peer, addresses)
             else:
                 dialer.addresses = addresses
+
         for peer in self._dialers.keys() - peers.keys():
-            closing = asyncio.get_running_loop().create_task(self._dialers.pop(peer).leave())
-            self._closing.add(closing)
-            closing.add_done_callback(self._closing.discard)
+            removed = self._dialers.pop(peer)
+            task = asyncio.get_running_loop().create_task(removed.leave())
+            self._leaving_tasks.add(task)
+            task.add_done_callback(self._leaving_tasks.discard)
         self._listener.keep_only(peers)
 
     def send(self, peer: str, message: Message) -> bool:
@@ -105,6 +109,6 @@ class TlsNetwork:
         self._stopping = True
         if self._listener is not None:
             await self._listener.close()
-        dialers = (dialer.close() for dialer in self._dialers.values())
-        await asyncio.gather(*dialers, *self._closing)
+        closings = [dialer.close() for dialer in self._dialers.values()]
+        await asyncio.gather(*closings, *self._leaving_tasks)
         self._descriptors.release()

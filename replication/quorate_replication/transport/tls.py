@@ -23,7 +23,7 @@ from quorate_replication.transport.messages import PROTOCOL_VERSION
 log = logging.getLogger(__name__)
 
 
-_NODE = "urn:quorate:node:"
+_NODE_URI_PREFIX = "urn:quorate:node:"
 _PROTOCOL = f"quorate-peer/{PROTOCOL_VERSION}"
 
 
@@ -57,23 +57,26 @@ class PeerContexts:
         if renewals == self._renewals:
             return
         try:
-            self._server, self._client = server_context(self._files), client_context(self._files)
+            server = server_context(self._files)
+            client = client_context(self._files)
         except EngineStartError as error:  # mid-renewal: the next connection retries
             log.debug("%s; the former files stay in use", error)
         else:
+            self._server = server
+            self._client = client
             self._renewals = renewals
 
 
 def server_context(files: PeerTls) -> ssl.SSLContext:
     """Return the context for listening. Raises EngineStartError if a file is unusable."""
-    context = _load(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), files)
+    context = _configure(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), files)
     context.num_tickets = 0  # no session resumption: always check the certificate
     return context
 
 
 def client_context(files: PeerTls) -> ssl.SSLContext:
     """Return the context for dialing. Raises EngineStartError if a file is unusable."""
-    return _load(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), files)
+    return _configure(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), files)
 
 
 def check_own_name(files: PeerTls, name: str) -> None:
@@ -84,18 +87,25 @@ def check_own_name(files: PeerTls, name: str) -> None:
         uris = names.get_values_for_type(x509.UniformResourceIdentifier)
     except (OSError, ValueError, x509.ExtensionNotFound):
         uris = []
-    if [uri for uri in uris if uri.startswith(_NODE)] != [_NODE + name]:
+    node_uris = [uri for uri in uris if uri.startswith(_NODE_URI_PREFIX)]
+    if node_uris != [_NODE_URI_PREFIX + name]:
         raise EngineStartError(f"{files.certificate} is not the certificate of node {name}")
 
 
 def peer_name(certificate: Mapping[str, Any] | None) -> str | None:
-    """Return the member whom a verified certificate (`getpeercert()`) names, if exactly one."""
-    names = [
-        str(value).removeprefix(_NODE)
-        for kind, value in (certificate or {}).get("subjectAltName", ())
-        if kind == "URI" and str(value).startswith(_NODE)
-    ]
-    return names[0] if len(names) == 1 and names[0] else None
+    """Return the member that a verified certificate names, or None unless it names exactly one.
+
+    `certificate` is the result of `getpeercert()`.
+    """
+    if certificate is None:
+        return None
+    names: list[str] = []
+    for kind, value in certificate.get("subjectAltName", ()):
+        if kind == "URI" and str(value).startswith(_NODE_URI_PREFIX):
+            names.append(str(value).removeprefix(_NODE_URI_PREFIX))
+    if len(names) != 1 or not names[0]:
+        return None
+    return names[0]
 
 
 def is_up_to_date(tls: ssl.SSLObject) -> bool:
@@ -103,13 +113,17 @@ def is_up_to_date(tls: ssl.SSLObject) -> bool:
     return tls.selected_alpn_protocol() == _PROTOCOL
 
 
-def _load(context: ssl.SSLContext, files: PeerTls) -> ssl.SSLContext:
-    """Trust only the cluster's CA. A bare context has no system CAs."""
+def _configure(context: ssl.SSLContext, files: PeerTls) -> ssl.SSLContext:
+    """Load the certificate and key, and trust only the cluster's CA.
+
+    The context must be a bare one, which has none of the system's CAs.
+    """
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     context.check_hostname = False
     context.verify_mode = ssl.CERT_REQUIRED
     context.options |= ssl.OP_NO_TICKET
     context.set_alpn_protocols([_PROTOCOL])
+
     for file in (files.ca, files.certificate, files.key):
         _check_readable(file)
     try:
@@ -117,7 +131,7 @@ def _load(context: ssl.SSLContext, files: PeerTls) -> ssl.SSLContext:
     except ssl.SSLError:
         raise EngineStartError(f"{files.ca} holds no CA certificate (PEM)") from None
     try:
-        context.load_cert_chain(files.certificate, files.key, password=_no_password)
+        context.load_cert_chain(files.certificate, files.key, password=_refuse_password)
     except (ssl.SSLError, ValueError):
         raise EngineStartError(
             f"{files.certificate} and {files.key} are not a certificate and its key "
@@ -127,11 +141,13 @@ def _load(context: ssl.SSLContext, files: PeerTls) -> ssl.SSLContext:
 
 
 def _check_readable(file: Path) -> None:
+    """Refuse a file that is unreadable or too large. OpenSSL would read it without a limit."""
     try:
-        read_bytes(file)  # OpenSSL reads it without a limit
+        read_bytes(file)
     except OSError as error:
         raise EngineStartError(f"cannot read {file}: {error.strerror}") from None
 
 
-def _no_password() -> str:
-    raise ValueError("an encrypted key")  # rather than OpenSSL asking at the terminal
+def _refuse_password() -> str:
+    """Fail for an encrypted key. OpenSSL would otherwise ask for its password at the terminal."""
+    raise ValueError("an encrypted key")
