@@ -15,9 +15,8 @@ from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
 
 MAX_MEMBERS = 15
-
 MAX_ADDRESS_BYTES = 255
-_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?", re.ASCII)
+_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?", re.ASCII)  # one DNS label
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,8 +28,11 @@ class ClusterMember:
 
     name: str
     peer: str = ""
+    """The address for the other members."""
     client: str = ""
+    """The address for clients."""
     officer: str = ""
+    """The address for officers."""
     votes: bool = True
     """False for a learner, which receives the log but is in no quorum."""
     since: int = 0
@@ -76,29 +78,29 @@ class ClusterConfig:
         """Return the next configuration, with this member added as a learner or updated."""
         if self.get(member.name) is None:
             member = replace(member, votes=False, since=self.number + 1)
-        others = (each for each in self.members if each.name != member.name)
-        return self._next((*others, member))
+        others = [other for other in self.members if other.name != member.name]
+        return self._next_with([*others, member])
 
     def without(self, name: str) -> "ClusterConfig":
         """Return the next configuration, without that member."""
-        return self._next(member for member in self.members if member.name != name)
+        return self._next_with(member for member in self.members if member.name != name)
 
     def with_format(self, newer: int) -> "ClusterConfig":
         """Return the next configuration, with a newer format."""
-        return replace(self._next(self.members), format=newer)
+        return replace(self._next_with(self.members), format=newer)
 
-    def _next(self, members: Iterable[ClusterMember]) -> "ClusterConfig":
+    def _next_with(self, members: Iterable[ClusterMember]) -> "ClusterConfig":
         in_order = tuple(sorted(members, key=lambda member: member.name))
         return replace(self, members=in_order, number=self.number + 1)
 
     def can_follow(self, previous: "ClusterConfig") -> bool:
         """Return whether this may directly follow `previous` (rules 1 and 2)."""
-        changed = set(self.voters) ^ set(previous.voters)
+        changed_voters = set(self.voters) ^ set(previous.voters)
         return (
             self.number == previous.number + 1
             and self.format >= previous.format
-            and len(changed) <= 1
-            and changed <= set(previous.names)
+            and len(changed_voters) <= 1
+            and changed_voters <= set(previous.names)  # a new voter was a learner first
             and self.find_problem() is None
         )
 
@@ -111,14 +113,11 @@ class ClusterConfig:
             return f"a cluster has 1 to {MAX_MEMBERS} members, and one who votes"
         if any(not _NAME.fullmatch(name) for name in names):
             return "a member's name is no host name's part: letters, digits and hyphens"
-        addresses = [
-            at for member in self.members for at in (member.peer, member.client, member.officer)
-        ]
-        if any(len(address.encode()) > MAX_ADDRESS_BYTES for address in addresses):
-            return f"an address is longer than {MAX_ADDRESS_BYTES} bytes"
+        for member in self.members:
+            addresses = (member.peer, member.client, member.officer)
+            if any(len(address.encode()) > MAX_ADDRESS_BYTES for address in addresses):
+                return f"an address is longer than {MAX_ADDRESS_BYTES} bytes"
         return None
-
-    # ------------------------------------------------------------------ as bytes
 
     def encode(self) -> bytes:
         """Return the bytes stored in log entries and snapshots."""
@@ -136,14 +135,16 @@ def decode_config(data: bytes) -> ClusterConfig:
         message = pb.Roster.FromString(data)
     except DecodeError:
         raise ValueError("no cluster configuration: it does not decode") from None
-    members = (
-        ClusterMember(
-            member.name, member.peer, member.client, member.officer, member.votes, member.since
-        )
-        for member in message.seats
+
+    members = tuple(
+        ClusterMember(seat.name, seat.peer, seat.client, seat.officer, seat.votes, seat.since)
+        for seat in message.seats
     )
-    config = ClusterConfig(tuple(members), message.number, message.format)
-    error = config.find_problem()
-    if error is not None or not config.number or config.format < DataFormat.V2:
-        raise ValueError(f"no cluster configuration: {error or 'it has no number or format'}")
+    config = ClusterConfig(members, message.number, message.format)
+    problem = config.find_problem()
+    if problem is not None:
+        raise ValueError(f"no cluster configuration: {problem}")
+    # Number 0 is the configuration in the settings, which is never encoded.
+    if not config.number or config.format < DataFormat.V2:
+        raise ValueError("no cluster configuration: it has no number or format")
     return config

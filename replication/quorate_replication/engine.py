@@ -44,7 +44,7 @@ class EngineStatus:
     role: Role = Role.FOLLOWER
     term: int = 0
     leader: str = ""
-    """The leader's name; empty while it knows none."""
+    """The leader's name, or empty while no leader is known."""
     first_index: int = 1
     """The first index in the log. Earlier entries are in the snapshot."""
     match_indexes: tuple[tuple[str, int], ...] = ()
@@ -52,12 +52,18 @@ class EngineStatus:
     commit_index: int = 0
     applied_index: int = 0
     caught_up: bool = False
-    """It knows a leader and has applied all that the leader had committed when last heard."""
+    """Whether it has applied the commit index that it last heard from its current leader."""
     votes: bool = True
     """Whether it counts in elections and commits; see `storage.identity`."""
     standing: str = "voter"
-    """Or `asking` (its disk is empty), `replacing` (it catches up with a new disk), `learner` (it
-    will vote in a moment)."""
+    """One of these words:
+
+    - `voter`: it counts in elections and commits.
+    - `asking`: its disk is empty, and it asks its peers whether they know it.
+    - `replacing`: it has a new disk, and is catching up.
+    - `replaced`: it has caught up and counts, but not every peer has met its new disk.
+    - `learner`: it has caught up, and waits for its promotion.
+    """
     configuration: ClusterConfig = EMPTY_CONFIG
     """The cluster configuration in effect on this member."""
     cache_token: object = None
@@ -69,12 +75,12 @@ class EngineStatus:
     purge_pending: bool = False
     """Whether the disk may still hold something that the state has forgotten."""
     slow_sync_s: float = 0.0
-    """How long the log's last few syncs took at least, or one that hangs; 0 if they were quick."""
+    """The shortest of the last few syncs, or the age of one that hangs. 0 if they were quick."""
 
 
 @dataclass(frozen=True, slots=True)
 class Committed:
-    """The entry is committed and applied here; `outcomes` are its commands', in order."""
+    """The entry is committed and applied here. `outcomes` has one result for each command."""
 
     outcomes: Sequence[Any]
 
@@ -101,7 +107,7 @@ class Engine(Protocol[S_co]):
 
     @property
     def status(self) -> EngineStatus:
-        """The latest view; cheap, from any thread."""
+        """The latest status. It is cheap to read, from any thread."""
         ...
 
     @property
@@ -110,7 +116,7 @@ class Engine(Protocol[S_co]):
         ...
 
     async def start(self) -> None:
-        """Start; return once it listens to its peers. Raises EngineStartError."""
+        """Start, and return once peers can connect. Raises EngineStartError."""
         ...
 
     def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:

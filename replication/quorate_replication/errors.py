@@ -17,7 +17,7 @@ EngineStartError         the node cannot start; nothing was changed
 
 import errno
 
-_EXHAUSTED = {errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOBUFS}
+_EXHAUSTION_ERRNOS = {errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOBUFS}
 
 
 class ClusterError(Exception):
@@ -87,27 +87,28 @@ class Removed(FailStop):
 
 def is_resource_exhaustion(error: BaseException | None) -> bool:
     """Return whether the error is a lack of descriptors or memory."""
-    short_of_memory = isinstance(error, MemoryError)
-    return short_of_memory or (isinstance(error, OSError) and error.errno in _EXHAUSTED)
+    if isinstance(error, MemoryError):
+        return True
+    return isinstance(error, OSError) and error.errno in _EXHAUSTION_ERRNOS
 
 
 def disk_failure(action: str, path: object, error: OSError) -> FailStop:
     """Return the fail-stop error for a failed write or sync."""
-    kind = ResourceExhausted if is_resource_exhaustion(error) else DiskFailure
-    return kind(describe_disk_error(action, path, error))
+    error_class = ResourceExhausted if is_resource_exhaustion(error) else DiskFailure
+    return error_class(describe_disk_error(action, path, error))
 
 
 def describe_disk_error(action: str, path: object, error: OSError) -> str:
     """Return a message that says what failed and what to do."""
-    what = f"cannot {action} {path}: {error.strerror or error}. "
+    failure = f"cannot {action} {path}: {error.strerror or error}. "
     if is_resource_exhaustion(error):
         return (
-            f"{what}The disk and its data are fine: this machine ran out of file"
+            f"{failure}The disk and its data are fine: this machine ran out of file"
             " descriptors or memory. Start the node again; give it more (ulimit -n, its memory"
             " limit) if this comes back"
         )
     return (
-        f"{what}Free space or replace the disk, then start the node again; nothing that was"
+        f"{failure}Free space or replace the disk, then start the node again; nothing that was"
         " acknowledged is lost"
     )
 

@@ -26,7 +26,7 @@ class ElectionMachine:
     def __init__(self, state: Elections | None = None, on_cast: OnCast | None = None) -> None:
         self.state = Elections() if state is None else state
         self._on_cast = on_cast
-        self._proposer = ""
+        self._proposer = ""  # the member that proposed the last applied batch
 
     @property
     def configuration(self) -> ClusterConfig | None:
@@ -40,18 +40,18 @@ class ElectionMachine:
 
     @property
     def purge_mark(self) -> PurgeMark:
-        """Changes when the state forgets something; see `state.forgetting`."""
+        """A mark that changes when the state forgets something; see `state.forgetting`."""
         forgetting = self.state.forgetting
         return PurgeMark(forgetting.counter, forgetting.residue)
 
     def apply(self, entry: bytes) -> list[Outcome]:
         """Apply a committed entry.
 
-        Bytes that are no batch change nothing, on every member alike. A batch of a newer
-        format, or a defect that raises, stops the node: skipping it would diverge.
+        An entry that is not a batch changes nothing, on every member alike.
 
         Raises:
-            FailStop: it can't be applied.
+            FailStop: the batch is of a newer format, or applying it raised. Skipping it would make
+                this member's state differ from the others'.
         """
         batch = decode_batch(entry)
         if batch is None:
@@ -69,11 +69,11 @@ class ElectionMachine:
 
     def after_apply(self, lag: int) -> Sequence[str]:
         """Pass the last entry's sealed ballots to `on_cast`, and return its result."""
-        cast = self.state.cast
+        ballots = self.state.cast
         self.state.cast = []
-        if not cast or self._on_cast is None:
+        if not ballots or self._on_cast is None:
             return ()
-        return self._on_cast(CastBatch(self._proposer, cast), lag)
+        return self._on_cast(CastBatch(self._proposer, ballots), lag)
 
     def apply_config(self, config: ClusterConfig) -> None:
         """Apply a committed cluster configuration."""
@@ -92,12 +92,16 @@ class ElectionMachine:
 
     def restore(self, state: Elections) -> Job[None]:
         """Replace the state at once, and return a job that frees the old one."""
-        old = self.state.freeze()
+        old_state = self.state.freeze()
         self.state = state
-        return (step for step in old.dismantle())  # all at once would block every thread
+        # Free it in steps: freeing it all at once would block every thread.
+        return (step for step in old_state.dismantle())
 
     def leave_cluster(self) -> None:
-        """Drop the members, their clock readings and leases. The time stays, so nothing reopens."""
+        """Drop the members, their clock readings and the leases.
+
+        The cluster clock keeps its time, so that no closed election opens again.
+        """
         self.state.cluster_config = None
         self.state.office.leave_cluster()
         self.state.clock = ClusterClock(now_us=self.state.clock.now_us)

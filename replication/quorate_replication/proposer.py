@@ -27,11 +27,15 @@ log = logging.getLogger(__name__)
 
 
 MAX_OVERLAP_WAIT_S = 0.05
+"""The longest wait for a round that is in flight (rule 2 of `BatchWindow`)."""
 MAX_LINGER_S = 0.025
+"""The longest wait for further requests otherwise (rule 3)."""
 
 
 class BatchWindow:
     """An adaptive batch window. It expects as many requests as were concurrent recently.
+
+    A round is one batch's way from being submitted to being applied.
 
     Rule 1: a lone request does not wait, unless there were others a moment ago.
     Rule 2: while a round is in flight the next one waits for it, but for at most twice the last
@@ -44,9 +48,11 @@ class BatchWindow:
 
     def __init__(self, wake: Callable[[], None]) -> None:
         self._wake = wake
-        self._active = self._expected = 0
+        self._active = 0  # unanswered requests, both waiting and in flight
+        self._expected = 0  # the most that were active at once since the last batch
         self._timer: asyncio.Handle | None = None
-        self._was_overlapping = self._is_due = False
+        self._was_overlapping = False  # whether the timer was set while a round was in flight
+        self._is_due = False
         self.last_round_s = 0.0
         """The duration of the last round, set by the proposer."""
 
@@ -62,14 +68,15 @@ class BatchWindow:
         """Return whether to send the waiting requests now. If not, `wake` follows."""
         if self._is_due or waiting >= self._expected:
             return True
-        is_overlapping = waiting < self._active
-        if self._timer is None or (self._was_overlapping and not is_overlapping):
+
+        is_overlapping = waiting < self._active  # the other active requests are in flight
+        round_has_ended = self._was_overlapping and not is_overlapping
+        if self._timer is None or round_has_ended:
             self._stop_timer()
-            wait_s = (
-                min(2 * self.last_round_s, MAX_OVERLAP_WAIT_S)
-                if is_overlapping
-                else min(self.last_round_s, MAX_LINGER_S)
-            )
+            if is_overlapping:
+                wait_s = min(2 * self.last_round_s, MAX_OVERLAP_WAIT_S)
+            else:
+                wait_s = min(self.last_round_s, MAX_LINGER_S)
             self._timer = asyncio.get_running_loop().call_later(wait_s, self._expire)
             self._was_overlapping = is_overlapping
         return False
@@ -90,13 +97,22 @@ class BatchWindow:
             self._timer = None
 
 
-MAX_BATCH_BYTES = 255 * 1024  # of commands: with its head a batch fits into an entry of 256 KiB
-FULL_BATCH_BYTES = 32 * 1024  # at this size the per-batch overhead is negligible
+MAX_BATCH_BYTES = 255 * 1024
+"""The limit for a batch's commands. With its other fields, it then fits an entry of 256 KiB."""
+FULL_BATCH_BYTES = 32 * 1024
+"""A batch of this size is sent at once, because its fixed cost is negligible."""
+COMMAND_OVERHEAD_BYTES = 8
+"""An allowance for the field tag and length that precede each command in a batch."""
 MAX_WAITING = 20_000
-MAX_IN_FLIGHT = 4  # batches: enough to keep every disk busy, few enough to gather
-BATCH_TIMEOUT_S = 2.0  # a message may be lost on its way: after this the outcome is unknown
-MAX_BATCH_TIMEOUT_S = 32.0  # slow disks need longer, or every try would be given up
-RETRY_S = 0.03  # between tries: short, a leader election is all there is to wait for
+"""The most requests that may wait for a batch."""
+MAX_IN_FLIGHT = 4
+"""The most batches in flight: enough to keep every disk busy, and few enough to fill up."""
+BATCH_TIMEOUT_S = 2.0
+"""After this time a batch's outcome is unknown, because a message may have been lost."""
+MAX_BATCH_TIMEOUT_S = 32.0
+"""The timeout grows up to this. On slow disks every attempt would otherwise be given up."""
+RETRY_S = 0.03
+"""The pause between attempts. It is short, because there is only an election to wait for."""
 NO_ANSWER = Indeterminate("no answer")
 
 
@@ -107,17 +123,18 @@ class _Request:
     commands: Sequence[pb.Command]
     answer: asyncio.Future[Sequence[Outcome]]
     in_flight: bool = False
-    maybe_done: bool = False
+    may_be_committed: bool = False
+    """Whether any attempt so far ended without a definite failure."""
     size: int = field(init=False)
 
     def __post_init__(self) -> None:
-        self.size = sum(command.ByteSize() + 8 for command in self.commands)
+        self.size = sum(command.ByteSize() + COMMAND_OVERHEAD_BYTES for command in self.commands)
 
     def expire(self) -> None:
         """Fail the request with a definite or an indefinite timeout."""
         if self.answer.done():
             return
-        if self.in_flight or self.maybe_done:
+        if self.in_flight or self.may_be_committed:
             why = "the cluster did not answer in time; it may have been done"
             self.answer.set_exception(OutcomeUnknown(why))
         else:
@@ -159,21 +176,23 @@ class Proposer:
         Raises:
             Overloaded: too many wait already, or the commands are too large. Definite.
             NotCommitted: there was no leader to take it in time. Definite.
-            OutcomeUnknown: it went out, and no answer came in time.
+            OutcomeUnknown: it was submitted, and no answer came in time.
         """
         if len(self._waiting) >= MAX_WAITING:
             raise Overloaded("too many requests are waiting; try again in a moment")
+
         loop = asyncio.get_running_loop()
-        waiting = _Request(commands, loop.create_future())
-        if waiting.size > MAX_BATCH_BYTES:
+        request = _Request(commands, loop.create_future())
+        if request.size > MAX_BATCH_BYTES:
             raise Overloaded(f"the request is larger than {MAX_BATCH_BYTES} bytes")
-        self._waiting.append(waiting)
-        self._waiting_bytes += waiting.size
+
+        self._waiting.append(request)
+        self._waiting_bytes += request.size
         self._wake.set()
-        expiry = loop.call_later(timeout_s, waiting.expire)
+        expiry = loop.call_later(timeout_s, request.expire)
         try:
             with self._window:
-                return await waiting.answer
+                return await request.answer
         finally:
             expiry.cancel()
 
@@ -183,7 +202,10 @@ class Proposer:
             while True:
                 await self._wake.wait()
                 self._wake.clear()
-                while self._is_ready() and (batch := self._take_batch()):
+                while self._is_ready():
+                    batch = self._take_batch()
+                    if not batch:
+                        break
                     self._in_flight += 1
                     tasks.create_task(self._run_batch(batch))
 
@@ -191,7 +213,9 @@ class Proposer:
         """Return whether the next batch can be sent now."""
         if self._in_flight >= MAX_IN_FLIGHT or not self._waiting:
             return False
-        return self._waiting_bytes >= FULL_BATCH_BYTES or self._window.is_ready(len(self._waiting))
+        if self._waiting_bytes >= FULL_BATCH_BYTES:
+            return True
+        return self._window.is_ready(len(self._waiting))
 
     async def _run_batch(self, batch: list[_Request]) -> None:
         try:
@@ -202,57 +226,68 @@ class Proposer:
 
     def _take_batch(self) -> list[_Request]:
         """Dequeue as many requests as fit into a batch, skipping expired ones."""
-        batch = list[_Request]()
+        batch: list[_Request] = []
         size = 0
         self._window.reset()
         while self._waiting:
-            first = self._waiting[0]
-            if first.answer.done():
+            request = self._waiting[0]
+            if request.answer.done():
                 self._waiting_bytes -= self._waiting.popleft().size
                 continue
-            if size + first.size > MAX_BATCH_BYTES:
+            if size + request.size > MAX_BATCH_BYTES:
                 break
-            size += first.size
-            first.in_flight = True  # from now on a timeout is indefinite
+            size += request.size
+            request.in_flight = True  # from now on a timeout is indefinite
             batch.append(self._waiting.popleft())
         self._waiting_bytes -= size
         return batch
 
     async def _commit(self, batch: list[_Request]) -> None:
-        outcome = await self._submit(batch)
-        for waiting in batch:  # a caller whose time is just up must not call it definite
-            waiting.in_flight = False
-            waiting.maybe_done |= not isinstance(outcome, Dropped)
-        if isinstance(outcome, Committed):
-            outcomes = iter(outcome.outcomes)
-            for waiting in batch:
-                own = list(islice(outcomes, len(waiting.commands)))
-                if not waiting.answer.done():
-                    waiting.answer.set_result(own)
+        """Submit a batch once. Answer its requests, or put them back at the head of the queue."""
+        result = await self._submit(batch)
+
+        # A request that expires from now on must not report a definite failure by mistake.
+        may_be_committed = not isinstance(result, Dropped)
+        for request in batch:
+            request.in_flight = False
+            if may_be_committed:
+                request.may_be_committed = True
+
+        if isinstance(result, Committed):
+            outcomes = iter(result.outcomes)
+            for request in batch:
+                request_outcomes = list(islice(outcomes, len(request.commands)))
+                if not request.answer.done():
+                    request.answer.set_result(request_outcomes)
             return
-        log.debug("batch of %d not settled: %s", len(batch), outcome.why)
+
+        log.debug("batch of %d not settled: %s", len(batch), result.why)
         self._waiting.extendleft(reversed(batch))
-        self._waiting_bytes += sum(waiting.size for waiting in batch)
+        self._waiting_bytes += sum(request.size for request in batch)
         await asyncio.sleep(RETRY_S)
 
     async def _submit(self, batch: list[_Request]) -> ProposalResult:
+        """Propose a batch as one entry, and adapt the timeout to how long it took."""
         status = self._engine.status
-        if status.configuration.format < LATEST_FORMAT and not (status.votes or status.caught_up):
+        knows_format = status.votes or status.caught_up
+        if status.configuration.format < LATEST_FORMAT and not knows_format:
             return Dropped("a new disk does not know the cluster's data format yet")
         reading_us = self._clock_us()
         if reading_us is None:
             return Dropped("a starting node has not checked its clock yet")
-        began = asyncio.get_running_loop().time()
+
+        began_at = asyncio.get_running_loop().time()
         entry = pb.Batch(
             version=min(LATEST_FORMAT, status.configuration.format),
             proposer=self._member,
             clock_us=reading_us,
-            commands=[command for waiting in batch for command in waiting.commands],
+            commands=[command for request in batch for command in request.commands],
         )
         timeout_s = self._timeout_s
         submit = partial(self._engine.submit, entry.SerializeToString())
         result = await await_result(submit, timeout_s)
-        took_s = asyncio.get_running_loop().time() - began
+        took_s = asyncio.get_running_loop().time() - began_at
+
         if isinstance(result, Committed):
             self._window.last_round_s = took_s
             self._metrics.committed(took_s, len(entry.commands))
@@ -267,10 +302,10 @@ async def await_result(
 ) -> ProposalResult:
     """Submit a proposal, and return the result that the engine's thread reports in time."""
     loop = asyncio.get_running_loop()
-    outcome: asyncio.Future[ProposalResult] = loop.create_future()
-    submit(lambda result: post(loop, set_result, outcome, result))
+    future: asyncio.Future[ProposalResult] = loop.create_future()
+    submit(lambda result: post(loop, set_result, future, result))
     try:
         async with asyncio.timeout(timeout_s):
-            return await outcome
+            return await future
     except TimeoutError:
         return NO_ANSWER

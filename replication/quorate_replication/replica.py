@@ -23,7 +23,8 @@ from quorate_replication.state.machine import Elections, FrozenElections
 from quorate_replication.state.outcome import Outcome
 
 T = TypeVar("T")
-CONFIG_TIMEOUT_S = 2.0  # a message may be lost on its way
+CONFIG_TIMEOUT_S = 2.0
+"""The wait for one attempt to change the configuration. Its message may have been lost."""
 MakeEngine = Callable[[Callable[[], None]], Engine[Elections]]
 
 
@@ -31,7 +32,8 @@ class Replica:
     """This member's copy of the state, in the node's event loop.
 
     Args:
-        make_engine: builds the engine, given what it calls (in its thread) after applying.
+        make_engine: builds the engine, given the callback for the engine's thread to call after
+            it has applied entries.
         member: this member's name.
         clock_us: this member's clock, microseconds since 1970 UTC. None holds proposals back.
         metrics: notified of each committed batch.
@@ -45,27 +47,27 @@ class Replica:
         metrics: MetricsHooks | None = None,
     ) -> None:
         self._loop = asyncio.get_running_loop()
-        self._engine = make_engine(self._applied)
+        self._engine = make_engine(self._on_applied)
         self._proposer = Proposer(self._engine, member, clock_us, metrics)
         self._changed = asyncio.Event()
-        self._is_awaited = False
+        self._has_waiters = False
         self.changes = 0
         """A counter that increases whenever entries are applied."""
-        self._proposing: asyncio.Task[None] | None = None
+        self._proposer_task: asyncio.Task[None] | None = None
         self._reader = Reader(self._engine)
 
     async def start(self) -> None:
         """Start the engine. Raises EngineStartError."""
         await self._engine.start()
-        self._proposing = asyncio.create_task(self._proposer.run(), name="proposer")
-        self._proposing.add_done_callback(_exit_on_failure)
+        self._proposer_task = asyncio.create_task(self._proposer.run(), name="proposer")
+        self._proposer_task.add_done_callback(_exit_on_failure)
 
     async def stop(self) -> None:
         """Transfer leadership if this member leads, and stop."""
-        if self._proposing is not None:
-            self._proposing.cancel()
+        if self._proposer_task is not None:
+            self._proposer_task.cancel()
             with suppress(asyncio.CancelledError):
-                await self._proposing
+                await self._proposer_task
         await self._engine.stop()
         self._reader.stop()
 
@@ -100,17 +102,18 @@ class Replica:
         """Commit the next cluster configuration, and return the one in effect afterwards.
 
         Args:
-            make_next: builds it from the current one, again after a concurrent change. Returning
-            its argument means that nothing is left to do. Its exceptions reach the caller.
-            timeout_s: for the whole change.
+            make_next: builds the next configuration from the current one. It is called again after
+                a concurrent change. If it returns its argument, nothing is left to do. Its
+                exceptions reach the caller.
+            timeout_s: the limit for the whole change.
             forced: propose it even without a live quorum. The cluster may then commit nothing until
-            a quorum is back.
+                a quorum is back.
 
         Raises:
             NotCommitted: no leader accepted it in time. Definite.
             OutcomeUnknown: it may be committed; retrying is safe.
         """
-        maybe_done = False
+        may_be_committed = False
         try:
             async with asyncio.timeout(timeout_s):
                 while True:
@@ -123,10 +126,11 @@ class Replica:
                         result = await await_result(propose, CONFIG_TIMEOUT_S)
                         if isinstance(result, Committed):
                             return wanted
-                        maybe_done |= isinstance(result, Indeterminate)
+                        if isinstance(result, Indeterminate):
+                            may_be_committed = True
                     await asyncio.sleep(RETRY_S)
         except (TimeoutError, NotCommitted):
-            if maybe_done:
+            if may_be_committed:
                 raise OutcomeUnknown(
                     "timed out; the members may or may not have been changed"
                 ) from None
@@ -155,8 +159,12 @@ class Replica:
 
         The Raft thread only freezes the state. Raises NotCommitted once this replica was stopped.
         """
-        index, frozen = await self.read(lambda s: (self._engine.status.applied_index, s.freeze()))
-        return index, await asyncio.to_thread(_digest, frozen)
+
+        def freeze(state: Elections) -> tuple[int, FrozenElections]:
+            return self._engine.status.applied_index, state.freeze()
+
+        index, frozen = await self.read(freeze)
+        return index, await asyncio.to_thread(_digest_and_free, frozen)
 
     async def read(self, query: Callable[[Elections], T]) -> T:
         """Run `query` on the local state, which may be stale.
@@ -181,31 +189,37 @@ class Replica:
         return await self._reader.read_latest(query, timeout_s)
 
     async def wait_for_change(self, since: int | None = None) -> None:
-        """Wait until entries are applied: after this call, or after `changes` was `since`."""
-        since = self.changes if since is None else since
-        self._is_awaited = True  # set first: the engine increments `changes`, then reads this
+        """Wait until entries are applied.
+
+        With `since`, an earlier value of `changes`, return at once if any were applied since then.
+        """
+        if since is None:
+            since = self.changes
+        # Set before the check: the engine increments `changes` first, and then reads this flag.
+        self._has_waiters = True
         if self.changes == since:
             await self._changed.wait()
 
-    def _applied(self) -> None:  # in the engine's thread
+    def _on_applied(self) -> None:
+        """Count a change, and wake those who wait for one. Called in the engine's thread."""
         self.changes += 1
-        if self._is_awaited:  # to wake another thread costs as much as ten ballots
+        if self._has_waiters:  # waking another thread costs as much as ten ballots
             post(self._loop, self._notify_waiters)
 
     def _notify_waiters(self) -> None:
-        self._is_awaited = False
+        self._has_waiters = False
         self._changed.set()
         self._changed = asyncio.Event()
 
 
-def _digest(frozen: FrozenElections) -> bytes:
+def _digest_and_free(frozen: FrozenElections) -> bytes:
     digest = snapshot.digest(frozen)
     for _ in frozen.dismantle():
-        pass  # step by step: in one go it would hold up every thread
+        pass  # free it in steps: freeing it all at once would block every thread
     return digest
 
 
-def _exit_on_failure(proposing: asyncio.Task[None]) -> None:
+def _exit_on_failure(proposer_task: asyncio.Task[None]) -> None:
     """Stop the node if the proposer task has crashed."""
-    if not proposing.cancelled() and proposing.exception() is not None:
-        fail_stop(FailStop(f"the proposer raised {proposing.exception()!r}"))
+    if not proposer_task.cancelled() and proposer_task.exception() is not None:
+        fail_stop(FailStop(f"the proposer raised {proposer_task.exception()!r}"))

@@ -1,6 +1,8 @@
-"""A Raft node's options, metrics hooks and job runner, and process-level helpers.
+"""What a Raft node needs from the process that it runs in.
 
-The helpers: descriptor reserve, calls across threads, GC tuning and fail-stop.
+- Its options, the hooks for metrics, and the runner of slow jobs.
+- A reserve of file descriptors.
+- Helpers for calls across threads, for the garbage collector, and for exiting at a failure.
 """
 
 import asyncio
@@ -18,6 +20,8 @@ from typing import NoReturn, Protocol, TypeVar, cast
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.errors import FailStop
+
+log = logging.getLogger(__name__)
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,13 +52,14 @@ class RaftOptions:
     bind: str
     """host:port that this member listens on for its peers."""
     data: Path
-    """An existing folder of this member's own."""
+    """An existing folder that no other member uses."""
     tls: PeerTls
     replace: bool = False
     """The folder is empty because its disk was lost: catch up before voting."""
     snapshot_entries: int = 20_000
     """The number of entries between snapshots and log compactions."""
     election_timeout_s: tuple[float, float] = (0.5, 1.0)
+    """The range from which each election timeout is drawn."""
     heartbeat_s: float = 0.1
     max_format: int = LATEST_FORMAT
     """The newest supported data format. Upgrade tests lower it."""
@@ -64,7 +69,7 @@ class MetricsHooks:
     """No-op hooks to override. They must be fast and must not raise."""
 
     def synced(self, seconds: float) -> None:
-        """The log was synced; called in the Raft thread."""
+        """Report how long a sync of the log took. Called in the Raft thread."""
 
     def committed(self, seconds: float, commands: int) -> None:
         """Report the latency of an applied batch of this member. Called in the node's loop."""
@@ -99,9 +104,6 @@ class JobRunner(Protocol):
         ...
 
 
-log = logging.getLogger(__name__)
-
-
 RESERVED_DESCRIPTORS = 16
 """Enough for the disk's open files, or for a few peer connections."""
 _OUT_OF_DESCRIPTORS = (errno.EMFILE, errno.ENFILE)
@@ -117,9 +119,10 @@ class DescriptorReserve:
 
     def __init__(self, reserve: int = 0) -> None:
         self._size = reserve
-        self._held: list[int] = []
+        self._reserved: list[int] = []
         self._lock = Lock()
-        self._null = os.open(os.devnull, os.O_RDONLY | os.O_CLOEXEC) if reserve else -1
+        # The reserved descriptors are duplicates of this one.
+        self._dev_null = os.open(os.devnull, os.O_RDONLY | os.O_CLOEXEC) if reserve else -1
         self.fill()
 
     def open(self, path: Path, flags: int, mode: int = 0o600) -> int:
@@ -134,7 +137,9 @@ class DescriptorReserve:
             try:
                 return call()
             except OSError as error:
-                if error.errno not in _OUT_OF_DESCRIPTORS or not self._release_one():
+                if error.errno not in _OUT_OF_DESCRIPTORS:
+                    raise
+                if not self._release_one():
                     raise
 
     @contextmanager
@@ -150,9 +155,10 @@ class DescriptorReserve:
     def close(self, descriptor: int) -> None:
         """Close a descriptor, and refill the reserve with it if necessary."""
         with self._lock:
-            if len(self._held) < self._size:
-                os.dup2(self._null, descriptor, inheritable=False)
-                self._held.append(descriptor)
+            if len(self._reserved) < self._size:
+                # dup2 closes the file and takes over its number in one step.
+                os.dup2(self._dev_null, descriptor, inheritable=False)
+                self._reserved.append(descriptor)
             else:
                 os.close(descriptor)
 
@@ -161,23 +167,24 @@ class DescriptorReserve:
         self._size = 0
         while self._release_one():
             pass
-        if self._null >= 0:
-            os.close(self._null)
-            self._null = -1
+        if self._dev_null >= 0:
+            os.close(self._dev_null)
+            self._dev_null = -1
 
     def _release_one(self) -> bool:
+        """Close one reserved descriptor. Return False if the reserve is empty."""
         with self._lock:
-            if self._held:
-                os.close(self._held.pop())
+            if self._reserved:
+                os.close(self._reserved.pop())
                 return True
             return False
 
     def fill(self) -> None:
         """Refill the reserve as far as possible."""
         with self._lock:
-            while len(self._held) < self._size:
+            while len(self._reserved) < self._size:
                 try:
-                    self._held.append(os.dup(self._null))
+                    self._reserved.append(os.dup(self._dev_null))
                 except OSError:
                     return
 

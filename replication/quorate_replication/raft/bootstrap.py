@@ -37,7 +37,7 @@ from quorate_replication.errors import (
 )
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.raft.pysyncobj.core import NO_OP, REGULAR
-from quorate_replication.runtime import RaftOptions
+from quorate_replication.runtime import RaftOptions, run_job
 from quorate_replication.storage import data_dir
 from quorate_replication.storage.data_dir import MemberFile, MemberFileError
 from quorate_replication.storage.disk import Disk
@@ -51,12 +51,13 @@ from quorate_replication.storage.snapshots import (
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.storage.wal_format import WalError, crc_seed
 from quorate_replication.storage.wal_recovery import salvage
-from quorate_replication.transport.messages import Entry, Standing
+from quorate_replication.transport.messages import INCARNATION_BYTES, Entry, Standing
 
 log = logging.getLogger(__name__)
 
 
-_NAME = re.compile(r"beginning-([1-9][0-9]{0,18})-([0-9]{1,19})-([0-9a-f]{64})")
+_INITIAL_STATE_NAME = re.compile(r"beginning-([1-9][0-9]{0,18})-([0-9]{1,19})-([0-9a-f]{64})")
+"""The name of the initial state file. Its groups are the index, the term and the SHA-256."""
 _READ_BYTES = 256 << 10
 
 
@@ -67,26 +68,34 @@ def _install_initial_state(
 
     Raises EngineStartError, SnapshotDamaged, DiskFailure, OSError.
     """
-    found = next((matched for name in disk.names() if (matched := _NAME.fullmatch(name))), None)
-    if found is None:
+    match = _find_initial_state(disk)
+    if match is None:
         return
-    name = found[0]
-    index = int(found[1])
-    term = int(found[2])
-    digest = found[3]
-    if store.header() is None:
+    name = match[0]
+    index = int(match[1])
+    term = int(match[2])
+    digest = match[3]
+
+    if store.header() is None:  # otherwise a crash came after the import (rule 2)
         load_snapshot(machine, _read_verified(disk, name, digest))
         machine.leave_cluster()
         if term > wal.term:
-            wal.save_vote(term, None)  # the next leader's must be a later one
+            wal.save_vote(term, None)  # the first leader's term must be later than the snapshot's
             wal.sync()
-        for _ in store.write(index, term, machine.dump()):
-            pass
+        run_job(store.write(index, term, machine.dump()))
     disk.remove(name)
     disk.sync_folder()
 
 
+def _find_initial_state(disk: Disk) -> re.Match[str] | None:
+    for name in disk.names():
+        if match := _INITIAL_STATE_NAME.fullmatch(name):
+            return match
+    return None
+
+
 def _read_verified(disk: Disk, name: str, digest: str) -> Iterator[bytes]:
+    """Yield a file in pieces. Raises EngineStartError at its end if the SHA-256 differs."""
     sha = sha256()
     offset = 0
     with closing(disk.open(name)) as file:
@@ -119,7 +128,7 @@ def open_storage(
     """Read this member's identity, snapshot and log.
 
     Raises:
-        EngineStartError: the folder is another's, damaged, or can't be used.
+        EngineStartError: the folder belongs to another member, is damaged, or can't be used.
     """
     try:
         identity = NodeIdentity.open(
@@ -127,14 +136,15 @@ def open_storage(
             cluster_id=options.cluster_id,
             name=options.name,
             listed=options.members,
-            fresh_incarnation=rng.randbytes(16),
+            fresh_incarnation=rng.randbytes(INCARNATION_BYTES),
             replacing=options.replace,
         )
         if options.replace and identity.standing is Standing.VOTER:
             log.warning("--replace has no effect: %s is not empty, it is a voter's", disk.path)
+
         store = SnapshotStore(disk)
         store.clean()
-        store.header()  # a damaged one is refused before the log is touched
+        store.header()  # refuses a damaged snapshot before the log is touched
         wal = WriteAheadLog.open(
             disk,
             key=identity.incarnation,
@@ -142,17 +152,20 @@ def open_storage(
             must_exist=identity.has_known_peers,
             min_end=identity.wal_end,
         )
+
         _install_initial_state(disk, store, wal, machine)
         header = store.header()
         reconcile(wal, header, disk.path)
         if header is not None:
             load_snapshot(machine, store.stream())
-        _warn_if_members_differ(
-            options.members, machine.configuration or identity.config, disk.path
-        )
-        if machine.configuration is not None:  # a crash came between the snapshot and this
+
+        config = machine.configuration or identity.config
+        _warn_if_members_differ(options.members, config, disk.path)
+        if machine.configuration is not None:
+            # A crash may have come between installing a snapshot and saving its configuration.
             identity.save_config(machine.configuration)
-        identity.record_start(rng.randbytes(16))  # last: a folder that is refused stays as it is
+        # This comes last, so that a folder that is refused stays as it is.
+        identity.record_start(rng.randbytes(INCARNATION_BYTES))
     except Removed as error:
         raise RemovedError(str(error)) from error
     except (WalError, SnapshotDamaged) as error:
@@ -162,15 +175,15 @@ def open_storage(
     return OpenedStorage(identity, store, wal, machine)
 
 
-def _warn_if_members_differ(listed: ClusterConfig, known: ClusterConfig, path: str) -> None:
+def _warn_if_members_differ(listed: ClusterConfig, stored: ClusterConfig, path: str) -> None:
     """Warn if the settings list other members than the data, which takes precedence."""
-    if listed.names != known.names:
+    if listed.names != stored.names:
         log.warning(
             "the settings list the members %s, but the data in %s say %s: the data is used. Members"
             " are changed with `quorate member`",
             ", ".join(listed.names),
             path,
-            ", ".join(known.names),
+            ", ".join(stored.names),
         )
 
 
@@ -186,6 +199,7 @@ class SalvagedNode:
     """The last entry's index. The member with the highest term and index has the most."""
     term: int
     damage: str
+    """Why the data may be incomplete, or empty."""
 
 
 def salvage_node(disk: Disk, machine: StateMachine[Any]) -> SalvagedNode:
@@ -196,13 +210,23 @@ def salvage_node(disk: Disk, machine: StateMachine[Any]) -> SalvagedNode:
         header = store.header()
         if header is not None:
             load_snapshot(machine, store.stream())
-        found = salvage(disk, crc_seed(member.incarnation))
-        log = found.log
-        index, term = (1, 0) if header is None else (header.index, header.term)
-        if header is None or log.term_at(index) == term:  # else it ends before that entry
-            if error := find_gap(log.first_index, header, disk.path):
-                raise EngineStartError(error)
-            for entry in log.log[max(0, index + 1 - log.first_index) :]:
+
+        salvaged = salvage(disk, crc_seed(member.incarnation))
+        log_state = salvaged.log
+        if header is None:
+            index = 1  # the first entry of every log is a no-op
+            term = 0
+        else:
+            index = header.index
+            term = header.term
+
+        # A log that lacks the snapshot's last entry has nothing to add to it.
+        if header is None or log_state.term_at(index) == term:
+            gap = find_gap(log_state.first_index, header, disk.path)
+            if gap is not None:
+                raise EngineStartError(gap)
+            first_unapplied = max(0, index + 1 - log_state.first_index)
+            for entry in log_state.log[first_unapplied:]:
                 _apply(machine, entry)
                 index = entry.index
                 term = entry.term
@@ -212,9 +236,12 @@ def salvage_node(disk: Disk, machine: StateMachine[Any]) -> SalvagedNode:
         raise EngineStartError(str(error)) from error
     except OSError as error:
         raise EngineStartError(f"cannot read {disk.path}: {error.strerror or error}") from error
-    is_old = member.standing is Standing.OUTDATED
-    counts = is_old or member.standing.counts
-    damage = found.damage or (f"{disk.path} is an older copy of the disk" if is_old else "")
+
+    is_old_copy = member.standing is Standing.OUTDATED
+    counts = is_old_copy or member.standing.counts
+    damage = salvaged.damage
+    if not damage and is_old_copy:
+        damage = f"{disk.path} is an older copy of the disk"
     return SalvagedNode(member, counts, index, term, damage)
 
 

@@ -13,7 +13,7 @@ incoming one is refused. The log continues.
 import logging
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from quorate_replication.engine import StateMachine
 from quorate_replication.errors import is_resource_exhaustion
@@ -35,15 +35,19 @@ log = logging.getLogger(__name__)
 CHUNK_BYTES = 128 * 1024
 MAX_INFLIGHT_CHUNKS = 4
 RESEND_AFTER_S = 3.0
-STALL_TIMEOUT_S = 120.0  # also how long a follower may take to check and load what has arrived
+"""The wait for an acknowledgement, and the pause before a transfer starts again."""
+STALL_TIMEOUT_S = 120.0
+"""A transfer without progress ends after this time. A follower must load the snapshot within it."""
 
 
 @dataclass(slots=True)
 class _Transfer:
+    """A snapshot on its way to one follower."""
+
     file: ReadFile
     header: SnapshotHeader
-    sent: int = 0
-    acked: int = 0
+    sent_bytes: int = 0
+    acked_bytes: int = 0
     last_reply_at: float = 0.0
     last_progress_at: float = 0.0
 
@@ -62,13 +66,13 @@ class SnapshotSender:
     def __init__(self, raft: RaftCore, store: SnapshotStore, refused: Callable[[], None]) -> None:
         self._raft = raft
         self._store = store
-        self._refused = refused
+        self._on_refused = refused
         self._transfers: dict[str, _Transfer] = {}
-        self._refused_until: dict[str, float] = {}
+        self._paused_until: dict[str, float] = {}
 
     @property
     def oldest_index(self) -> int | None:
-        """The index of the oldest snapshot under way; the log behind it is still needed."""
+        """The index of the oldest snapshot that is being sent. The log after it is still needed."""
         return min((transfer.header.index for transfer in self._transfers.values()), default=None)
 
     def send(self, peer: str) -> None:
@@ -76,25 +80,29 @@ class SnapshotSender:
         transfer = self._transfers.get(peer) or self._begin(peer)
         if transfer is None:
             return
+
         now = self._raft.now()
         if now - transfer.last_progress_at > STALL_TIMEOUT_S:
             self._pause(peer)
             return
         if now - transfer.last_reply_at > RESEND_AFTER_S:
             transfer.last_reply_at = now
-            transfer.sent = min(transfer.acked, max(0, transfer.header.size - CHUNK_BYTES))
-        while transfer.sent < transfer.header.size and _has_room(transfer):
+            # Rule 3: go back to the first unacknowledged byte, or at least to the last chunk.
+            last_chunk_offset = max(0, transfer.header.size - CHUNK_BYTES)
+            transfer.sent_bytes = min(transfer.acked_bytes, last_chunk_offset)
+
+        while transfer.sent_bytes < transfer.header.size and _has_room(transfer):
             chunk = SnapshotChunk(
-                self._raft.term,
-                transfer.header.index,
-                transfer.header.term,
-                transfer.sent,
-                transfer.header.size,
-                transfer.file.read(transfer.sent, CHUNK_BYTES),
+                term=self._raft.term,
+                index=transfer.header.index,
+                last_term=transfer.header.term,
+                offset=transfer.sent_bytes,
+                size=transfer.header.size,
+                data=transfer.file.read(transfer.sent_bytes, CHUNK_BYTES),
             )
             if not self._raft.send(peer, chunk):
                 return
-            transfer.sent += len(chunk.data)
+            transfer.sent_bytes += len(chunk.data)
 
     def on_reply(self, peer: str, message: SnapshotReply) -> None:
         """Handle a follower's progress report."""
@@ -103,20 +111,21 @@ class SnapshotSender:
             return
         if message.refused:
             self._pause(peer)
-            self._refused()
+            self._on_refused()
             return
+
         transfer.last_reply_at = self._raft.now()
-        if message.offset > transfer.acked:
+        if message.offset > transfer.acked_bytes:
             transfer.last_progress_at = transfer.last_reply_at
-        elif message.offset < transfer.acked:  # the follower has restarted the transfer
-            transfer.sent = message.offset
-        transfer.acked = message.offset
-        transfer.sent = max(transfer.sent, transfer.acked)
+        elif message.offset < transfer.acked_bytes:  # the follower has restarted the transfer
+            transfer.sent_bytes = message.offset
+        transfer.acked_bytes = message.offset
+        transfer.sent_bytes = max(transfer.sent_bytes, transfer.acked_bytes)
         self.send(peer)
 
     def _pause(self, peer: str) -> None:
         self.end(peer)
-        self._refused_until[peer] = self._raft.now() + RESEND_AFTER_S
+        self._paused_until[peer] = self._raft.now() + RESEND_AFTER_S
 
     def end(self, peer: str) -> None:
         """Close a follower's transfer, if there is one."""
@@ -130,7 +139,8 @@ class SnapshotSender:
             self.end(peer)
 
     def _begin(self, peer: str) -> _Transfer | None:
-        if self._raft.now() < self._refused_until.get(peer, 0.0):
+        """Start a transfer, or return None if that is not possible now."""
+        if self._raft.now() < self._paused_until.get(peer, 0.0):
             return None
         try:
             header, file = self._store.open()
@@ -139,7 +149,7 @@ class SnapshotSender:
         except OSError as error:
             if not is_resource_exhaustion(error):
                 raise
-            self._refused_until[peer] = self._raft.now() + RESEND_AFTER_S
+            self._paused_until[peer] = self._raft.now() + RESEND_AFTER_S
             return None
         now = self._raft.now()
         transfer = _Transfer(file, header, last_reply_at=now, last_progress_at=now)
@@ -147,8 +157,8 @@ class SnapshotSender:
         return transfer
 
 
-def _has_room(stream: _Transfer) -> bool:
-    return stream.sent - stream.acked < MAX_INFLIGHT_CHUNKS * CHUNK_BYTES
+def _has_room(transfer: _Transfer) -> bool:
+    return transfer.sent_bytes - transfer.acked_bytes < MAX_INFLIGHT_CHUNKS * CHUNK_BYTES
 
 
 MAX_LOG_BYTES = 64 << 20
@@ -161,10 +171,18 @@ TRAILING_ENTRIES = 1000
 """Entries kept before a snapshot, for followers that lag only slightly."""
 
 
+class _Incoming(NamedTuple):
+    """A snapshot that is being received."""
+
+    peer: str
+    receiver: SnapshotReceiver
+
+
 class Snapshotter:
     """Writes and installs snapshots and compacts the log. Called in the Raft thread.
 
-    A snapshot is due every `entries` entries. `installed` gets the index of an installed one.
+    A snapshot is due every `entries` entries. `installed` is called with the index of each snapshot
+    that is installed from a leader.
     """
 
     def __init__(  # noqa: PLR0913 - injected dependencies
@@ -183,36 +201,40 @@ class Snapshotter:
         self._store = store
         self._sender = sender
         self._background = background
-        self._entries = entries
-        self._installed = installed
-        self._busy = False
+        self._snapshot_entries = entries
+        self._on_installed = installed
+        self._busy = False  # a snapshot is being written or loaded in the background
         self._forced = False
-        self._requested = 0
+        self._requested_index = 0
         self._began_at = 0.0
         self.took_s = 0.0
         """How long the last snapshot took to write."""
         self._not_before = 0.0
-        self._receiver: tuple[str, SnapshotReceiver] | None = None
+        self._incoming: _Incoming | None = None
         header = store.header()
-        self._index = 0 if header is None else header.index
+        self._snapshot_index = 0 if header is None else header.index
 
-    # ------------------------------------------------------------------ ours
+    # ------------------------------------------------------------------ writing our own
 
     def tick(self) -> None:
-        """At each step: begin a snapshot if one is due."""
+        """Begin a snapshot if one is due. Called at each step."""
         self._drop_abandoned()
-        if self._busy or self._receiver is not None or not self._is_due():
+        if self._busy or self._incoming is not None:
             return  # our snapshot must not be renamed over an incoming one
         raft = self._raft
-        if raft.now() < self._not_before:
+        if not self._is_due() or raft.now() < self._not_before:
             return
+
         index = raft.applied_index
         term = raft.log[index - raft.log[0].index].term
-        self._busy, self._forced, self._began_at = True, False, raft.now()
-        self._background.run(self._write(index, term, self._machine.dump()), self._written)
+        self._busy = True
+        self._forced = False
+        self._began_at = raft.now()
+        job = self._write(index, term, self._machine.dump())
+        self._background.run(job, self._on_written)
 
     def _write(self, index: int, term: int, state: Iterable[bytes]) -> Job[SnapshotHeader | None]:
-        """Return the current snapshot's header, or None if resources are exhausted."""
+        """Write a snapshot. Return the current one's header, or None if resources are exhausted."""
         try:
             return (yield from self._store.write(index, term, state))
         except (OSError, MemoryError) as error:
@@ -223,15 +245,16 @@ class Snapshotter:
 
     def _is_due(self) -> bool:
         raft = self._raft
-        since = raft.applied_index - self._index
-        is_requested = self._index < self._requested <= raft.applied_index
-        if since >= self._entries or self._forced or is_requested:
+        new_entries = raft.applied_index - self._snapshot_index
+        is_requested = self._snapshot_index < self._requested_index <= raft.applied_index
+        if new_entries >= self._snapshot_entries or self._forced or is_requested:
             return True
-        full = raft.wal.content_bytes > MAX_LOG_BYTES
-        # Only if much of the log could then go: else one snapshot would follow another.
-        return full and 2 * (self._compaction_index(raft.applied_index) - raft.log[0].index) > len(
-            raft.log
-        )
+        if raft.wal.content_bytes <= MAX_LOG_BYTES:
+            return False
+        # A large log calls for a snapshot only if most of it could then be dropped. Otherwise one
+        # snapshot would follow another.
+        droppable = self._compaction_index(raft.applied_index) - raft.log[0].index
+        return 2 * droppable > len(raft.log)
 
     def force(self) -> None:
         """Write a new snapshot, because a follower found ours damaged."""
@@ -239,11 +262,11 @@ class Snapshotter:
 
     def request(self, index: int) -> None:
         """Write a snapshot once this entry is applied, unless the current one covers it."""
-        self._requested = index
+        self._requested_index = index
 
     def has_settled_at(self, index: int) -> bool:
         """Return whether the snapshot covers this entry, and no other is written or received."""
-        return self._index >= index and not self._busy and self._receiver is None
+        return self._snapshot_index >= index and not self._busy and self._incoming is None
 
     def drop_covered(self) -> None:
         """Remove temporary snapshots and the segments that the snapshot covers, once settled.
@@ -252,75 +275,86 @@ class Snapshotter:
         """
         self._store.clean()
         self._compact(trailing=False)
-        self._raft.wal.remove_segments(self._index)
+        self._raft.wal.remove_segments(self._snapshot_index)
 
-    def _written(self, header: SnapshotHeader | None) -> None:
+    def _on_written(self, header: SnapshotHeader | None) -> None:
         self._busy = False
         if header is None:
             self._not_before = self._raft.now() + RETRY_S
             return
-        self._index = max(self._index, header.index)
+        self._snapshot_index = max(self._snapshot_index, header.index)
         self.took_s = self._raft.now() - self._began_at
         log.info("snapshot at index %d: %d bytes", header.index, header.size)
         self._compact()
 
     def _compact(self, *, trailing: bool = True) -> None:
         raft = self._raft
-        end = self._compaction_index(self._index, trailing=trailing)
-        if end > raft.log[0].index:
-            raft.wal.compact(end)
+        first_kept = self._compaction_index(self._snapshot_index, trailing=trailing)
+        if first_kept > raft.log[0].index:
+            raft.wal.compact(first_kept)
 
     def _compaction_index(self, index: int, *, trailing: bool = True) -> int:
-        """Return the first index to keep after a snapshot at `index`."""
-        raft = self._raft
-        size = self._raft.wal.content_bytes
-        if size > MAX_RETAINED_BYTES:
-            return index
-        needed = [self._sender.oldest_index or index]
-        if raft.is_leader:  # a follower that is catching up must not need another snapshot
-            following = (raft.next_index(p) for p in raft.peers if raft.is_connected(p))
-            needed += [following - 1 for following in following if following > raft.log[0].index]
-        if trailing and size <= MAX_LOG_BYTES // 2:
-            needed.append(index - min(TRAILING_ENTRIES, self._entries // 2))
-        return min(index, *needed)
+        """Return the first index to keep after a snapshot at `index` (rule 1).
 
-    # ------------------------------------------------------------------ the leader's
+        With `trailing`, up to `TRAILING_ENTRIES` before the snapshot are kept too.
+        """
+        raft = self._raft
+        log_bytes = raft.wal.content_bytes
+        if log_bytes > MAX_RETAINED_BYTES:
+            return index
+
+        needed = [index]
+        if oldest_sent := self._sender.oldest_index:
+            needed.append(oldest_sent)
+        if raft.is_leader:
+            # A follower that is catching up must not need another snapshot.
+            for peer in raft.peers:
+                next_index = raft.next_index(peer)
+                if raft.is_connected(peer) and next_index > raft.log[0].index:
+                    needed.append(next_index - 1)  # AppendEntries names the previous entry
+        if trailing and log_bytes <= MAX_LOG_BYTES // 2:
+            needed.append(index - min(TRAILING_ENTRIES, self._snapshot_entries // 2))
+        return min(needed)
+
+    # ------------------------------------------------------------------ installing the leader's
 
     def on_chunk(self, peer: str, message: SnapshotChunk) -> None:
         """Take a chunk from the leader of the current term."""
         raft = self._raft
         if self._is_obsolete(message):
-            self._drop_receiver()
+            self._drop_incoming()
             raft.send(peer, self._progress_reply(message))
             return
         receiver = self._receiver_for(peer, message)
         if receiver is None:
-            return  # still busy with the one before: the leader will repeat it
+            return  # not possible now; the leader will send the chunk again
+
         receiver.add(message.offset, message.data)  # an out-of-order chunk is ignored
         raft.send(peer, SnapshotReply(raft.term, message.index, receiver.offset))
         if receiver.offset == receiver.size:
-            self._drop_receiver()
+            self._drop_incoming()
             self._busy = True
             job = self._load_incoming(message.index, message.last_term)
             self._background.run(job, lambda state: self._install(peer, message, state))
 
     def disconnected(self, peer: str) -> None:
         """Drop a partial transfer, since chunks may be lost with the connection."""
-        if self._receiver is not None and self._receiver[0] == peer:
-            self._drop_receiver()
+        if self._incoming is not None and self._incoming.peer == peer:
+            self._drop_incoming()
 
     def _receiver_for(self, peer: str, message: SnapshotChunk) -> SnapshotReceiver | None:
-        if self._receiver is not None:
-            known, receiver = self._receiver
-            same = (known, receiver.index, receiver.term, receiver.size) == (
-                peer,
-                message.index,
-                message.last_term,
-                message.size,
+        """Return the receiver of this chunk's snapshot, or None if none can be started now."""
+        if self._incoming is not None:
+            receiver = self._incoming.receiver
+            is_same_transfer = (
+                self._incoming.peer == peer
+                and receiver.index == message.index
+                and receiver.term == message.last_term
+                and receiver.size == message.size
             )
-            if same:
+            if is_same_transfer:
                 return receiver
-            self._drop_receiver()
+            self._drop_incoming()
         if self._busy:
             return None
         try:
@@ -329,29 +363,30 @@ class Snapshotter:
             if not is_resource_exhaustion(error):
                 raise
             return None
-        self._receiver = (peer, receiver)
+        self._incoming = _Incoming(peer, receiver)
         return receiver
 
     def _drop_abandoned(self) -> None:
         """Drop an incoming snapshot that is obsolete, or whose sender no longer leads."""
-        if self._receiver is not None:
-            peer, receiver = self._receiver
+        if self._incoming is not None:
+            peer, receiver = self._incoming
             if peer != self._raft.leader or receiver.index <= self._raft.applied_index:
-                self._drop_receiver()
+                self._drop_incoming()
 
-    def _drop_receiver(self) -> None:
-        if self._receiver is not None:
-            self._receiver[1].close()
-            self._receiver = None
+    def _drop_incoming(self) -> None:
+        if self._incoming is not None:
+            self._incoming.receiver.close()
+            self._incoming = None
 
     def _is_obsolete(self, message: SnapshotChunk) -> bool:
+        """Return whether the state or the log already holds the snapshot's last entry."""
         raft = self._raft
-        return message.index <= raft.applied_index or has_entry(
-            raft.log, message.index, message.last_term
-        )
+        if message.index <= raft.applied_index:
+            return True
+        return has_entry(raft.log, message.index, message.last_term)
 
     def _progress_reply(self, message: SnapshotChunk) -> AppendReply:
-        """Build the reply that gives the leader the offset to continue from."""
+        """Build the reply to an obsolete chunk: the index from which the leader is to continue."""
         raft = self._raft
         if has_entry(raft.log, message.index, message.last_term):
             return AppendReply(raft.term, message.index + 1, success=True, reset=False)
@@ -374,24 +409,29 @@ class Snapshotter:
             return None
 
     def _install(self, peer: str, message: SnapshotChunk, state: object) -> None:
+        """Replace the snapshot, the log and the state with what `_load_incoming` returned."""
         self._busy = False
         raft = self._raft
         if state is None:
             raft.send(peer, SnapshotReply(raft.term, message.index, 0, refused=True))
             return
         if message.index <= raft.applied_index:
-            return
+            return  # rule 3: the log has passed it while it was loaded
+
+        # The snapshot must be in place before the log is changed.
         self._store.install_incoming()
         if has_entry(raft.log, message.index, message.last_term):
             raft.wal.compact(message.index)
         else:
             raft.wal.reset(message.index, message.last_term)
         raft.wal.sync()
+
         self._background.run(self._machine.restore(state), lambda _: None)
-        self._index = message.index
+        self._snapshot_index = message.index
         raft.applied_index = message.index
         log.info("snapshot of %s installed at index %d", peer, message.index)
-        self._installed(message.index)
+        self._on_installed(message.index)
+
         reply = AppendReply(raft.term, message.index + 1, success=True, reset=False)
         if raft.leader == peer:
             raft.send(peer, reply)

@@ -15,10 +15,7 @@ from typing import Generic, ParamSpec
 
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus, ProposalResult, S, StateMachine
-from quorate_replication.errors import (
-    FailStop,
-    as_fail_stop,
-)
+from quorate_replication.errors import FailStop, as_fail_stop
 from quorate_replication.raft.bootstrap import open_storage
 from quorate_replication.raft.node import RaftNode
 from quorate_replication.runtime import JobRunner, RaftOptions
@@ -85,15 +82,17 @@ class Driver(Generic[S]):
         self._on_failure = on_failure
         self._on_rpc = on_rpc
         self._machine = machine
+        # `start` sets these five.
         self._wal: WriteAheadLog
         self._node: RaftNode
         self._identity: NodeIdentity
         self._network: Network
         self._loop: asyncio.AbstractEventLoop
+
         self._timer: asyncio.Handle | None = None
-        self._timer_at = 0.0
+        self._timer_due_at = 0.0
         self._step_is_due = False
-        self._new_disks: set[str] = set()
+        self._replacing_peers: set[str] = set()
         self._logged_quorum_loss = False
         self._stopped = True
         self.status = EngineStatus()
@@ -105,7 +104,7 @@ class Driver(Generic[S]):
     # ------------------------------------------------------------------ starting and stopping
 
     async def start(self) -> None:
-        """Read the disk, listen and dial. Raises EngineStartError; then nothing runs."""
+        """Read the disk, listen and dial. After EngineStartError nothing is left running."""
         self._loop = asyncio.get_running_loop()
         self._open()
         self._stopped = False
@@ -118,14 +117,16 @@ class Driver(Generic[S]):
         self._schedule_step()
 
     def _open(self) -> None:
-        self._identity, store, self._wal, _ = open_storage(
+        storage = open_storage(
             self._options, self._disk, self._machine, self._rng, self._segment_bytes
         )
+        self._identity = storage.identity
+        self._wal = storage.wal
         self._network = self._make_network(self)
         self._node = RaftNode(
             self._options,
             wal=self._wal,
-            store=store,
+            store=storage.store,
             machine=self._machine,
             network=self._network,
             background=self._background,
@@ -138,24 +139,26 @@ class Driver(Generic[S]):
         """Transfer leadership if this member leads, then stop. After a failure, only close."""
         if not self._stopped:
             await self._transfer_leadership()
-        self._guarded(self._node.proposals.abort_all, "this node stops")
-        self._guarded(self._node.reads.abort_all)
+        self._call_guarded(self._node.proposals.abort_all, "this node stops")
+        self._call_guarded(self._node.reads.abort_all)
         await self._network.stop()
         self._close()
 
     def _close(self) -> None:
-        failed = self._stopped
+        """Close the log, and record where it ends unless the node has failed."""
+        has_failed = self._stopped
         self._stopped = True
         if self._timer is not None:
             self._timer.cancel()
         try:
-            end = self._wal.close()
-            if end is not None and not failed:
-                self._identity.record_stop(end)
+            wal_end = self._wal.close()
+            if wal_end is not None and not has_failed:
+                self._identity.record_stop(wal_end)
         except FailStop as error:
-            if not failed:
+            if not has_failed:
                 self._on_failure(error)
-        except OSError as error:  # without it damage at the log's end passes for a torn tail
+        except OSError as error:
+            # Not fatal, but damage at the end of the log will then look like a torn tail.
             log.warning("could not note where the journal ends: %s", error.strerror or error)
 
     async def _transfer_leadership(self) -> None:
@@ -166,11 +169,12 @@ class Driver(Generic[S]):
         """
         deadline = self._loop.time() + TRANSFER_TIMEOUT_S
         while not self._stopped and self._loop.time() < deadline:
-            self._guarded(self._node.transfer_leadership)
+            self._call_guarded(self._node.transfer_leadership)
             self._schedule_step()
             if self._stopped or not self._node.raft.voters:
                 return
-            if self.status.leader not in ("", self._options.name):
+            has_other_leader = self.status.leader not in ("", self._options.name)
+            if has_other_leader:
                 return
             if not self._node.raft.hasQuorum:
                 return
@@ -179,26 +183,26 @@ class Driver(Generic[S]):
     # ------------------------------------------------------------------ requests
 
     def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:
-        self._enter(self._node.proposals.propose, entry, done)
+        self._call_and_step(self._node.proposals.propose, entry, done)
 
     def propose_config(
         self, config: ClusterConfig, done: Callable[[ProposalResult], None], *, forced: bool
     ) -> None:
-        self._enter(self._node.proposals.propose_config, config, done, forced=forced)
+        self._call_and_step(self._node.proposals.propose_config, config, done, forced=forced)
 
     def read_index(self, ready: Callable[[bool], None]) -> None:
-        self._enter(self._node.reads.read_index, ready)
+        self._call_and_step(self._node.reads.read_index, ready)
 
     def hand_over(self) -> None:
-        self._enter(self._node.handover.request)
+        self._call_and_step(self._node.handover.request)
 
     @property
     def state(self) -> S:
-        """The state as it is at this moment."""
+        """The live state."""
         return self._machine.state
 
     def inspect(self, job: Callable[[S], None]) -> None:
-        self._guarded(self._inspect, job)
+        self._call_guarded(self._inspect, job)
 
     def _inspect(self, job: Callable[[S], None]) -> None:
         self._publish()  # so that the status describes this state
@@ -209,7 +213,8 @@ class Driver(Generic[S]):
         if self._stopped or not self._identity.supports_rpc(peer):
             return False
         if isinstance(message, RpcRequest):
-            self._guarded(self._node.send_commit, peer)
+            # The request may depend on a commit that the peer has not heard of yet.
+            self._call_guarded(self._node.send_commit, peer)
         return self._network.send(peer, message)
 
     # ------------------------------------------------------------------ handshakes
@@ -218,32 +223,48 @@ class Driver(Generic[S]):
         return self._node.handshake.hello(peer, up_to_date=up_to_date)
 
     def on_hello(self, hello: Hello) -> Welcome | Rejected:
-        answers: list[Welcome | Rejected] = [Rejected(RejectReason.NOT_A_MEMBER)]
-        self._enter(lambda: answers.append(self._node.handshake.on_hello(hello)))
+        answer: Welcome | Rejected = Rejected(RejectReason.NOT_A_MEMBER)  # if the node has stopped
+
+        def ask_node() -> None:
+            nonlocal answer
+            answer = self._node.handshake.on_hello(hello)
+
+        self._call_and_step(ask_node)
         self._check_quorum_loss(hello.name, hello.standing)
-        return answers[-1]
+        return answer
 
     def on_welcome(self, peer: str, welcome: Welcome) -> bool:
-        known = [False]
-        asked = self._identity.standing is Standing.ASKING
-        self._enter(lambda: known.append(self._node.handshake.on_welcome(peer, welcome)))
-        if asked and self._identity.counts:
+        is_accepted = False  # if the node has stopped
+
+        def ask_node() -> None:
+            nonlocal is_accepted
+            is_accepted = self._node.handshake.on_welcome(peer, welcome)
+
+        was_asking = self._identity.standing is Standing.ASKING
+        self._call_and_step(ask_node)
+        if was_asking and self._identity.counts:
             log.warning("no other member knows this one: it starts as a new, empty member")
         self._check_quorum_loss(peer, welcome.standing)
-        return known[-1]
+        return is_accepted
 
     def _check_quorum_loss(self, peer: str, standing: Standing) -> None:
-        """Log an error if too many disks are lost for any of them to catch up."""
-        lost = self._new_disks
-        (lost.add if standing is Standing.REPLACING else lost.discard)(peer)
+        """Log an error, once, if too many disks are lost for any of them to catch up."""
+        if standing is Standing.REPLACING:
+            self._replacing_peers.add(peer)
+        else:
+            self._replacing_peers.discard(peer)
+        if self._identity.standing is not Standing.REPLACING or self._logged_quorum_loss:
+            return
+
         members = len(self._node.raft.voters) + 1
-        own = self._identity.standing is Standing.REPLACING
-        if own and 2 * (members - len(lost) - 1) <= members and not self._logged_quorum_loss:
+        new_disks = len(self._replacing_peers) + 1
+        has_majority = 2 * (members - new_disks) > members
+        if not has_majority:
             self._logged_quorum_loss = True
             log.error(
                 "%d of %d members have new disks: no majority is left to catch up from; waiting "
                 "does not help, unless a lost disk is found again",
-                len(lost) + 1,
+                new_disks,
                 members,
             )
 
@@ -251,29 +272,30 @@ class Driver(Generic[S]):
 
     def connected(self, peer: str) -> None:
         log.info("connected to %s", peer)
-        self._enter(self._node.connected, peer)
+        self._call_and_step(self._node.connected, peer)
 
     def disconnected(self, peer: str) -> None:
-        self._enter(self._node.disconnected, peer)
+        self._call_and_step(self._node.disconnected, peer)
 
     def received(self, peer: str, message: Message) -> None:
         if isinstance(message, RpcRequest | RpcResponse):
             self._on_rpc(peer, message)
         else:
-            self._enter(self._node.received, peer, message)
+            self._call_and_step(self._node.received, peer, message)
 
     def refused(self, peer: str, refusal: RejectReason) -> None:
         """Stop, because a peer rejects this member permanently."""
-        self._guarded(self._identity.record_rejection, refusal)
+        self._call_guarded(self._identity.record_rejection, refusal)
         self._fail(rejection_error(refusal, peer, self._options.name, self._disk.path))
 
     # ------------------------------------------------------------------ running
 
-    def _enter(self, call: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> None:
-        self._guarded(call, *args, **kwargs)
+    def _call_and_step(self, call: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> None:
+        """Make a guarded call into the node, and schedule the step that acts on it."""
+        self._call_guarded(call, *args, **kwargs)
         self._schedule_step()
 
-    def _guarded(self, call: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> None:
+    def _call_guarded(self, call: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> None:
         """Run a call, and stop the node if it raises (rule 1)."""
         if self._stopped:
             return
@@ -286,7 +308,7 @@ class Driver(Generic[S]):
 
     def run_callback(self, call: Callable[[], object]) -> None:
         """Run a background job's completion callback."""
-        self._enter(call)
+        self._call_and_step(call)
 
     def _fail(self, error: FailStop) -> None:
         if not self._stopped:
@@ -301,22 +323,22 @@ class Driver(Generic[S]):
 
     def _broadcast(self) -> None:
         """Send entries one loop iteration before the sync, so that the loop flushes them."""
-        self._guarded(self._node.broadcast)
+        self._call_guarded(self._node.broadcast)
         self._loop.call_soon(self._step)
 
     def _step(self) -> None:
         self._step_is_due = False
-        self._guarded(self._step_and_publish)
+        self._call_guarded(self._step_and_publish)
 
     def _step_and_publish(self) -> None:
-        more = self._node.step()
+        has_more_work = self._node.step()
         addresses = self._node.handshake.peers_to_dial()
         if addresses is not None:
             self._network.set_peers(addresses)
         self.last_step_at = self._loop.time()
         self.disk_allowance_s = self._node.timeouts.disk_allowance_s
         self._publish()
-        if more:
+        if has_more_work:
             self._schedule_step()
         else:
             self._schedule_timer()
@@ -324,33 +346,36 @@ class Driver(Generic[S]):
     def _schedule_timer(self) -> None:
         """Set the timer for the next step (rule 3). An early timer is harmless."""
         idle_s = self._node.idle_s()
-        due = self._loop.time() + idle_s
+        due_at = self._loop.time() + idle_s
         if self._timer is not None:
-            if self._timer_at <= due:
+            if self._timer_due_at <= due_at:
                 return
             self._timer.cancel()
         self._timer = self._loop.call_later(idle_s, self._on_timer)
-        self._timer_at = due
+        self._timer_due_at = due_at
 
     def _on_timer(self) -> None:
         self._timer = None
         self._schedule_step()
 
     def _publish(self) -> None:
+        """Make the node's status visible to other threads, and log a change of leadership."""
         status = self._node.status
-        before = self.status
-        if status == before:
+        previous = self.status
+        if status == previous:
             return
         self.status = status
-        now, then = (
-            (view.role, view.term, view.leader, view.standing) for view in (status, before)
-        )
-        if now != then:
-            votes = "" if status.votes else f", {status.standing}: does not vote"
+        if (
+            status.role != previous.role
+            or status.term != previous.term
+            or status.leader != previous.leader
+            or status.standing != previous.standing
+        ):
+            suffix = "" if status.votes else f", {status.standing}: does not vote"
             log.info(
                 "%s in term %d, leader %s%s",
                 status.role.value,
                 status.term,
                 status.leader or "?",
-                votes,
+                suffix,
             )

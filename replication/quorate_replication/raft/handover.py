@@ -1,8 +1,9 @@
-"""A running leader's handover to a member that can serve better.
+"""Leadership transfer from a running leader to a member that can serve better.
 
-Rule 1: on request it hands over to an up-to-date follower, and to another one the next time.
+Rule 1: on request, the leader hands over to an up-to-date follower. Followers are chosen in turn.
 Rule 2: a leader with a slow disk hands over to a follower with a quick one. It cannot time the
-followers while its own sync blocks it, so now and then it sends entries and syncs a little later.
+followers while its own sync blocks it. So now and then it probes: it sends entries, postpones its
+sync, and sees whether a follower acknowledges them meanwhile.
 """
 
 import logging
@@ -16,7 +17,9 @@ log = logging.getLogger(__name__)
 TRANSFER_PAUSE_S = 0.5
 """How long a leader that hands over pauses proposals, so that a follower catches up."""
 PROBE_INTERVAL_S = 3.0
-AFTER_HANDOVER_S = 30.0  # until the next probe: the successor may have failed to win
+"""The time between two probes."""
+AFTER_HANDOVER_S = 30.0
+"""The time from a handover to the next probe. The successor may have failed to win."""
 
 
 class Handover:
@@ -24,8 +27,8 @@ class Handover:
 
     Args:
         raft: this member.
-        timeouts: knows how slow its disk is.
-        pause_proposals: refuses proposals for so many seconds.
+        timeouts: measures how slow this member's disk is.
+        pause_proposals: refuses proposals for the given number of seconds.
         probe_s: how long a slow leader waits for quick followers.
     """
 
@@ -44,7 +47,7 @@ class Handover:
         self._handovers = 0
         self._next_probe_at = 0.0
         self._probe_ends_at = 0.0
-        self._probed_index = 0  # 0 once a follower has acknowledged it
+        self._probed_index = 0  # the entry that is being timed; 0 once a follower has it
 
     def request(self) -> None:
         """Hand over as soon as a follower has the whole log, or give up after the pause."""
@@ -53,7 +56,7 @@ class Handover:
             self._requested_until = self._raft.now() + TRANSFER_PAUSE_S
 
     def tick(self) -> None:
-        """Carry out a request."""
+        """Carry out a pending request, if a follower has the whole log."""
         raft = self._raft
         if not raft.is_leader or raft.now() >= self._requested_until:
             return
@@ -68,6 +71,7 @@ class Handover:
         raft = self._raft
         if not raft.is_leader or not self._timeouts.slow_sync_s:
             return False
+
         now = raft.now()
         has_successor = bool(raft.voters_with(raft.log[-1].index))
         # Only an entry that was just sent says how long the followers take.
@@ -76,6 +80,7 @@ class Handover:
             self._next_probe_at = now + PROBE_INTERVAL_S
             self._probe_ends_at = now + self._probe_s
             self._probed_index = raft.log[-1].index
+
         if now >= self._probe_ends_at:
             return False
         if self._probed_index and raft.voters_with(self._probed_index):

@@ -26,10 +26,10 @@ class AddressBook:
     tried, because every machine may have changed its address while the cluster was down.
     """
 
-    def __init__(self, own: str, listed: Mapping[str, str]) -> None:
-        self._own = own
+    def __init__(self, own_name: str, listed: Mapping[str, str]) -> None:
+        self._own_name = own_name
         self._listed = listed
-        self._advertised: dict[str, tuple[int, str]] = {}
+        self._advertised: dict[str, tuple[int, str]] = {}  # configuration number and address
 
     def record(self, name: str, config_number: int, address: str) -> bool:
         """Record a peer's advertised address. Return whether it is new."""
@@ -45,16 +45,24 @@ class AddressBook:
         removed stays until the removal is committed.
         """
         config = configs.current
-        newer = {name for name, (number, _) in self._advertised.items() if number > config.number}
-        names = sorted({*config.names, *configs.applied.names, *newer} - {self._own})
-        return {name: self._addresses_of(config, name) for name in names}
+        names = {*config.names, *configs.applied.names}
+        for name, (config_number, _) in self._advertised.items():
+            if config_number > config.number:
+                names.add(name)
+        names.discard(self._own_name)
+        return {name: self._addresses_of(config, name) for name in sorted(names)}
 
     def _addresses_of(self, config: ClusterConfig, name: str) -> tuple[str, ...]:
+        """Return a peer's distinct addresses. The newer configuration's comes first."""
         member = config.get(name)
-        number, advertised = self._advertised.get(name, (0, ""))
         configured = "" if member is None else member.peer
-        likely = (advertised, configured) if number > config.number else (configured, advertised)
-        return tuple(dict.fromkeys(each for each in (*likely, self._listed.get(name, "")) if each))
+        config_number, advertised = self._advertised.get(name, (0, ""))
+        listed = self._listed.get(name, "")
+        if config_number > config.number:
+            candidates = (advertised, configured, listed)
+        else:
+            candidates = (configured, advertised, listed)
+        return tuple(dict.fromkeys(address for address in candidates if address))
 
 
 class Handshake:
@@ -76,8 +84,8 @@ class Handshake:
         self._addresses = addresses
         self._own_address = own_address
         self._max_format = max_format
-        self._stale = True
-        self._acknowledged: dict[str, int] = {}
+        self._addresses_changed = True
+        self._acknowledged: dict[str, int] = {}  # the last committed index that each peer has
 
     def hello(self, peer: str, *, up_to_date: bool) -> Hello:
         """Return the `Hello` for a peer that this member dials."""
@@ -95,12 +103,14 @@ class Handshake:
     def on_hello(self, hello: Hello) -> Welcome | Rejected:
         """Answer a caller. Raises DiskFailure."""
         if hello.standing is Standing.REPLACING:
-            self._acknowledged.pop(hello.name, None)  # another disk promised it
-        elif self._lost_entries(hello):
+            self._acknowledged.pop(hello.name, None)  # the lost disk acknowledged them
+        elif self._has_lost_entries(hello):
             return Rejected(RejectReason.OTHER_START)
         answer = self._identity.on_hello(hello, self._configs.current, self._configs.applied)
         if isinstance(answer, Welcome):
-            self._stale |= self._addresses.record(hello.name, hello.config_number, hello.address)
+            is_new = self._addresses.record(hello.name, hello.config_number, hello.address)
+            if is_new:
+                self._addresses_changed = True
         return answer
 
     def on_welcome(self, peer: str, welcome: Welcome) -> bool:
@@ -109,22 +119,25 @@ class Handshake:
 
     def config_changed(self) -> None:
         """Note that another configuration is in effect or applied."""
-        self._stale = True
+        self._addresses_changed = True
 
     def peers_to_dial(self) -> PeerAddresses | None:
         """Return the peers' addresses, or None if nothing changed since the last call."""
-        if not self._stale:
+        if not self._addresses_changed:
             return None
-        self._stale = False
+        self._addresses_changed = False
         return self._addresses.peers_to_dial(self._configs)
 
     def acknowledged(self, peer: str, next_index: int) -> None:
         """Record how much of the committed log a follower has (rule 2)."""
-        has = min(next_index - 1, self._raft.commit_index)
-        if has > self._acknowledged.get(peer, 0):
-            self._acknowledged[peer] = has
+        last_index = min(next_index - 1, self._raft.commit_index)
+        if last_index > self._acknowledged.get(peer, 0):
+            self._acknowledged[peer] = last_index
 
-    def _lost_entries(self, hello: Hello) -> bool:
-        if not hello.format or not self._identity.knows(hello.name, hello.incarnation):
+    def _has_lost_entries(self, hello: Hello) -> bool:
+        """Return whether a caller's log lacks committed entries that it acknowledged (rule 1)."""
+        if not hello.format:  # an older version does not report its last index
+            return False
+        if not self._identity.knows(hello.name, hello.incarnation):
             return False
         return hello.last_index < self._acknowledged.get(hello.name, 0)

@@ -31,7 +31,8 @@ from quorate_replication.transport.messages import (
     Vote,
 )
 
-TERMS_BEFORE_BACKOFF = 2  # so that a split vote does not slow a failover down
+TERMS_BEFORE_BACKOFF = 2
+"""This many terms may fail before timeouts grow, so that a split vote does not slow a failover."""
 
 
 class LeaderElection:
@@ -49,17 +50,25 @@ class LeaderElection:
         self._timeouts = timeouts
         self._shortest_s, self._longest_s = timeout_s
         self._quorum_timeout_s = max(self._longest_s, 2 * self._shortest_s)
+
+        # The lease of the leader that this member follows (rule 2).
         self._leader_heard_at = float("-inf")
-        self._leader_heard_in = 0  # the term
+        self._leader_heard_term = 0
+
+        # As leader: how long a majority has been silent (rule 7).
         self._led_term = 0
         self._quorum_heard_at = 0.0
         self._unanswered_s = 0.0
-        self._counted_at = 0.0
-        self._term = raft.term
+        self._unanswered_counted_at = 0.0
+
+        # The terms that ended without a lasting leader, for the backoff.
+        self._last_seen_term = raft.term
         self._leaderless_at = 0.0
         self._terms_without_leader = 0
-        self._pre_vote_term = 0  # of the round of pre-votes under way; 0: none is
-        self._granted: set[str] = set()
+
+        # This member's own campaign.
+        self._pre_vote_term = 0  # 0 unless a round of pre-votes is under way
+        self._pre_voters: set[str] = set()
         self._won_pre_vote = False
         self._campaigned_at = 0.0
         self._candidacy = Candidacy(raft, 0, 0.0)
@@ -70,11 +79,12 @@ class LeaderElection:
 
     @property
     def deadline(self) -> float:
-        """When this member has waited long enough for a leader (rule 6)."""
+        """The time at which this member stops waiting for a leader (rule 6)."""
         raft = self._raft
         if not raft.awaits_leader:
             return raft.election_deadline
-        spread = raft.last_timeout_s / self._shortest_s  # longer waits must differ by more
+        # The extension is scaled by the random timeout, because longer waits must differ by more.
+        spread = raft.last_timeout_s / self._shortest_s
         return raft.election_deadline + spread * self._timeouts.extra_s
 
     def _set_deadline(self, deadline: float) -> None:
@@ -90,8 +100,9 @@ class LeaderElection:
         if raft.is_leader:
             self._led_term = raft.term
             self._count_unanswered()
-        if raft.term != self._term:
-            self._term = raft.term
+
+        if raft.term != self._last_seen_term:
+            self._last_seen_term = raft.term
             self._leaderless_at = raft.now()
             self._terms_without_leader += 1
             if self._terms_without_leader > TERMS_BEFORE_BACKOFF:
@@ -99,19 +110,20 @@ class LeaderElection:
         elif not raft.leader:
             self._leaderless_at = raft.now()
         elif raft.now() > self._leaderless_at + quorum_timeout_s:
-            self._terms_without_leader = 0
+            self._terms_without_leader = 0  # the leader has lasted
 
     def _count_unanswered(self) -> None:
         """Add up for how long this leader has sent heartbeats that no majority has answered."""
         now = self._raft.now()
         heard_at = self._raft.quorum_heard_at()
         if heard_at == self._quorum_heard_at:
-            # It sends none while a sync blocks it.
-            self._unanswered_s += min(now - self._counted_at, self._raft.conf.appendEntriesPeriod)
+            # It sends no heartbeats while a sync blocks it, so a gap counts for one period at most.
+            heartbeat_s = self._raft.conf.appendEntriesPeriod
+            self._unanswered_s += min(now - self._unanswered_counted_at, heartbeat_s)
         else:
             self._unanswered_s = 0.0
         self._quorum_heard_at = heard_at
-        self._counted_at = now
+        self._unanswered_counted_at = now
 
     @property
     def is_quiet(self) -> bool:
@@ -123,9 +135,11 @@ class LeaderElection:
     def on_append_reply(self, message: AppendReply) -> None:
         """Note how long a majority took to reply, even if this member has stepped down for it."""
         raft = self._raft
-        if not message.counts or not message.term == self._led_term == raft.term:
+        is_for_led_term = message.term == self._led_term == raft.term
+        if not message.counts or not is_for_led_term:
             return
-        self._timeouts.answered(raft.now() - raft.quorum_heard_at(), self._quorum_timeout_s)
+        delay_s = raft.now() - raft.quorum_heard_at()
+        self._timeouts.answered(delay_s, self._quorum_timeout_s)
         if not raft.is_leader:
             self._led_term = 0  # one backoff for one failure
 
@@ -138,7 +152,7 @@ class LeaderElection:
         raft.may_campaign = False
         if raft.is_leader or self.deadline >= raft.now():
             return
-        if not (self._counts() and raft.is_voter):
+        if not (self._counts() and raft.is_voter):  # rule 4
             self._set_deadline(raft.now() + raft.next_timeout())
         elif self._won_pre_vote or raft.transfer_requested or not raft.voters:
             self._campaign()
@@ -150,24 +164,28 @@ class LeaderElection:
         raft = self._raft
         raft.may_campaign = True
         self._campaigned_at = raft.now()
-        self._candidacy = Candidacy(raft, raft.term + 1, self._campaigned_at + self._longest_s)
+        prompt_until = self._campaigned_at + self._longest_s
+        self._candidacy = Candidacy(raft, raft.term + 1, prompt_until)
 
     def _start_pre_vote(self) -> None:
         raft = self._raft
         raft.forget_leader()  # it was silent for an election timeout: nobody may rely on it
         self._set_deadline(raft.now() + raft.next_timeout())
-        self._pre_vote_term, self._granted = raft.term + 1, set()
-        last = raft.log[-1]
+        self._pre_vote_term = raft.term + 1
+        self._pre_voters = set()
+        last_entry = raft.log[-1]
         for peer in raft.voters:
-            raft.send(peer, RequestPreVote(self._pre_vote_term, last.index, last.term))
+            raft.send(peer, RequestPreVote(self._pre_vote_term, last_entry.index, last_entry.term))
 
     def on_pre_vote(self, peer: str, message: PreVote) -> None:
         """Count a pre-vote. With a majority, campaign at the next tick."""
         raft = self._raft
-        if message.term != self._pre_vote_term or message.term != raft.term + 1 or raft.is_leader:
+        is_for_current_round = message.term == self._pre_vote_term == raft.term + 1
+        if not is_for_current_round or raft.is_leader:
             return
-        self._granted.add(peer)
-        if raft.is_majority(len(self._granted.intersection(raft.voters)) + 1):
+        self._pre_voters.add(peer)
+        pre_votes = len(self._pre_voters.intersection(raft.voters)) + 1  # with its own
+        if raft.is_majority(pre_votes):
             self._pre_vote_term = 0
             self._won_pre_vote = True
             self._set_deadline(0.0)
@@ -197,14 +215,14 @@ class LeaderElection:
         """Renew the lease after a message from the leader of a term, the current or a newer one."""
         self._cancel_pre_vote()
         now = self._raft.now()
-        if term == self._leader_heard_in:
+        if term == self._leader_heard_term:
             self._timeouts.answered(now - self._leader_heard_at, self._shortest_s)
         self._leader_heard_at = now
-        self._leader_heard_in = term
+        self._leader_heard_term = term
 
     def _end_lease(self) -> None:
         self._leader_heard_at = float("-inf")
-        self._leader_heard_in = 0
+        self._leader_heard_term = 0
 
     def on_leader_disconnected(self) -> None:
         """Campaign soon, after a random delay: the leader may be gone.
@@ -234,8 +252,9 @@ class LeaderElection:
             return
         if peer == raft.leader:  # it has stepped down, or started again
             self._end_lease()
-        last = raft.log[-1]
-        up_to_date = (message.last_term, message.last_index) >= (last.term, last.index)
+        last_entry = raft.log[-1]
+        # Raft compares logs by their last terms, and then by their lengths (section 5.4.1).
+        up_to_date = (message.last_term, message.last_index) >= (last_entry.term, last_entry.index)
         if self._counts() and not self.has_leader() and up_to_date:
             raft.send(peer, PreVote(message.term))
 
@@ -244,10 +263,10 @@ class LeaderElection:
         raft = self._raft
         if not self._counts():
             return
-        if message.term > raft.term and self.has_leader() and not message.transfer:
-            return
         if message.term > raft.term:
-            self._won_pre_vote = False  # what a majority would have voted for is over
+            if self.has_leader() and not message.transfer:  # rule 2
+                return
+            self._won_pre_vote = False  # it was for a term that another candidate has begun
         raft.handle(peer, message)
 
     # ------------------------------------------------------------------ leadership transfer

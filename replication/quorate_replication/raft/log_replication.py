@@ -13,6 +13,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from heapq import heappop, heappush
+from typing import NamedTuple
 
 from quorate_replication.raft.compaction import SnapshotSender
 from quorate_replication.raft.pysyncobj.core import RaftCore
@@ -39,7 +40,7 @@ class CommitWaiters:
     """
 
     def __init__(self) -> None:
-        self._indexes = defaultdict[str, list[int]](list)
+        self._indexes = defaultdict[str, list[int]](list)  # a heap for each follower
 
     def add(self, peer: str, index: int) -> None:
         """Record that the follower waits for this entry's commit."""
@@ -65,8 +66,22 @@ MAX_MESSAGE_BYTES = 512 * 1024
 """A soft limit on the entries in one message. The last batch (256 KiB) may exceed it."""
 MAX_MESSAGE_ENTRIES = 4096
 MAX_INFLIGHT_BYTES = 4 << 20
+"""The window of unacknowledged entries for each follower (rule 1)."""
 ENTRY_OVERHEAD_BYTES = 64
+"""What an entry counts for in these limits, besides its command."""
 COMMIT_LAG_S = 0.01
+HEARTBEAT_DUE_SHARE = 0.9
+"""A heartbeat may be sent once this share of its period has passed."""
+
+
+class _LastSent(NamedTuple):
+    """The last AppendEntries that a follower was sent."""
+
+    sent_at: float
+    commit_index: int
+
+
+_NOTHING_SENT = _LastSent(sent_at=float("-inf"), commit_index=0)
 
 
 @dataclass(slots=True)
@@ -81,8 +96,12 @@ class _Inflights:
         self.size += size
 
     def acknowledged(self, next_index: int) -> None:
-        while self.sent and self.sent[0][0] < next_index:
-            self.size -= self.sent.popleft()[1]
+        while self.sent:
+            last_index, size = self.sent[0]
+            if last_index >= next_index:
+                break
+            self.sent.popleft()
+            self.size -= size
 
     def clear(self) -> None:
         self.sent.clear()
@@ -106,7 +125,7 @@ class Replicator:
         self._heartbeat_s = heartbeat_s
         self._room = room
         self._inflights = defaultdict[str, _Inflights](_Inflights)
-        self._last_sent: dict[str, tuple[float, int]] = {}  # time and commit index
+        self._last_sent: dict[str, _LastSent] = {}
 
     def send(self) -> None:
         """Send each follower its missing entries or a heartbeat."""
@@ -116,9 +135,10 @@ class Replicator:
 
     def send_commit(self, peer: str) -> None:
         """Send a follower the commit index at once, unless it has it."""
-        commit = self._raft.commit_index
-        if self._room(peer) > 0 and self._last_sent.get(peer, (0.0, 0))[1] != commit:
-            self._commit_waiters.add(peer, commit)
+        commit_index = self._raft.commit_index
+        last_sent = self._last_sent.get(peer, _NOTHING_SENT)
+        if self._room(peer) > 0 and last_sent.commit_index != commit_index:
+            self._commit_waiters.add(peer, commit_index)
             self._send_to(peer)
 
     def idle_s(self) -> float:
@@ -126,15 +146,19 @@ class Replicator:
 
         An overdue follower is unreachable, and is retried with the next heartbeat.
         """
-        commit = self._raft.commit_index
+        commit_index = self._raft.commit_index
         now = self._raft.now()
-        if any(sent_commit != commit for _, sent_commit in self._last_sent.values()):
-            return COMMIT_LAG_S
-        left = (when + self._heartbeat_s - now for when, _ in self._last_sent.values())
-        return min((each for each in left if each > 0), default=self._heartbeat_s)
+        waits_s: list[float] = []
+        for last_sent in self._last_sent.values():
+            if last_sent.commit_index != commit_index:
+                return COMMIT_LAG_S
+            remaining_s = last_sent.sent_at + self._heartbeat_s - now
+            if remaining_s > 0:
+                waits_s.append(remaining_s)
+        return min(waits_s, default=self._heartbeat_s)
 
     def acknowledged(self, peer: str, next_index: int) -> None:
-        """A follower has acknowledged everything before that index."""
+        """Note that a follower has acknowledged everything before `next_index`."""
         self._inflights[peer].acknowledged(next_index)
 
     def reset_peer(self, peer: str) -> None:
@@ -145,19 +169,22 @@ class Replicator:
     def _send_to(self, peer: str) -> None:
         raft = self._raft
         inflights = self._inflights[peer]
-        if raft.next_index(peer) <= raft.log[0].index:
+        if raft.next_index(peer) <= raft.log[0].index:  # rule 2
             self._snapshot_sender.send(peer)
-            self._heartbeat(peer, raft.log[0])
+            self._send_heartbeat(peer, raft.log[0])
             return
+
         self._snapshot_sender.end(peer)
         while raft.next_index(peer) <= raft.log[-1].index and inflights.size < MAX_INFLIGHT_BYTES:
             if not self._send_entries(peer, inflights):
                 return
-        self._heartbeat(peer, raft.log[raft.next_index(peer) - 1 - raft.log[0].index])
+        previous_position = raft.next_index(peer) - 1 - raft.log[0].index
+        self._send_heartbeat(peer, raft.log[previous_position])
 
     def _send_entries(self, peer: str, inflights: _Inflights) -> bool:
+        """Send one message of entries. Return False if the connection does not take it."""
         raft = self._raft
-        log = self._raft.log
+        log = raft.log
         start = raft.next_index(peer) - log[0].index
         entries, size = _take_entries(log, start)
         if not self._send_append(peer, log[start - 1], entries):
@@ -166,25 +193,25 @@ class Replicator:
         inflights.add(entries[-1].index, size)
         return True
 
-    def _heartbeat(self, peer: str, previous: Entry) -> None:
+    def _send_heartbeat(self, peer: str, previous: Entry) -> None:
         """Send a heartbeat or a new commit index if one is due (rule 3)."""
-        when, sent_commit = self._last_sent.get(peer, (float("-inf"), 0))
-        silent_s = self._raft.now() - when
-        commit = self._raft.commit_index
-        news = sent_commit != commit and (
-            silent_s >= COMMIT_LAG_S or self._commit_waiters.is_waiting(peer, commit)
+        last_sent = self._last_sent.get(peer, _NOTHING_SENT)
+        silent_s = self._raft.now() - last_sent.sent_at
+        commit_index = self._raft.commit_index
+        is_commit_due = last_sent.commit_index != commit_index and (
+            silent_s >= COMMIT_LAG_S or self._commit_waiters.is_waiting(peer, commit_index)
         )
-        if news or silent_s >= self._heartbeat_s * 0.9:
+        if is_commit_due or silent_s >= self._heartbeat_s * HEARTBEAT_DUE_SHARE:
             self._send_append(peer, previous, ())
 
     def _send_append(self, peer: str, previous: Entry, entries: tuple[Entry, ...]) -> bool:
         raft = self._raft
-        commit = raft.commit_index
-        message = AppendEntries(raft.term, commit, previous.index, previous.term, entries)
+        commit_index = raft.commit_index
+        message = AppendEntries(raft.term, commit_index, previous.index, previous.term, entries)
         if not raft.send(peer, message):
             return False
-        self._last_sent[peer] = (raft.now(), commit)
-        self._commit_waiters.notified(peer, commit)
+        self._last_sent[peer] = _LastSent(raft.now(), commit_index)
+        self._commit_waiters.notified(peer, commit_index)
         return True
 
 
@@ -199,6 +226,7 @@ def _take_entries(log: list[Entry], start: int) -> tuple[tuple[Entry, ...], int]
 
 
 WARNING_INTERVAL_S = 10.0
+"""The least time between two warnings of a slow disk."""
 
 
 class SyncGate:
@@ -213,10 +241,10 @@ class SyncGate:
         wal: the log to sync.
         network: the transport.
         counts: whether this member's copy counts towards a commit.
-        timeouts: told how long each sync takes.
+        timeouts: is notified of the duration of each sync.
         now: this member's clock.
         resend_s: the delay before a duplicate is sent. It must keep the leader's check-quorum
-        alive.
+            alive.
     """
 
     def __init__(  # noqa: PLR0913 - injected dependencies
@@ -235,9 +263,9 @@ class SyncGate:
         self._timeouts = timeouts
         self._now = now
         self._resend_s = resend_s
-        self._quiet_until = 0.0
+        self._next_warning_at = 0.0
         self._held: dict[str, AppendReply] = {}
-        self._last_sent: dict[str, tuple[AppendReply, float]] = {}
+        self._last_sent: dict[str, tuple[AppendReply, float]] = {}  # with the time of sending
 
     def send(self, peer: str, message: Message) -> bool:
         """Send a message now, or hold it until the next sync."""
@@ -251,7 +279,7 @@ class SyncGate:
         return self._network.send(peer, message)
 
     def _send_reply(self, peer: str, reply: AppendReply) -> bool:
-        if not reply.success:  # promises nothing
+        if not reply.success:  # it promises nothing, so it need not wait
             return self._network.send(peer, reply)
         held = self._held.get(peer)
         if held is None or (held.term, held.next_index) < (reply.term, reply.next_index):
@@ -260,13 +288,13 @@ class SyncGate:
 
     def sync(self) -> None:
         """Sync the log, and time it if there was something to write."""
-        began = self._now()
+        began_at = self._now()
         is_dirty = self._wal.dirty
         self._wal.sync()
         if is_dirty:
-            took_s = self._now() - began
+            took_s = self._now() - began_at
             self._timeouts.synced(took_s)
-            self._warn_if_slow(began, took_s)
+            self._warn_if_slow(began_at, took_s)
 
     def sync_and_send(self, term: int) -> None:
         """Sync the log, then send the held acknowledgements."""
@@ -276,19 +304,20 @@ class SyncGate:
         for peer, reply in held.items():
             is_due = reply.term == term and self._should_send(peer, reply, self._now())
             if is_due and self._network.send(peer, reply):
-                self._last_sent[peer] = reply, self._now()
+                self._last_sent[peer] = (reply, self._now())
 
     def forget(self, peer: str) -> None:
         """Forget the last acknowledgement sent to a peer, because it may be lost."""
         self._last_sent.pop(peer, None)
 
     def _should_send(self, peer: str, reply: AppendReply, now: float) -> bool:
-        last, when = self._last_sent.get(peer, (None, 0.0))
-        return reply != last or now - when >= self._resend_s
+        """Return whether a reply is new, or a duplicate that is due again (rule 1)."""
+        last_reply, sent_at = self._last_sent.get(peer, (None, 0.0))
+        return reply != last_reply or now - sent_at >= self._resend_s
 
-    def _warn_if_slow(self, began: float, took_s: float) -> None:
-        if self._timeouts.is_slow(took_s) and began >= self._quiet_until:
-            self._quiet_until = began + WARNING_INTERVAL_S
+    def _warn_if_slow(self, began_at: float, took_s: float) -> None:
+        if self._timeouts.is_slow(took_s) and began_at >= self._next_warning_at:
+            self._next_warning_at = began_at + WARNING_INTERVAL_S
             log.warning(
                 "the disk took %.2f s to sync: ballots wait for it, and a failed leader is "
                 "replaced later",

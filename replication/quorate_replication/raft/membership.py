@@ -16,6 +16,7 @@ truncated, the previous one is in effect again. An applied configuration is neve
 import logging
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from typing import NamedTuple
 
 from quorate_common.data_format import DataFormat
 from quorate_replication.cluster_config import ClusterConfig, decode_config
@@ -24,8 +25,17 @@ from quorate_replication.raft.read_index import ReadIndexTracker
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.transport.messages import Entry, Standing
 
+log = logging.getLogger(__name__)
+
 CONFIG_ENTRY = b"\x02"
 """The type byte of a configuration entry. PySyncObj's own use of it is disabled."""
+
+
+class _PendingConfig(NamedTuple):
+    """A configuration that is in the log, but not applied yet."""
+
+    log_index: int
+    config: ClusterConfig
 
 
 class ConfigTracker:
@@ -44,7 +54,7 @@ class ConfigTracker:
     @property
     def current(self) -> ClusterConfig:
         """The configuration in effect."""
-        return self._pending[-1][1] if self._pending else self.applied
+        return self._pending[-1].config if self._pending else self.applied
 
     @property
     def is_applied(self) -> bool:
@@ -54,19 +64,21 @@ class ConfigTracker:
     def appended(self, entry: Entry) -> None:
         """Note an appended entry."""
         if _is_config(entry):
-            self._pending.append((entry.index, decode_config(entry.command[1:])))
+            self._pending.append(_decode_entry(entry))
             self._changed()
 
     def truncated_from(self, index: int) -> None:
         """Note that the log was truncated from this entry on."""
-        if self._pending and self._pending[-1][0] >= index:
-            self._pending = [each for each in self._pending if each[0] < index]
+        if self._pending and self._pending[-1].log_index >= index:
+            self._pending = [pending for pending in self._pending if pending.log_index < index]
             self._changed()
 
     def apply(self, index: int) -> ClusterConfig:
         """Mark the configuration at `index` as applied, and return it."""
-        self.applied = next(config for at, config in self._pending if at == index)
-        self._pending = [each for each in self._pending if each[0] > index]
+        self.applied = next(
+            pending.config for pending in self._pending if pending.log_index == index
+        )
+        self._pending = [pending for pending in self._pending if pending.log_index > index]
         return self.applied
 
     def install(self, applied: ClusterConfig | None, log: Iterable[Entry]) -> None:
@@ -76,19 +88,20 @@ class ConfigTracker:
         self._changed()
 
 
-def _configs_in(log: Iterable[Entry]) -> list[tuple[int, ClusterConfig]]:
-    return [(entry.index, decode_config(entry.command[1:])) for entry in log if _is_config(entry)]
+def _configs_in(log: Iterable[Entry]) -> list[_PendingConfig]:
+    return [_decode_entry(entry) for entry in log if _is_config(entry)]
+
+
+def _decode_entry(entry: Entry) -> _PendingConfig:
+    return _PendingConfig(entry.index, decode_config(entry.command[1:]))
 
 
 def _is_config(entry: Entry) -> bool:
     return entry.command[:1] == CONFIG_ENTRY
 
 
-log = logging.getLogger(__name__)
-
-
 MAX_LEARNER_LAG = 100
-"""The entries that a learner may still lack when it is promoted."""
+"""The most committed entries that a learner may still lack when it is promoted."""
 
 
 class ConfigChanges:
@@ -116,12 +129,14 @@ class ConfigChanges:
         current = self._configs.current
         if not self._may_change() or not config.can_follow(current):
             return False
-        if current.format == DataFormat.V2 or config.format != current.format:
+        if current.format == DataFormat.V2:  # that format has no configurations in the log
             return False
-        if self._raft.name not in config.voters:
+        if config.format != current.format:  # only `tick` enables a format (rule 3)
+            return False
+        if self._raft.name not in config.voters:  # rule 4
             self._transfer_leadership()
             return False
-        return forced or self._has_live_quorum(config)
+        return forced or self._has_live_quorum(config)  # rule 5
 
     def tick(self) -> None:
         """Append a due format upgrade or learner promotion."""
@@ -132,15 +147,17 @@ class ConfigChanges:
             self._raft.append(CONFIG_ENTRY + next_config.encode())
 
     def _may_change(self) -> bool:
+        """Return whether a configuration may be appended now (rule 1)."""
         return self._raft.has_committed_in_term and self._configs.is_applied
 
     def _next_config(self, current: ClusterConfig) -> ClusterConfig | None:
-        newest = self._common_format(current)
-        if newest > current.format:
-            return current.with_format(newest)
+        """Return the configuration that the leader is to append by itself, if one is due."""
+        common_format = self._common_format(current)
+        if common_format > current.format:
+            return current.with_format(common_format)
         if current.format == DataFormat.V2:
             return None
-        if not current.number:  # what the cluster began with goes into the log
+        if not current.number:  # the initial configuration is not in the log yet
             return current.with_format(current.format)
         for member in current.members:
             if not member.votes and self._has_caught_up(member.name):
@@ -151,16 +168,20 @@ class ConfigChanges:
     def _has_live_quorum(self, config: ClusterConfig) -> bool:
         """Return whether a majority of its voters is connected and counts."""
         raft = self._raft
-        here = [p for p in config.voters if raft.is_connected(p) and raft.match_index(p) > 0]
-        return 2 * (len(here) + 1) > len(config.voters)
+        live_peers = [
+            peer for peer in config.voters if raft.is_connected(peer) and raft.match_index(peer) > 0
+        ]
+        return 2 * (len(live_peers) + 1) > len(config.voters)
 
     def _common_format(self, current: ClusterConfig) -> int:
+        """Return the newest format that all members are known to support now (rule 3)."""
         if current.format >= self._own_format:
             return current.format
         others = [name for name in current.names if name != self._raft.name]
-        if not all(map(self._raft.is_connected, others)):
+        if not all(self._raft.is_connected(name) for name in others):
             return current.format
-        return min((self._own_format, *map(self._peer_format, others)))
+        peer_formats = [self._peer_format(name) for name in others]
+        return min([self._own_format, *peer_formats])
 
     def _has_caught_up(self, name: str) -> bool:
         """Return whether a learner's copy counts and is nearly complete.
@@ -168,8 +189,10 @@ class ConfigChanges:
         The match index of a member that does not count stays 0 (`LogFixes`).
         """
         raft = self._raft
-        matched = raft.match_index(name) if raft.is_connected(name) else 0
-        return matched > 0 and matched >= raft.commit_index - MAX_LEARNER_LAG
+        if not raft.is_connected(name):
+            return False
+        match_index = raft.match_index(name)
+        return match_index > 0 and match_index >= raft.commit_index - MAX_LEARNER_LAG
 
 
 class CatchUp:
@@ -203,7 +226,7 @@ class CatchUp:
             self._not_before = self._raft.now() + self._delay_s  # an answer may be lost
             self._reads.read_index(self._on_read_index)
 
-    def _on_read_index(self, current: bool) -> None:
-        if current and not self._identity.counts:
+    def _on_read_index(self, is_current: bool) -> None:
+        if is_current and not self._identity.counts:
             self._identity.caught_up()
             log.warning("this member's new disk has caught up: it votes again")

@@ -75,7 +75,7 @@ class Dispatcher:
             case m.AppendReply():
                 self._election.on_append_reply(message)
                 if self._check_reply_term(peer, message.term):
-                    self._acknowledged(peer, message)
+                    self._on_append_reply(peer, message)
             case m.SnapshotReply():
                 if self._check_reply_term(peer, message.term):
                     self._snapshot_sender.on_reply(peer, message)
@@ -126,13 +126,13 @@ class Dispatcher:
             self._raft.step_down(term)
         return self._raft.is_leader and term == self._raft.term and peer in self._raft.peers
 
-    def _acknowledged(self, peer: str, message: m.AppendReply) -> None:
+    def _on_append_reply(self, peer: str, message: m.AppendReply) -> None:
         if message.success:
             self._replicator.acknowledged(peer, message.next_index)
             self._handshake.acknowledged(peer, message.next_index)
-        before = self._raft.next_index(peer)
+        previous_next_index = self._raft.next_index(peer)
         self._fixes.acknowledged(peer, message)
-        if self._raft.next_index(peer) < before:
+        if self._raft.next_index(peer) < previous_next_index:  # it rejected what was in flight
             self._replicator.reset_peer(peer)
 
 
@@ -146,7 +146,7 @@ class Applier:
     Args:
         machine: the state machine.
         applied: called with each entry's index, term and results.
-        after_apply: called before that with the index of each regular entry.
+        after_apply: called with the index of each regular entry, before `applied`.
         done: called after a run of entries.
         commit_config: saves and returns the configuration at an index, before it is applied.
     """
@@ -169,11 +169,12 @@ class Applier:
         """Apply at least one entry, if there is one, and more while there is time."""
         if raft.applied_index >= raft.commit_index:
             return
-        until = raft.now() + MAX_APPLY_S
+        deadline = raft.now() + MAX_APPLY_S
         while True:
             entry = raft.log[raft.applied_index + 1 - raft.log[0].index]
             kind = entry.command[:1]
             command = entry.command[1:]
+
             outcomes: Sequence[Any] = []
             if kind == REGULAR:
                 outcomes = self._machine.apply(command)
@@ -182,17 +183,20 @@ class Applier:
                 self._machine.apply_config(self._commit_config(entry.index))
             elif kind != NO_OP:
                 raise FailStop(f"entry {entry.index} of the log is of no kind that we write")
+
             raft.applied_index = entry.index
             self._applied(entry.index, entry.term, outcomes)
-            if raft.applied_index >= raft.commit_index or raft.now() >= until:
+            if raft.applied_index >= raft.commit_index or raft.now() >= deadline:
                 break
         self._done()
 
 
 TRANSFER_ATTEMPTS = 5
-"""The requests to take over that one follower gets before the next is asked."""
+"""How often one follower is asked to take over before the next one is asked."""
 FOREVER = float("inf")
 MIN_IDLE_S = 0.001
+_ID_BITS = 48
+"""The size of the first, random id of forwarded proposals and reads."""
 
 
 class RaftNode:
@@ -218,11 +222,14 @@ class RaftNode:
         self._identity = identity
         self._on_applied = on_applied
         self._transfer_attempts = 0
-        low, high = options.election_timeout_s
+        shortest_s, longest_s = options.election_timeout_s
         self._heartbeat_s = options.heartbeat_s
-        self._broadcast_index = 0
+        self._machine = machine
+        self._broadcast_index = 0  # the last entry that `broadcast` has seen
+
+        # The log and the Raft core.
         self._commit_waiters = CommitWaiters()
-        self.timeouts = AdaptiveTimeouts(self._now, low)
+        self.timeouts = AdaptiveTimeouts(self._now, shortest_s)
         self._sync_gate = SyncGate(
             wal,
             network,
@@ -231,16 +238,18 @@ class RaftNode:
             now=self._now,
             resend_s=1.5 * options.heartbeat_s,  # with every other heartbeat
         )
-        self._machine = machine
-        self._configs = ConfigTracker(  # the log's first entry is in the snapshot, and applied
-            machine.configuration or identity.config, wal.log[1:], self._config_changed
+        self._configs = ConfigTracker(
+            machine.configuration or identity.config,
+            wal.log[1:],  # the first entry is in the snapshot, and so is applied
+            self._config_changed,
         )
         self.raft = RaftCore(
             options.name,
             self._configs.current,
             wal,
-            timing=(low, high, options.heartbeat_s),
-            rng=random.Random(rng.getrandbits(64)),  # noqa: S311 - for each entry's timeout: quick
+            timing=(shortest_s, longest_s, options.heartbeat_s),
+            # A quick generator of its own, because a timeout is drawn for every AppendEntries.
+            rng=random.Random(rng.getrandbits(64)),  # noqa: S311 - not a secret
             observer=self._configs,
             send_out=self._send,
             apply=lambda: self._applier.apply(self.raft),
@@ -250,7 +259,11 @@ class RaftNode:
         if header is not None:
             self.raft.applied_index = header.index
         self.fixes = LogFixes(self.raft, resend_after_s=2 * options.heartbeat_s)
-        self.election = LeaderElection(self.raft, self._counts, self.timeouts, (low, high))
+
+        # Leadership, membership, proposals and reads.
+        self.election = LeaderElection(
+            self.raft, self._counts, self.timeouts, (shortest_s, longest_s)
+        )
         self._changes = ConfigChanges(
             self.raft,
             self._configs,
@@ -259,7 +272,7 @@ class RaftNode:
             lambda: self.transfer_leadership(TRANSFER_PAUSE_S),
         )
         self.proposals = Proposals(
-            self.raft, rng.getrandbits(48), self._changes.accepts, self._commit_waiters
+            self.raft, rng.getrandbits(_ID_BITS), self._changes.accepts, self._commit_waiters
         )
         self.handover = Handover(
             self.raft, self.timeouts, self.proposals.pause, probe_s=options.heartbeat_s
@@ -274,11 +287,21 @@ class RaftNode:
             max_format=options.max_format,
         )
         self.reads = ReadIndexTracker(
-            self.raft, self._counts, rng.getrandbits(48), options.heartbeat_s, self._commit_waiters
+            self.raft,
+            self._counts,
+            rng.getrandbits(_ID_BITS),
+            options.heartbeat_s,
+            self._commit_waiters,
         )
-        self._catch_up = CatchUp(self.raft, self.reads, identity, high)
+        self._catch_up = CatchUp(self.raft, self.reads, identity, longest_s)
+
+        # Applying, replicating and compacting the log.
         self._applier = Applier(
-            machine, self.proposals.applied, self._after_apply, self._applied, self._commit_config
+            machine,
+            applied=self.proposals.applied,
+            after_apply=self._after_apply,
+            done=self._notify_applied,
+            commit_config=self._commit_config,
         )
         self._snapshot_sender = SnapshotSender(self.raft, store, self._force_snapshot)
         self._replicator = Replicator(
@@ -295,9 +318,10 @@ class RaftNode:
             self._snapshot_sender,
             background,
             entries=options.snapshot_entries,
-            installed=self._installed,
+            installed=self._on_snapshot_installed,
         )
         self._purger = Purger(self.raft, machine, self._snapshots)
+
         self._dispatcher = Dispatcher(
             self.raft,
             fixes=self.fixes,
@@ -313,9 +337,9 @@ class RaftNode:
     def _config_changed(self) -> None:
         """Adopt the configuration now in effect."""
         self._identity.raise_format(self._configs.current.format)
-        gone = set(self.raft.peers)
+        previous_peers = set(self.raft.peers)
         self.raft.set_config(self._configs.current)
-        for peer in gone.difference(self.raft.peers):
+        for peer in previous_peers.difference(self.raft.peers):
             self._snapshot_sender.end(peer)
             self._replicator.reset_peer(peer)
         self.handshake.config_changed()
@@ -339,7 +363,7 @@ class RaftNode:
     # ------------------------------------------------------------------ events
 
     def connected(self, peer: str) -> None:
-        """Messages to that peer can be sent from now on."""
+        """Handle a new connection. Messages to the peer can be sent from now on."""
         self._sync_gate.forget(peer)
         self.raft.connected(peer)
         self.raft.reset_match_index(peer)
@@ -358,9 +382,9 @@ class RaftNode:
 
     def received(self, peer: str, message: m.Message) -> None:
         """Act on a peer's message."""
-        before = self._leadership()
+        leadership = self._leadership()
         self._dispatcher.dispatch(peer, message)
-        if self._leadership() != before:
+        if self._leadership() != leadership:
             self._leader_changed("the leader has changed")
 
     # ------------------------------------------------------------------ stepping
@@ -377,36 +401,42 @@ class RaftNode:
             self._replicator.send_commit(peer)
 
     def step(self) -> bool:
-        """Do all that is due; return whether more may be due at once."""
+        """Do everything that is due. Return whether another step may be due at once."""
         raft = self.raft
         if self.handover.postpones_sync():
             return False  # nothing may be committed before the sync
         self._sync_gate.sync_and_send(raft.term)
+
+        # PySyncObj's tick holds elections, commits and applies.
         leadership = self._leadership()
         self.election.adapt_timeouts()
         self.election.before_tick()
-        before = raft.log[-1].index
+        last_index = raft.log[-1].index
         raft.tick(is_disk_busy=self.timeouts.is_disk_busy)
         if self._leadership() != leadership:
             self._leader_changed("leadership has changed")
+
         self._catch_up.tick()
         self.reads.tick()
         self._purger.tick()
         self._snapshots.tick()
         self._changes.tick()
         self.handover.tick()
-        after = raft.log[-1].index
+
+        has_appended = raft.log[-1].index != last_index
         self._replicate()
-        return before != after or self._wal.dirty or raft.applied_index < raft.commit_index
+        return has_appended or self._wal.dirty or raft.applied_index < raft.commit_index
 
     def idle_s(self) -> float:
         """Return the time until the next step is due, if no message arrives."""
         raft = self.raft
         if raft.is_leader:
             return max(self._replicator.idle_s(), MIN_IDLE_S)
-        return min(max(self.election.deadline - raft.now(), MIN_IDLE_S), self._heartbeat_s)
+        until_election_s = max(self.election.deadline - raft.now(), MIN_IDLE_S)
+        return min(until_election_s, self._heartbeat_s)
 
     def _send(self, peer: str, message: m.Message) -> bool:
+        """Correct or complete an outgoing message, and pass it to the sync gate."""
         match message:
             case m.AppendReply():
                 message = self.fixes.reply(message)
@@ -421,6 +451,7 @@ class RaftNode:
             self._replicator.send()
 
     def _leadership(self) -> tuple[str, int, bool]:
+        """Return the leader, the term and whether this member leads, to detect a change."""
         return self.raft.leader, self.raft.term, self.raft.is_leader
 
     def _leader_changed(self, why: str) -> None:
@@ -440,22 +471,25 @@ class RaftNode:
         self.reads.abort_all()
 
     def _after_apply(self, index: int) -> None:
-        leader_commit = None if self.raft.is_leader else self.fixes.leader_commit
-        newest = max(self.raft.commit_index, leader_commit or 0)
-        for peer in self._machine.after_apply(newest - index):
+        """Run an entry's side effects, and note the followers that must hear of its commit."""
+        newest_commit = self.raft.commit_index
+        if not self.raft.is_leader:
+            newest_commit = max(newest_commit, self.fixes.leader_commit or 0)
+        lag = newest_commit - index
+        for peer in self._machine.after_apply(lag):
             if self.raft.is_leader and peer in self.raft.peers:
                 self._commit_waiters.add(peer, index)
 
-    def _applied(self) -> None:
+    def _notify_applied(self) -> None:
         self.reads.applied()
         self._on_applied()
 
-    def _installed(self, index: int) -> None:
+    def _on_snapshot_installed(self, index: int) -> None:
         self._purger.installed()
         self._configs.install(self._machine.configuration, self.raft.log[1:])
         self._identity.save_config(self._configs.applied)
         self._abort_pending(f"a snapshot at index {index} has passed it")
-        self._applied()
+        self._notify_applied()
 
     # ------------------------------------------------------------------ status
 
@@ -466,21 +500,22 @@ class RaftNode:
         if raft.is_leader:
             return raft.applied_index >= raft.commit_index
         leader_commit = self.fixes.leader_commit
-        return (
-            raft.leader != "" and leader_commit is not None and raft.applied_index >= leader_commit
-        )
+        if not raft.leader or leader_commit is None:
+            return False
+        return raft.applied_index >= leader_commit
 
     @property
     def status(self) -> EngineStatus:
         """This member's own view of the cluster."""
         raft = self.raft
+        match_indexes: tuple[tuple[str, int], ...] = ()
+        if raft.is_leader:
+            match_indexes = tuple((peer, raft.match_index(peer)) for peer in raft.peers)
         return EngineStatus(
             role=raft.role,
             term=raft.term,
             first_index=raft.log[0].index,
-            match_indexes=tuple((p, raft.match_index(p)) for p in raft.peers)
-            if raft.is_leader
-            else (),
+            match_indexes=match_indexes,
             leader=raft.leader,
             commit_index=raft.commit_index,
             applied_index=raft.applied_index,
@@ -514,7 +549,6 @@ class RaftNode:
             return
         candidates = raft.voters_with(raft.log[-1].index)
         if candidates:
-            raft.transfer_to(
-                candidates[self._transfer_attempts // TRANSFER_ATTEMPTS % len(candidates)]
-            )
+            turn = self._transfer_attempts // TRANSFER_ATTEMPTS
+            raft.transfer_to(candidates[turn % len(candidates)])
             self._transfer_attempts += 1

@@ -30,7 +30,7 @@ log = logging.getLogger(__name__)
 
 Done = Callable[[ProposalResult], None]
 MAX_UNCOMMITTED = 4096
-"""Entries in the leader's log that are not applied yet; more are refused, definitely."""
+"""The most unapplied entries in the leader's log. Further proposals are refused."""
 
 
 class Proposals:
@@ -49,9 +49,11 @@ class Proposals:
         self._raft = raft
         self._commit_waiters = commit_waiters
         self._accepts_config = accepts_config
-        self._id = first_id
+        self._last_id = first_id
         self._in_log: dict[int, list[tuple[int, Done]]] = {}
+        """The proposals at each index, with their terms. Several terms may have used an index."""
         self._forwarded: dict[int, Done] = {}
+        """The proposals that the leader has not answered yet, by id."""
         self._paused_until = float("-inf")
 
     def pause(self, for_s: float) -> None:
@@ -61,7 +63,7 @@ class Proposals:
     # ------------------------------------------------------------------ proposing
 
     def propose(self, entry: bytes, done: Done) -> None:
-        """Append on the leader, wherever it is; `done` is called at most once."""
+        """Append an entry here as leader, or forward it. `done` is called at most once."""
         if not 0 < len(entry) <= MAX_PROPOSAL_BYTES:
             complete(done, Dropped(f"an entry has 1 to {MAX_PROPOSAL_BYTES} bytes"))
         else:
@@ -70,13 +72,14 @@ class Proposals:
     def propose_config(self, config: ClusterConfig, done: Done, *, forced: bool) -> None:
         """Propose a configuration, which the leader must accept."""
         term = self._raft.term
-        number = self._next_id()
-        self._submit(ProposeConfig(term, number, forced, config.encode()), done)
+        proposal_id = self._next_id()
+        self._submit(ProposeConfig(term, proposal_id, forced, config.encode()), done)
 
     def _submit(self, message: Propose | ProposeConfig, done: Done) -> None:
         raft = self._raft
         if self._can_append(message):
-            self._await(raft.append(_command(message)).index, raft.term, done)
+            entry = raft.append(_log_command(message))
+            self._wait_for_entry(entry.index, raft.term, done)
         elif raft.is_leader or not raft.leader:
             complete(done, Dropped("there is no leader that takes it"))
         elif raft.send(raft.leader, message):
@@ -85,14 +88,14 @@ class Proposals:
             complete(done, Dropped("the leader can't be reached"))
 
     def _next_id(self) -> int:
-        self._id += 1
-        return self._id
+        self._last_id += 1
+        return self._last_id
 
     def on_propose(self, peer: str, message: Propose | ProposeConfig) -> None:
         """Handle a proposal that a follower forwarded."""
         raft = self._raft
         if self._can_append(message):
-            entry = raft.append(_command(message))
+            entry = raft.append(_log_command(message))
             self._commit_waiters.add(peer, entry.index)
             raft.send(peer, Proposed(message.id, entry.index, entry.term))
         else:
@@ -100,15 +103,16 @@ class Proposals:
 
     def _can_append(self, message: Propose | ProposeConfig) -> bool:
         raft = self._raft
-        if not raft.is_leader or message.term != raft.term:
+        if not raft.is_leader or message.term != raft.term:  # rule 2
             return False
-        if isinstance(message, ProposeConfig) and not self._accepts_config(
-            decode_config(message.config), message.forced
-        ):
-            return False
+        if isinstance(message, ProposeConfig):
+            config = decode_config(message.config)
+            if not self._accepts_config(config, message.forced):
+                return False
         if raft.now() < self._paused_until:
             return False
-        return raft.log[-1].index - raft.applied_index < MAX_UNCOMMITTED
+        unapplied = raft.log[-1].index - raft.applied_index
+        return unapplied < MAX_UNCOMMITTED
 
     # ------------------------------------------------------------------ results
 
@@ -117,10 +121,10 @@ class Proposals:
         done = self._forwarded.pop(message.id, None)
         if done is None:
             return
-        if message.index <= self._raft.applied_index:  # by way of a snapshot
+        if message.index <= self._raft.applied_index:  # a snapshot was installed meanwhile
             complete(done, Indeterminate("its place in the log was passed already"))
         else:
-            self._await(message.index, message.term, done)
+            self._wait_for_entry(message.index, message.term, done)
 
     def on_not_proposed(self, message: NotProposed) -> None:
         """Fail a forwarded proposal that the leader refused."""
@@ -130,26 +134,29 @@ class Proposals:
 
     def applied(self, index: int, term: int, outcomes: Sequence[Any]) -> None:
         """Complete the proposals that an applied entry decides."""
-        for proposed_in, done in self._in_log.pop(index, ()):
-            if proposed_in == term:
+        for proposed_term, done in self._in_log.pop(index, ()):
+            if proposed_term == term:
                 complete(done, Committed(outcomes))
             else:
                 complete(done, Dropped("another entry took its place"))
 
     def abort_all(self, why: str) -> None:
         """Complete all pending proposals as indeterminate."""
-        pending = [done for waiting in self._in_log.values() for _, done in waiting]
+        pending: list[Done] = []
+        for proposals in self._in_log.values():
+            pending += [done for _, done in proposals]
         pending += self._forwarded.values()
         self._in_log = {}
         self._forwarded = {}
         for done in pending:
             complete(done, Indeterminate(why))
 
-    def _await(self, index: int, term: int, done: Done) -> None:
+    def _wait_for_entry(self, index: int, term: int, done: Done) -> None:
         self._in_log.setdefault(index, []).append((term, done))
 
 
-def _command(message: Propose | ProposeConfig) -> bytes:
+def _log_command(message: Propose | ProposeConfig) -> bytes:
+    """Return a proposal as it is stored in the log: a type byte, then its content."""
     if isinstance(message, ProposeConfig):
         return CONFIG_ENTRY + message.config
     return REGULAR + message.entry

@@ -22,27 +22,30 @@ from quorate_replication.raft.pysyncobj.core import RaftCore
 log = logging.getLogger(__name__)
 
 DELAY_S = 1.0
-"""Before a purge begins, so that it covers the entries that follow at once."""
+"""The wait before a purge begins, so that it also covers the entries that follow at once."""
 PAUSE_FACTOR = 9
 """The pause after a purge, as a multiple of the time that the last snapshot took."""
 MAX_PAUSE_S = 20.0
-"""So that one stall of the disk does not delay the next purge for long."""
+"""The longest pause, so that one stall of the disk does not delay the next purge for long."""
 
 
-class _Need(NamedTuple):
-    """Everything whose change calls for a purge."""
+class _Triggers(NamedTuple):
+    """The counters that call for a purge when any of them changes."""
 
     mark: PurgeMark
     rewinds: int
+    """The truncations and resets of the log (rule 3)."""
     installs: int
+    """The snapshots installed from a leader (rule 2)."""
 
 
-class _Round(NamedTuple):
+class _Purge(NamedTuple):
     """A purge in progress."""
 
-    need: _Need
+    triggers: _Triggers
+    """The counters as they were when it began."""
     last_index: int
-    """The last entry in the segments that are to go."""
+    """The last entry in the segments that it will remove."""
 
 
 class Purger:
@@ -53,38 +56,40 @@ class Purger:
         self._machine = machine
         self._snapshots = snapshots
         self._installs = 0
-        self._met: _Need | None = None
-        self._round: _Round | None = None
+        self._purged_for: _Triggers | None = None  # the triggers of the last finished purge
+        self._purge: _Purge | None = None
         self._begin_at: float | None = None
         self._not_before = 0.0
 
     @property
     def purged(self) -> int:
         """The value of `PurgeMark.forgotten` up to which the disk is known to be purged."""
-        return 0 if self._met is None else self._met.mark.forgotten
+        return 0 if self._purged_for is None else self._purged_for.mark.forgotten
 
     @property
     def is_pending(self) -> bool:
         """Whether the disk may hold something that the state has forgotten."""
-        need = self._need()
-        return any(need.mark) and need != self._met
+        triggers = self._current_triggers()
+        has_ever_forgotten = any(triggers.mark)
+        return has_ever_forgotten and triggers != self._purged_for
 
     def installed(self) -> None:
         """Note that the leader's snapshot has replaced the state."""
         self._installs += 1
 
     def tick(self) -> None:
-        """At each step: begin, continue or finish a purge."""
-        if self._round is None:
+        """Begin, continue or finish a purge. Called at each step."""
+        if self._purge is None:
             if self._is_due():
                 self._begin()
-        elif self._raft.log[-1].index < self._round.last_index:
-            self._begin()  # truncated: an idle log would never get that far again
-        elif self._snapshots.has_settled_at(self._round.last_index):
-            self._finish(self._round)
+        elif self._raft.log[-1].index < self._purge.last_index:
+            # The log was truncated. If it stays idle, no snapshot would ever reach that index.
+            self._begin()
+        elif self._snapshots.has_settled_at(self._purge.last_index):
+            self._finish(self._purge)
 
-    def _need(self) -> _Need:
-        return _Need(self._machine.purge_mark, self._raft.wal.rewinds, self._installs)
+    def _current_triggers(self) -> _Triggers:
+        return _Triggers(self._machine.purge_mark, self._raft.wal.rewinds, self._installs)
 
     def _is_due(self) -> bool:
         if not self.is_pending:
@@ -96,14 +101,14 @@ class Purger:
 
     def _begin(self) -> None:
         self._raft.wal.rotate()
-        self._round = _Round(self._need(), self._raft.log[-1].index)
+        self._purge = _Purge(self._current_triggers(), self._raft.log[-1].index)
         self._begin_at = None
-        self._snapshots.request(self._round.last_index)
+        self._snapshots.request(self._purge.last_index)
 
-    def _finish(self, done: _Round) -> None:
+    def _finish(self, purge: _Purge) -> None:
         self._snapshots.drop_covered()
-        self._met = done.need
-        self._round = None
+        self._purged_for = purge.triggers
+        self._purge = None
         pause_s = min(PAUSE_FACTOR * self._snapshots.took_s, MAX_PAUSE_S)
         self._not_before = self._raft.now() + pause_s
-        log.info("purged the log up to index %d, and older snapshots", done.last_index)
+        log.info("purged the log up to index %d, and older snapshots", purge.last_index)

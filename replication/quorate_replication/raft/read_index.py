@@ -10,6 +10,7 @@ Rule 4: messages may be lost. An open round is resent with each heartbeat, and r
 from collections.abc import Callable
 from heapq import heappop, heappush
 from itertools import count
+from typing import NamedTuple
 
 from quorate_replication.raft.log_replication import CommitWaiters
 from quorate_replication.raft.pysyncobj.core import RaftCore
@@ -22,55 +23,70 @@ from quorate_replication.transport.messages import (
 )
 
 Ready = Callable[[bool], None]
+"""Is called with True when a read may proceed, or with False when it has failed."""
 READ_TIMEOUT_S = 10.0
-"""No caller of ours waits longer for one answer."""
+"""A pending read fails after this time. None of our callers waits longer for one answer."""
+EXPIRY_CHECK_S = 1.0
 
 
 class ForwardedReads:
     """Read requests forwarded to the leader, by id."""
 
     def __init__(self, first_id: int) -> None:
-        self._id = first_id
-        self._pending: dict[int, tuple[float, Ready]] = {}  # in the order of asking
+        self._last_id = first_id
+        self._pending: dict[int, tuple[float, Ready]] = {}  # with the time of asking, oldest first
 
     def __len__(self) -> int:
         return len(self._pending)
 
     def next_id(self) -> int:
         """Return an unused request id."""
-        self._id += 1
-        return self._id
+        self._last_id += 1
+        return self._last_id
 
-    def add(self, number: int, ready: Ready, now: float) -> None:
+    def add(self, request_id: int, ready: Ready, now: float) -> None:
         """Register a request's callback."""
-        self._pending[number] = (now, ready)
+        self._pending[request_id] = (now, ready)
 
-    def take(self, number: int) -> Ready | None:
-        """Remove and return a request's callback."""
-        return self._pending.pop(number, (0.0, None))[1]
+    def take(self, request_id: int) -> Ready | None:
+        """Remove and return a request's callback, or None if it is not pending."""
+        if request_id not in self._pending:
+            return None
+        _, ready = self._pending.pop(request_id)
+        return ready
 
     def expire(self, now: float) -> None:
         """Fail the requests that have timed out."""
         while self._pending:
-            number, (asked_at, ready) = next(iter(self._pending.items()))
+            request_id, (asked_at, ready) = next(iter(self._pending.items()))
             if now - asked_at < READ_TIMEOUT_S:
                 return
-            del self._pending[number]
+            del self._pending[request_id]
             ready(False)
 
     def abort_all(self) -> None:
         """Fail all requests."""
-        waiting = list(self._pending.values())
+        pending = list(self._pending.values())
         self._pending = {}
-        for _, ready in waiting:
+        for _, ready in pending:
             ready(False)
+
+
+class _Waiter(NamedTuple):
+    """A read that waits for an index. Waiters sort by index, and then in order of arrival."""
+
+    read_index: int
+    serial: int
+    """Unique, so that a comparison never reaches `ready`."""
+    added_at: float
+    ready: Ready
 
 
 class ApplyWaiters:
     """Reads that wait until an index is applied."""
 
     def __init__(self) -> None:
-        self._heap: list[tuple[int, int, float, Ready]] = []
+        self._heap: list[_Waiter] = []
         self._serial = count()
         self._next_check_at = 0.0
 
@@ -79,28 +95,30 @@ class ApplyWaiters:
 
     def add(self, index: int, ready: Ready, now: float) -> None:
         """Wait until that index is applied."""
-        heappush(self._heap, (index, next(self._serial), now, ready))
+        heappush(self._heap, _Waiter(index, next(self._serial), now, ready))
 
     def release(self, applied: int) -> None:
         """Complete the reads whose index is applied."""
-        while self._heap and self._heap[0][0] <= applied:
-            heappop(self._heap)[3](True)
+        while self._heap and self._heap[0].read_index <= applied:
+            heappop(self._heap).ready(True)
 
     def expire(self, now: float) -> None:
         """Fail the reads that have timed out. Checks once a second."""
         if now < self._next_check_at:
             return
-        self._next_check_at = now + 1.0
-        late = [each for each in self._heap if now - each[2] >= READ_TIMEOUT_S]
-        if late:
-            self._heap = [each for each in self._heap if now - each[2] < READ_TIMEOUT_S]
-            self._heap.sort(key=lambda each: each[:2])
-        for each in late:
-            each[3](False)
+        self._next_check_at = now + EXPIRY_CHECK_S
+        expired = [waiter for waiter in self._heap if now - waiter.added_at >= READ_TIMEOUT_S]
+        if expired:
+            remaining = [waiter for waiter in self._heap if now - waiter.added_at < READ_TIMEOUT_S]
+            self._heap = sorted(remaining)  # a sorted list is a valid heap
+        for waiter in expired:
+            waiter.ready(False)
 
 
 OnIndex = Callable[[int | None], None]
+"""Is called with a confirmed read index, or with None if there is none."""
 MAX_WAITING = 20_000
+"""The most pending reads. Further ones fail at once."""
 
 
 class ReadIndexTracker:
@@ -118,11 +136,14 @@ class ReadIndexTracker:
         self._commit_waiters = commit_waiters
         self._counts = counts
         self._resend_s = resend_s
-        self._round = 0
+        self._round = 0  # the number of the latest round of confirmation
         self._sent_at = 0.0
-        self._queued: list[OnIndex] = []  # for the next round of confirmation
-        self._rounds: dict[int, tuple[int, list[OnIndex]]] = {}  # round: (index, who waits)
-        self._confirmed: dict[str, int] = {}  # peer: latest round that it confirmed
+        self._queued: list[OnIndex] = []
+        """The reads that wait for the next round."""
+        self._rounds: dict[int, tuple[int, list[OnIndex]]] = {}
+        """The open rounds by number, each with its read index and its reads."""
+        self._confirmed: dict[str, int] = {}
+        """The latest round that each peer has confirmed."""
         self._forwarded = ForwardedReads(first_id)
         self._to_apply = ApplyWaiters()
 
@@ -131,14 +152,15 @@ class ReadIndexTracker:
     def read_index(self, ready: Ready) -> None:
         """See `Engine.read_index`."""
         raft = self._raft
-        if self._is_full() or not (raft.is_leader or raft.leader):
+        has_leader = raft.is_leader or raft.leader != ""
+        if self._is_full() or not has_leader:
             ready(False)
         elif raft.is_leader:
             self._queued.append(lambda index: self._on_index(index, ready))
         else:
-            number = self._forwarded.next_id()
-            if raft.send(raft.leader, RequestReadIndex(raft.term, number)):
-                self._forwarded.add(number, ready, raft.now())
+            request_id = self._forwarded.next_id()
+            if raft.send(raft.leader, RequestReadIndex(raft.term, request_id)):
+                self._forwarded.add(request_id, ready, raft.now())
             else:
                 ready(False)
 
@@ -162,7 +184,8 @@ class ReadIndexTracker:
         """Handle the leader's response."""
         ready = self._forwarded.take(message.id)
         if ready is not None:
-            self._on_index(message.index if isinstance(message, ReadIndex) else None, ready)
+            index = message.index if isinstance(message, ReadIndex) else None
+            self._on_index(index, ready)
 
     def _on_index(self, index: int | None, ready: Ready) -> None:
         if index is None:
@@ -177,25 +200,28 @@ class ReadIndexTracker:
         self._to_apply.release(self._raft.applied_index)
 
     def _is_full(self) -> bool:
-        of_rounds = len(self._queued) + sum(len(waiters) for _, waiters in self._rounds.values())
-        return of_rounds + len(self._forwarded) + len(self._to_apply) >= MAX_WAITING
+        in_rounds = sum(len(waiters) for _, waiters in self._rounds.values())
+        pending = len(self._queued) + in_rounds + len(self._forwarded) + len(self._to_apply)
+        return pending >= MAX_WAITING
 
     # ------------------------------------------------------------------ confirming
 
     def tick(self) -> None:
-        """At each step, start a round for the reads since the last one (rule 4)."""
+        """Start a round for the reads since the last step, or resend an open one (rule 4)."""
         raft = self._raft
         now = raft.now()
         self._forwarded.expire(now)
         self._to_apply.expire(now)
-        if not raft.has_committed_in_term:
+        if not raft.has_committed_in_term:  # rule 2
             return
+
         if self._queued:
             self._round += 1
             self._rounds[self._round] = (raft.commit_index, self._queued)
             self._queued = []
         elif not self._rounds or now < self._sent_at + self._resend_s:
             return
+
         self._sent_at = now
         for peer in raft.voters:
             raft.send(peer, ConfirmLeader(raft.term, self._round))
@@ -214,21 +240,27 @@ class ReadIndexTracker:
             self._release()
 
     def _release(self) -> None:
-        """Answer every round that a majority has confirmed; we count ourselves."""
+        """Answer the reads of every round that a majority has confirmed."""
         peers = self._raft.voters
-        in_order = sorted((self._confirmed.get(peer, 0) for peer in peers), reverse=True)
-        needed = (len(peers) + 1) // 2  # of the others
-        latest = self._round if not needed else in_order[needed - 1]
-        for number in [number for number in self._rounds if number <= latest]:
-            index, waiting = self._rounds.pop(number)
-            for respond in waiting:
+        needed_peers = (len(peers) + 1) // 2  # with this member they are a majority
+        if needed_peers:
+            rounds = sorted((self._confirmed.get(peer, 0) for peer in peers), reverse=True)
+            latest_confirmed = rounds[needed_peers - 1]
+        else:
+            latest_confirmed = self._round
+
+        confirmed_rounds = [number for number in self._rounds if number <= latest_confirmed]
+        for number in confirmed_rounds:
+            index, waiters = self._rounds.pop(number)
+            for respond in waiters:
                 respond(index)
 
     def abort_all(self) -> None:
         """Fail all reads, after losing leadership or the connection to the leader."""
-        waiting = [
-            respond for _, waiters in self._rounds.values() for respond in waiters
-        ] + self._queued
+        waiting: list[OnIndex] = []
+        for _, waiters in self._rounds.values():
+            waiting += waiters
+        waiting += self._queued
         self._rounds = {}
         self._queued = []
         self._confirmed = {}

@@ -44,7 +44,8 @@ log = logging.getLogger(__name__)
 
 
 T = TypeVar("T")
-HANG_TIMEOUT_S = 1.0  # ten times as long as the thread sleeps at most
+HANG_TIMEOUT_S = 1.0
+"""Without a step for this long, the thread counts as hung. An idle one steps ten times as often."""
 
 
 class RaftEngine(Generic[S]):
@@ -71,12 +72,12 @@ class RaftEngine(Generic[S]):
     ) -> None:
         self._metrics = metrics or MetricsHooks()
         self._loop = uvloop.new_event_loop()
-        self._background = _Worker(self._loop, options.data, self._job_done, on_failure)
+        self._background = _Worker(self._loop, options.data, self._on_job_done, on_failure)
         self._descriptors = DescriptorReserve(RESERVED_DESCRIPTORS)
         self._driver = Driver(
             options,
             machine,
-            disk=OsDisk(options.data, self._descriptors, self._sync_timing),
+            disk=OsDisk(options.data, self._descriptors, self._time_sync),
             network=partial(TlsNetwork, options.name, options.bind, options.tls),
             background=self._background,
             rng=random.SystemRandom(),
@@ -92,13 +93,13 @@ class RaftEngine(Generic[S]):
 
     @property
     def status(self) -> EngineStatus:
-        """The latest status. If the thread hangs, on its disk perhaps, it shows no leader."""
+        """The latest status. While the thread hangs, for example on its disk, it has no leader."""
         status = self._driver.status
         timeout_s = HANG_TIMEOUT_S + self._driver.disk_allowance_s
         hang_s = time.monotonic() - self._driver.last_step_at
         if hang_s <= timeout_s:
             return status
-        slow_sync_s = hang_s if self._is_at_disk() else status.slow_sync_s
+        slow_sync_s = hang_s if self._is_in_disk_call() else status.slow_sync_s
         return replace(
             status, role=Role.FOLLOWER, leader="", caught_up=False, slow_sync_s=slow_sync_s
         )
@@ -110,13 +111,13 @@ class RaftEngine(Generic[S]):
     async def start(self) -> None:
         self._thread.start()
         try:
-            await self._in_thread(self._driver.start())
+            await self._run_in_thread(self._driver.start())
         except BaseException:
             await self._end_thread()
             raise
 
     async def stop(self) -> None:
-        await self._in_thread(self._driver.stop())
+        await self._run_in_thread(self._driver.stop())
         await self._end_thread()
 
     def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:
@@ -136,7 +137,7 @@ class RaftEngine(Generic[S]):
     def inspect(self, job: Callable[[S], None]) -> None:
         post(self._loop, self._driver.inspect, job)
 
-    def _job_done(self, call: Callable[[], object]) -> None:
+    def _on_job_done(self, call: Callable[[], object]) -> None:
         self._driver.run_callback(call)
 
     def _on_rpc(self, peer: str, message: RpcRequest | RpcResponse) -> None:
@@ -144,10 +145,11 @@ class RaftEngine(Generic[S]):
             self._rpc.received(peer, message)
 
     def _send(self, peer: str, message: RpcRequest | RpcResponse) -> None:
-        if not self._driver.send(peer, message) and self._rpc is not None:
+        is_sent = self._driver.send(peer, message)
+        if not is_sent and self._rpc is not None:
             self._rpc.unsent(message)
 
-    def _is_at_disk(self) -> bool:
+    def _is_in_disk_call(self) -> bool:
         """Return whether the thread is in a call to its disk. Any can hang, not only a sync."""
         frame = sys._current_frames().get(self._thread.ident or 0)  # noqa: SLF001 - documented
         if frame is None:
@@ -156,14 +158,14 @@ class RaftEngine(Generic[S]):
         return OsDisk.__module__ in modules
 
     @contextmanager
-    def _sync_timing(self) -> Generator[None]:
+    def _time_sync(self) -> Generator[None]:
         """Time log syncs. Snapshot syncs run in another thread and are skipped."""
         if threading.current_thread() is not self._thread:
             yield
             return
-        began = time.perf_counter()
+        began_at = time.perf_counter()
         yield
-        self._metrics.synced(time.perf_counter() - began)
+        self._metrics.synced(time.perf_counter() - began_at)
 
     # ------------------------------------------------------------------ the thread
 
@@ -175,7 +177,7 @@ class RaftEngine(Generic[S]):
             self._loop.run_until_complete(self._loop.shutdown_default_executor())
             self._loop.close()
 
-    async def _in_thread(self, coroutine: Coroutine[object, object, None]) -> None:
+    async def _run_in_thread(self, coroutine: Coroutine[object, object, None]) -> None:
         await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, self._loop))
 
     async def _end_thread(self) -> None:
@@ -208,11 +210,11 @@ class _Worker(JobRunner):
     def _run(self, job: Job[T], done: Callable[[T], None]) -> None:
         try:
             while not self._closed:
-                next(job)
+                next(job)  # raises StopIteration with the result
             job.close()
         except StopIteration as end:
             post(self._loop, self._on_done, partial(done, end.value))
-        except Exception as error:  # noqa: BLE001 - whatever it is ends the node
+        except Exception as error:  # noqa: BLE001 - any error stops the node
             post(self._loop, self._on_failure, as_fail_stop(error, self._folder))
 
     def close(self) -> None:

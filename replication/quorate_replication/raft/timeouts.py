@@ -13,12 +13,17 @@ answers keep it up.
 from collections import deque
 from collections.abc import Callable
 
-SYNCS_PER_ROUND = 3  # the asker's, the answerer's, and one that is under way already
+SYNCS_PER_ROUND = 3
+"""A round trip may wait for the sender's sync, the receiver's, and one already under way."""
 MAX_EXTRA_S = 30.0
+"""The most that is added to a configured timeout."""
 HALF_LIFE_S = 5.0
 RECENT_SYNCS = 3
+"""The disk is reported as slow if this many syncs in a row were."""
 RECENT_S = 60.0
+"""The report of a slow disk ends this long after the last sync."""
 MAX_BUSY_S = 5.0
+"""The longest that a sync which can wait is postponed after a slow one."""
 
 
 class AdaptiveTimeouts:
@@ -68,7 +73,7 @@ class AdaptiveTimeouts:
 
     @property
     def is_disk_busy(self) -> bool:
-        """Whether a slow sync has just ended, so that one which can wait should."""
+        """Whether a slow sync has just ended. A sync that is not urgent should then wait."""
         return self._now() < self._synced_at + min(self.disk_allowance_s, MAX_BUSY_S)
 
     # ------------------------------------------------------------------ backoff
@@ -77,7 +82,9 @@ class AdaptiveTimeouts:
         """Note an answer that came after `delay_s`, where `configured_s` is the usual timeout."""
         if delay_s > configured_s:
             timeout_s = configured_s + self._backoff_s
-            self._raise_backoff(2 * min(delay_s, timeout_s) - configured_s)
+            # The delay counts only up to the timeout in force, so one answer at most doubles it.
+            new_timeout_s = 2 * min(delay_s, timeout_s)
+            self._raise_backoff(new_timeout_s - configured_s)
 
     def voted(self, delay_s: float) -> None:
         """Note how long a vote took that this member needed. The voter had to sync it."""
@@ -96,6 +103,7 @@ class AdaptiveTimeouts:
 
     @property
     def _backoff_s(self) -> float:
+        """The current backoff (rule 3)."""
         shrinks_from = self._peak_at + self._peak_backoff_s
         half_lives = max(self._now() - shrinks_from, 0.0) / HALF_LIFE_S
         return float(self._peak_backoff_s * 0.5**half_lives)

@@ -26,25 +26,30 @@ class Candidacy:
         self._term = term
         self._prompt_until = prompt_until
         self._voters: list[str] = []
-        self._late_voters: list[str] = []
+        self._late_voters: list[str] = []  # those whose votes PySyncObj has not counted yet
         self._unconfirmed: set[str] | None = None  # None until the voters are asked
 
     def _is_open(self, term: int) -> bool:
+        """Return whether a message is for this candidacy, and the candidacy is still undecided."""
         return term == self._term == self._raft.term and self._raft.role is Role.CANDIDATE
 
     def on_vote(self, peer: str, message: Vote) -> bool:
         """Take a vote, and return whether it is a new one."""
         raft = self._raft
-        if not self._is_open(message.term) or self._unconfirmed is not None:
+        if not self._is_open(message.term):
+            return False
+        if self._unconfirmed is not None:  # a majority is being asked to confirm already
             return False
         if peer not in raft.voters or peer in self._voters:
             return False
+
         self._voters.append(peer)
         if raft.now() <= self._prompt_until:
             raft.handle(peer, message)
             return True
+
         self._late_voters.append(peer)
-        if raft.is_majority(len(self._voters) + 1):
+        if raft.is_majority(len(self._voters) + 1):  # with this member's own vote
             self._unconfirmed = set(self._voters)
             for voter in self._voters:
                 raft.send(voter, ConfirmLeader(self._term, VOTE_ROUND))

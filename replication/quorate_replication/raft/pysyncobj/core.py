@@ -16,13 +16,13 @@ from quorate_replication.transport.messages import Entry, Message
 REGULAR = b"\x00"
 NO_OP = b"\x01"
 """PySyncObj's command types; besides them only `CONFIG_ENTRY` may be in our log."""
-_ROLES = (Role.FOLLOWER, Role.CANDIDATE, Role.LEADER)
+_ROLES = (Role.FOLLOWER, Role.CANDIDATE, Role.LEADER)  # by PySyncObj's number for each
 
 
 class RaftCore(EmbeddedSyncObj):
     """One member's Raft state."""
 
-    # ------------------------------------------------------------------ the view
+    # ------------------------------------------------------------------ state
 
     @property
     def role(self) -> Role:
@@ -41,7 +41,7 @@ class RaftCore(EmbeddedSyncObj):
 
     @property
     def leader(self) -> str:
-        """The current term's leader; empty while it knows none."""
+        """The current term's leader, or empty while none is known."""
         leader = self._getLeader()
         return "" if leader is None else leader.id
 
@@ -61,7 +61,7 @@ class RaftCore(EmbeddedSyncObj):
 
     @property
     def applied_index(self) -> int:
-        """The last entry in the state."""
+        """The last entry that is applied to the state."""
         return self.raftLastApplied
 
     @applied_index.setter
@@ -72,8 +72,8 @@ class RaftCore(EmbeddedSyncObj):
     @property
     def has_committed_in_term(self) -> bool:
         """Whether an entry of this member's own term as leader is committed (dissertation, 6.4)."""
-        first = self._SyncObj__noopIDx
-        return self.is_leader and first is not None and self.raftCommitIndex >= first
+        first_index = self._SyncObj__noopIDx  # of the no-op with which a leader begins its term
+        return self.is_leader and first_index is not None and self.raftCommitIndex >= first_index
 
     @property
     def transfer_requested(self) -> bool:
@@ -106,20 +106,20 @@ class RaftCore(EmbeddedSyncObj):
         return [peer for peer in connected if self.match_index(peer) >= index]
 
     def is_majority(self, count: int) -> bool:
-        """Return whether so many are a majority of the other voters and this member."""
+        """Return whether `count` members are a majority of the other voters and this member."""
         return 2 * count > len(self.voters) + 1
 
     def quorum_heard_at(self) -> float:
-        """Return since when a majority has replied to this member as leader."""
-        needed = (len(self.voters) + 1) // 2  # of the others
-        if not needed:
+        """Return the latest time since which a majority has replied to this member as leader."""
+        needed_peers = (len(self.voters) + 1) // 2  # with this member they are a majority
+        if not needed_peers:
             return self.now()
         heard_at = [self._SyncObj__lastResponseTime[self._nodes[peer]] for peer in self.voters]
         heard_at.sort(reverse=True)
-        return cast(float, heard_at[needed - 1])
+        return cast(float, heard_at[needed_peers - 1])
 
     def set_quorum_timeout(self, seconds: float) -> None:
-        """Set check-quorum: after so long without a majority's replies, a leader steps down."""
+        """Set check-quorum: a leader steps down after this long without a majority's replies."""
         self.conf.leaderFallbackTimeout = seconds
 
     def reset_match_index(self, peer: str) -> None:
@@ -128,7 +128,7 @@ class RaftCore(EmbeddedSyncObj):
             self._SyncObj__raftMatchIndex[self._nodes[peer]] = 0
 
     def send(self, peer: str, message: Message) -> bool:
-        """Send a message; False if there is no connection, or no room."""
+        """Send a message. Return False if there is no connection, or no room."""
         return self.send_out(peer, message)
 
     # ------------------------------------------------------------------ driving
@@ -144,8 +144,9 @@ class RaftCore(EmbeddedSyncObj):
 
     def follow(self, peer: str, term: int) -> None:
         """Accept a peer as the leader of `term`, without any claim about the log."""
-        fields = {"term": term, "commit_index": 0, "serialized": None}
-        self.adapter.on_message(self._nodes[peer], {"type": "append_entries", **fields})
+        # An empty snapshot chunk: PySyncObj notes the leader, and leaves the log alone.
+        message = {"type": "append_entries", "term": term, "commit_index": 0, "serialized": None}
+        self.adapter.on_message(self._nodes[peer], message)
 
     def step_down(self, term: int) -> None:
         """Adopt a peer's newer term, by simulating a vote request that cannot win."""
@@ -171,13 +172,13 @@ class RaftCore(EmbeddedSyncObj):
         self.doTick(0.0)
 
     def next_timeout(self) -> float:
-        """Return a random election timeout, seconds."""
+        """Return a random election timeout in seconds."""
         return self._SyncObj__generateRaftTimeout()
 
     def append(self, command: bytes) -> Entry:
         """Append to the leader's log; the caller has checked that it leads."""
         entry = Entry(command, self.log[-1].index + 1, self.term)
-        self._log_adapter.add(*entry)
+        self._log_adapter.add(entry.command, entry.index, entry.term)
         return entry
 
     def transfer_to(self, peer: str) -> None:
@@ -186,7 +187,7 @@ class RaftCore(EmbeddedSyncObj):
 
 
 def has_entry(log: Sequence[Entry], index: int, term: int) -> bool:
-    """Return whether the log holds that very entry."""
-    first = log[0].index
-    last = log[-1].index
-    return first <= index <= last and log[index - first].term == term
+    """Return whether the log holds an entry with this index and term."""
+    first_index = log[0].index
+    last_index = log[-1].index
+    return first_index <= index <= last_index and log[index - first_index].term == term

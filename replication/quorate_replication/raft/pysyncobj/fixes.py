@@ -1,5 +1,8 @@
 """Fixes for PySyncObj 0.3.17's log handling, applied between the transport and its handler.
 
+A message *proves* the part of the follower's log that it shows to match the leader's: everything
+up to its previous entry, and its own entries.
+
 Rule 1: nothing that a message does not contradict is deleted (Raft figure 2, AppendEntries 3).
 Rule 2: an acknowledgement claims only what its message proved, counts only in its own term, and
 only as far as the leader's log goes.
@@ -25,8 +28,8 @@ class LogFixes:
     def __init__(self, raft: RaftCore, resend_after_s: float) -> None:
         self._raft = raft
         self._resend_after_s = resend_after_s
-        self._proven: int | None = None
-        self._resent: dict[str, tuple[int, float]] = {}
+        self._proven_index: int | None = None  # set while SyncObj handles an AppendEntries
+        self._resent: dict[str, tuple[int, float]] = {}  # each follower's last gap, and its time
         self.leader_commit: int | None = None
         """The leader's last commit index. SyncObj gets only the proven part."""
 
@@ -39,36 +42,39 @@ class LogFixes:
         if not has_entry(log, message.previous_index, message.previous_term):
             self._reject(peer, message)
             return
-        known = self._count_known(message)
-        proven = message.previous_index + known
-        if known < len(message.entries):
-            self._check_no_conflict(proven)
-            rest = message.entries[known:]
-            proof = log[proven - log[0].index]
-            previous = proof
-            entries = rest
-            proven = rest[-1].index
-        else:  # it contradicts nothing: keep our tail
+
+        # SyncObj deletes everything after the previous entry. So it is given a previous entry
+        # after which nothing is worth keeping (rule 1).
+        known_count = self._count_known(message)
+        proven_index = message.previous_index + known_count
+        new_entries = message.entries[known_count:]
+        if new_entries:
+            self._check_no_conflict(proven_index)
+            previous = log[proven_index - log[0].index]
+            proven_index = new_entries[-1].index
+        else:
             previous = log[-1]
-            entries = ()
-        commit = self.commit_only_proven(message, proven)
-        trimmed = AppendEntries(message.term, commit, previous.index, previous.term, entries)
-        self._handle(peer, trimmed, proven)
+
+        commit_index = self.commit_only_proven(message, proven_index)
+        trimmed = AppendEntries(
+            message.term, commit_index, previous.index, previous.term, new_entries
+        )
+        self._handle(peer, trimmed, proven_index)
 
     def reply(self, message: AppendReply) -> AppendReply:
         """Limit SyncObj's reply to the entries that are proven to match."""
         if message.reset:  # everything that is committed here matches any leader
             return replace(message, next_index=self._raft.commit_index + 1)
-        if message.success and self._proven is not None:
-            return replace(message, next_index=min(message.next_index, self._proven + 1))
+        if message.success and self._proven_index is not None:
+            return replace(message, next_index=min(message.next_index, self._proven_index + 1))
         return message
 
-    def _handle(self, peer: str, message: AppendEntries, proven: int) -> None:
-        self._proven = proven
+    def _handle(self, peer: str, message: AppendEntries, proven_index: int) -> None:
+        self._proven_index = proven_index
         try:
             self._raft.handle(peer, message)
         finally:
-            self._proven = None
+            self._proven_index = None
 
     def _reject(self, peer: str, message: AppendEntries) -> None:
         """Let SyncObj accept the leader, and reply that there is a gap."""
@@ -77,26 +83,28 @@ class LogFixes:
             raise FailStop(
                 f"the leader {peer} contradicts entry {message.previous_index}, which is committed"
             )
-        beyond = replace(message, entries=(), commit_index=0, previous_index=log[-1].index + 1)
-        self._raft.handle(peer, beyond)
+        # SyncObj reports a gap, and deletes nothing, if the previous entry is beyond its log.
+        beyond_log = replace(message, entries=(), commit_index=0, previous_index=log[-1].index + 1)
+        self._raft.handle(peer, beyond_log)
 
     def _count_known(self, message: AppendEntries) -> int:
         """Return how many of the message's first entries the log holds already."""
         log = self._raft.log
-        known = 0
+        known_count = 0
         for entry in message.entries:
             if not has_entry(log, entry.index, entry.term):
                 break
-            known += 1
-        return known
+            known_count += 1
+        return known_count
 
-    def _check_no_conflict(self, proven: int) -> None:
-        if proven < self._raft.commit_index and proven < self._raft.log[-1].index:
-            raise FailStop(f"the leader contradicts entry {proven + 1}, which is committed")
+    def _check_no_conflict(self, proven_index: int) -> None:
+        """Raise FailStop if the entry after `proven_index` is committed and would be replaced."""
+        if proven_index < self._raft.commit_index and proven_index < self._raft.log[-1].index:
+            raise FailStop(f"the leader contradicts entry {proven_index + 1}, which is committed")
 
-    def commit_only_proven(self, message: AppendEntries, proven: int) -> int:
+    def commit_only_proven(self, message: AppendEntries, proven_index: int) -> int:
         """Return the commit index to pass to SyncObj."""
-        return min(message.commit_index, proven)
+        return min(message.commit_index, proven_index)
 
     # ------------------------------------------------------------------ a leader's side
 
@@ -105,13 +113,13 @@ class LogFixes:
         message = replace(message, next_index=self._within_log(message.next_index))
         if message.reset and self._just_resent(peer, message.next_index):
             message = replace(message, reset=False, success=False)  # only a sign of life
-        before = self._raft.next_index(peer)
+        previous_next_index = self._raft.next_index(peer)
         if message.counts:
             self._raft.handle(peer, message)
-        elif message.success or message.reset:
+        elif message.success or message.reset:  # it is sent entries, but its match index stays 0
             self._raft.set_next_index(peer, message.next_index)
-        if not message.reset and self._raft.next_index(peer) < before:
-            self._raft.set_next_index(peer, before)  # an acknowledgement never rewinds
+        if not message.reset and self._raft.next_index(peer) < previous_next_index:
+            self._raft.set_next_index(peer, previous_next_index)  # an acknowledgement never rewinds
 
     def connected(self, peer: str) -> None:
         """Fill gaps at once on a new connection, since messages in flight were lost."""
@@ -121,10 +129,11 @@ class LogFixes:
         return min(index, self._raft.log[-1].index + 1)
 
     def _just_resent(self, peer: str, index: int) -> bool:
-        """Return whether this gap is being filled already."""
-        known = self._resent.get(peer)
+        """Return whether this gap is being filled already. If not, note that it is from now on."""
         now = self._raft.now()
-        if known is not None and known[0] == index and now - known[1] < self._resend_after_s:
-            return True
+        if peer in self._resent:
+            gap_index, resent_at = self._resent[peer]
+            if gap_index == index and now - resent_at < self._resend_after_s:
+                return True
         self._resent[peer] = (index, now)
         return False

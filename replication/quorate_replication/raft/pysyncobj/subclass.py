@@ -12,7 +12,7 @@ from typing import Any, Protocol, overload
 from zlib import crc32
 
 from pysyncobj import SyncObj, SyncObjConf
-from pysyncobj import syncobj as stock
+from pysyncobj import syncobj as upstream
 from pysyncobj.node import Node
 from pysyncobj.version import VERSION
 
@@ -67,7 +67,7 @@ def to_syncobj(message: Message) -> SyncObjMessage:
 
 
 def from_syncobj(raw: SyncObjMessage, term: int) -> Message:
-    """Return a message of `SyncObj`'s as ours; `term` is the current one, which replies lack."""
+    """Translate a message from `SyncObj`. `term` is the current term, which its replies lack."""
     match raw["type"]:
         case "next_node_idx":
             return AppendReply(term, raw["next_node_idx"], raw["success"], raw["reset"])
@@ -94,13 +94,13 @@ class LogObserver(Protocol):
 
 
 class JournalAdapter:
-    """`pysyncobj.journal.Journal`, without importing it; positions count from the log's start."""
+    """Presents our log as PySyncObj's `Journal`. A position counts from the log's first entry."""
 
     def __init__(self, wal: WriteAheadLog, observer: LogObserver) -> None:
         self._wal = wal
         self._observer = observer
         self.postpones_mark = False
-        """Set while the sync that a mark costs would hold up entries on a slow disk."""
+        """Set while the disk is slow, because a mark costs a sync that would hold up entries."""
 
     def __len__(self) -> int:
         return len(self._wal.log)
@@ -112,8 +112,8 @@ class JournalAdapter:
     def __getitem__(self, position: int | slice) -> Entry | list[Entry]:
         return self._wal.log[position]
 
-    def add(self, command: bytes, idx: int, term: int) -> None:
-        entry = Entry(command, idx, term)
+    def add(self, command: bytes, index: int, term: int) -> None:
+        entry = Entry(command, index, term)
         self._wal.append(entry)
         self._observer.appended(entry)
 
@@ -208,10 +208,14 @@ class TransportAdapter:
 
 TESTED_VERSION = "0.3.17"
 NEVER = 1 << 60
+"""A number of entries or seconds that is never reached."""
 
 
 class _Peer(Node):
-    """A member to PySyncObj. Its hash does not follow PYTHONHASHSEED: sets keep their order."""
+    """A member as PySyncObj sees it.
+
+    Its hash does not depend on PYTHONHASHSEED, so sets of members have a reproducible order.
+    """
 
     def __hash__(self) -> int:
         return crc32(self.id.encode())
@@ -223,14 +227,6 @@ class _Nodes(dict[str, _Peer]):
     def __missing__(self, name: str) -> _Peer:
         self[name] = _Peer(name)
         return self[name]
-
-
-def _split_members(
-    config: ClusterConfig, name: str
-) -> tuple[tuple[str, ...], tuple[str, ...], bool]:
-    """Return the other members, those of them who vote, and whether this one does."""
-    others = tuple(peer for peer in config.names if peer != name)
-    return others, tuple(peer for peer in config.voters if peer != name), name in config.voters
 
 
 class _NoPoller:
@@ -272,31 +268,32 @@ class EmbeddedSyncObj(SyncObj):
             raise EngineStartError(
                 f"PySyncObj {VERSION} is installed, but only {TESTED_VERSION} is known to be safe"
             )
-        low, high, heartbeat = timing
+        shortest_s, longest_s, heartbeat_s = timing
         self.name = name
         self.wal = wal
-        self.peers, self.voters, self.is_voter = _split_members(config, name)
+        self._set_members(config)
         self.send_out = send_out
         self._apply = apply
         self._replicate = replicate
         self._rng = rng
         self.election_deadline = 0.0
-        """When this member has waited long enough for a leader."""
+        """The time at which this member stops waiting for a leader."""
         self.awaits_leader = False
         """Whether a leader's message, a vote or a candidacy has set that deadline."""
-        self.last_timeout_s = low
+        self.last_timeout_s = shortest_s
         """The random election timeout that was drawn last."""
         self.may_campaign = False
-        """Whether it may campaign in this tick."""
+        """Whether this member may campaign in this tick."""
         self._log_adapter = JournalAdapter(wal, observer)
         self._nodes = _Nodes()
+
         conf = SyncObjConf(
             autoTick=False,  # our driver ticks
-            raftMinTimeout=low,
-            raftMaxTimeout=high,
-            appendEntriesPeriod=heartbeat,
-            appendEntriesUseBatch=True,  # no thread of its own that wakes it
-            connectionTimeout=max(2.0, high),  # unused, but asserted
+            raftMinTimeout=shortest_s,
+            raftMaxTimeout=longest_s,
+            appendEntriesPeriod=heartbeat_s,
+            appendEntriesUseBatch=True,  # otherwise it opens a pipe to wake its own thread
+            connectionTimeout=max(2.0, longest_s),  # unused, but asserted
             commandsWaitLeader=False,
             dynamicMembershipChange=False,  # its commands are pickles
             fullDumpFile=None,  # snapshots are ours
@@ -315,12 +312,19 @@ class EmbeddedSyncObj(SyncObj):
         except AssertionError:
             raise EngineStartError(
                 f"the election timeout must be longer than three heartbeats and end later than it "
-                f"begins: {low} to {high} s, heartbeat {heartbeat} s"
+                f"begins: {shortest_s} to {longest_s} s, heartbeat {heartbeat_s} s"
             ) from None
         self._poller = _NoPoller()
-        last = wal.log[-1].index
-        self._SyncObj__raftCommitIndex = min(self.raftCommitIndex, last)
+        # The stored commit index is only a hint, and must not be beyond the log.
+        self._SyncObj__raftCommitIndex = min(self.raftCommitIndex, wal.log[-1].index)
         self.set_config(config)
+
+    def _set_members(self, config: ClusterConfig) -> None:
+        self.peers = tuple(name for name in config.names if name != self.name)
+        """The other members."""
+        self.voters = tuple(name for name in config.voters if name != self.name)
+        """The other members that vote."""
+        self.is_voter = self.name in config.voters
 
     def set_config(self, config: ClusterConfig) -> None:
         """Use this configuration from now on.
@@ -328,20 +332,21 @@ class EmbeddedSyncObj(SyncObj):
         Upstream's membership changes need pickled commands. Its `otherNodes` form the quorum; its
         `readonlyNodes` only have their indexes tracked.
         """
-        previous = set(self.peers)
-        self.peers, self.voters, self.is_voter = _split_members(config, self.name)
+        previous_peers = set(self.peers)
+        self._set_members(config)
         voters = {self._nodes[peer] for peer in self.voters}
         self._SyncObj__otherNodes = voters
         self._SyncObj__readonlyNodes = {self._nodes[peer] for peer in self.peers} - voters
-        for peer in set(self.peers) - previous:
+
+        for peer in set(self.peers) - previous_peers:
             node = self._nodes[peer]
             self._SyncObj__raftNextIndex[node] = self.wal.last_index + 1
             self._SyncObj__raftMatchIndex[node] = 0
             self._SyncObj__lastResponseTime[node] = self.now()
 
     def now(self) -> float:
-        """Monotonic seconds."""
-        return stock.monotonicTime()  # looked up on each call: the simulator replaces it
+        """Return the monotonic time in seconds."""
+        return upstream.monotonicTime()  # looked up on each call: the simulator replaces it
 
     # ------------------------------------------------------------------ overrides
 
@@ -366,7 +371,7 @@ class EmbeddedSyncObj(SyncObj):
 
     @_SyncObj__raftLog.setter
     def _SyncObj__raftLog(self, wal: object) -> None:  # noqa: N802 - PySyncObj's name
-        """Ours is open already; SyncObj would make one of its own."""
+        """Ignore the log that SyncObj creates."""
 
     def _SyncObj__generateRaftTimeout(self) -> float:  # noqa: N802 - PySyncObj's name
         """Use the injected random generator instead of the global one."""
