@@ -86,3 +86,10 @@ async def test_a_failed_voter_call_is_logged_at_debug_level(
     unknown = aborted(grpc.StatusCode.UNAVAILABLE, INDEFINITE)
     output = await lines(caplog, CAST, unknown, {})
     assert output == [f"DEBUG a voter: S/M: unknown (request {ID.hex()})"]
+
+
+async def test_response_without_an_outcome_is_logged_as_answered(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    (line,) = await lines(caplog, REGISTER, roll_pb2.PutVoterDetailsResponse(), REGISTRAR)
+    assert ": S/M: answered " in line

@@ -14,15 +14,17 @@ from google.protobuf.timestamp_pb2 import Timestamp
 from quorate_common.connection_limiter import ConnectionLimits
 from quorate_node.admission import limits
 from quorate_node.admission.call_log import CallOutcome
+from quorate_node.admission.concurrency import AdmissionControl
 from quorate_node.admission.connections import ConnectionMonitor
-from quorate_node.admission.interceptor import AdmissionInterceptor, truncate_fields
+from quorate_node.admission.interceptor import AdmissionInterceptor, MethodWrapper, truncate_fields
 from quorate_node.admission.limits import GRPC_OPTIONS, MAX_LIST_ITEMS, limits_for
-from quorate_node.errors import Context, Refusal
+from quorate_node.errors import Context, Method, Refusal
 from quorate_proto import voting_pb2 as course
 from quorate_proto import voting_pb2_grpc
 from quorate_proto.v1 import auth_pb2, auth_pb2_grpc, election_pb2, record_pb2, record_pb2_grpc
 from quorate_replication import Outcome
 from quorate_replication.state.ballot_box.simple import check_ballot_paper
+from unit.node.application.lone_node import Caller, expect_status
 
 CHALLENGE, LOGIN = (f"/quorate.v1.AuthService/{name}" for name in ("GetChallenge", "Authenticate"))
 PRE_AUTH = "/voting.eVoting/PreAuth"
@@ -275,3 +277,46 @@ def test_requests_that_list_groups_may_be_large(method: str) -> None:
     rule = limits_for(f"/quorate.v1.ElectionService/{method}")
     assert rule.message_bytes > 2 * 200 * 258
     assert rule.truncates
+
+
+class OneMessage(Caller):
+    """A call with one empty message, and this much time left."""
+
+    def __init__(self, remaining_s: float | None = None) -> None:
+        super().__init__()
+        self._remaining_s = remaining_s
+
+    def time_remaining(self) -> float | None:
+        return self._remaining_s
+
+    async def read(self) -> bytes:
+        return b""
+
+    def set_trailing_metadata(self, _trailers: object) -> None:
+        """Ignore the routing information."""
+
+
+def wrap_echo(path: str, *, stopping: bool = False) -> Method:
+    async def echo(request: object, _context: Context) -> object:
+        return request
+
+    node = Node()
+    node.stopping = stopping
+    return MethodWrapper(node, AdmissionControl(lambda _: None), path, bytes).unary_unary(echo)
+
+
+async def test_call_whose_deadline_has_passed_is_refused() -> None:
+    status = await expect_status(wrap_echo(CHALLENGE), None, OneMessage(remaining_s=0))
+    assert status == (
+        grpc.StatusCode.DEADLINE_EXCEEDED,
+        "the call's deadline had already passed",
+        "definite",
+    )
+
+
+async def test_stopping_node_refuses_every_call_but_health_checks() -> None:
+    status = await expect_status(wrap_echo(CHALLENGE, stopping=True), None, OneMessage())
+    assert status.code is grpc.StatusCode.UNAVAILABLE
+    assert status.message == "this node is stopping: ask another node"
+    health_check = wrap_echo("/grpc.health.v1.Health/Check", stopping=True)
+    assert await health_check(None, OneMessage()) == b""

@@ -15,7 +15,14 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, Replica
 from quorate_replication.state.ballot_box.contest import CountFacts
 from support.actions import announce, define, draft, vote
-from support.state_commands import END, NOON, Machine, register
+from support.state_commands import END, NOON, Machine, register, withdraw
+from unit.node.application.lone_node import board_election, delete_board, finish_board
+
+
+def annul_after_publication(machine: Machine) -> None:
+    machine.given(register("ann"), vote("ann", [0]))
+    finish_board(machine)
+    machine.given(withdraw("board"))
 
 
 class Alone:
@@ -83,3 +90,25 @@ def test_a_result_names_the_definition_and_counts_every_question() -> None:
     assert reported["questions"][0] == {"blank": 0, "counts": [1, 2, 0], "id": "chair"}
     assert reported["questions"][1]["elected"] == [2]
     assert reported["voted"] == 3
+
+
+@pytest.mark.parametrize(
+    ("prepare", "message"),
+    [
+        (lambda _: None, "there are no published results of this election"),
+        (annul_after_publication, "there are no published results of this election"),
+        (delete_board, "the ballots of this election were deleted"),
+    ],
+)
+async def test_answers_are_not_exported_without_published_results(prepare, message) -> None:
+    machine = board_election()
+    prepare(machine)
+    with pytest.raises(Refusal, match=message):
+        await listed(cast(Replica, Alone(machine.state)), "chair")
+
+
+async def test_answers_of_an_unknown_election_or_question_are_refused() -> None:
+    with pytest.raises(Refusal, match="there is no election of that name with a definition"):
+        await listed(cast(Replica, Alone(Machine().state)), "chair")
+    with pytest.raises(Refusal, match="question_id: is that of no question of this election"):
+        await listed(held(MIN_BALLOTS), "unknown")

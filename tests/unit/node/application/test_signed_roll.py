@@ -1,5 +1,6 @@
 """The signed roll at a node: signers, batches and key replacement."""
 
+import re
 from collections.abc import Callable
 from typing import Any, TypeVar, cast
 
@@ -10,7 +11,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from quorate_client import Profile
 from quorate_client.keys import load_officer_key as of_profile
-from quorate_common.data_format import LATEST_FORMAT
+from quorate_common.data_format import LATEST_FORMAT, NEEDS_FORMAT_6, DataFormat
 from quorate_node.application.signed_roll import SignedRollApplication
 from quorate_node.auth.officers import OfficerKey, officer_key
 from quorate_node.auth.secrets import ClusterSecret
@@ -20,7 +21,8 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus
-from support.registrar import Registrar, add, certificate, replace_keys
+from support.registrar import Registrar, add, certificate, enter_signer, replace_keys
+from unit.node.application.lone_node import LoneNode, hidden_board
 
 T = TypeVar("T")
 OWN = bytes(range(16))
@@ -137,3 +139,51 @@ def test_the_signer_must_be_the_caller() -> None:
             signer(certificate(), shown, lab=False)
     with pytest.raises(Refusal, match="not an officer's certificate"):
         signer(b"no certificate", pem, lab=True)
+
+
+@pytest.mark.parametrize(
+    ("data_format", "electorate", "officer", "message"),
+    [
+        (DataFormat.V5, b"e" * 16, "", NEEDS_FORMAT_6),
+        (DataFormat.V4, b"", "Olga", "own names in the audit log need data format 5"),
+    ],
+)
+async def test_batch_waits_for_the_data_format_that_it_needs(
+    data_format, electorate, officer, message
+):
+    node = LoneNode(data_format=data_format)
+    batch = Registrar(OWN, electorate).batch(add("ada", 1), names=["ada"]).put_roll_batch
+    with pytest.raises(NotCommitted, match=re.escape(message)):
+        await node.application.signed_roll.put_batch(batch, registrar(), 1, officer)
+    assert not node.replica.proposed
+
+
+async def test_details_wait_for_data_format_5():
+    signed_roll = LoneNode(data_format=DataFormat.V4).application.signed_roll
+    with pytest.raises(NotCommitted, match="logins by code alone need data format 5"):
+        await signed_roll.put_details(pb.PutVoterDetails(), 1)
+
+
+async def test_rejection_names_no_entry_if_the_state_has_moved_on():
+    async def reject_as_frozen(_command, _timeout_s):
+        return Outcome.ROLL_FROZEN
+
+    node = LoneNode()
+    node.machine.given(enter_signer())
+    node.replica.propose = reject_as_frozen
+    batch = Registrar(OWN).batch(add("ada", 1), add("bob", 1), names=["ada", "bob"]).put_roll_batch
+    result = await node.application.signed_roll.put_batch(batch, registrar(), 1)
+    assert result == (Outcome.ROLL_FROZEN, 0, "")
+
+
+async def test_token_for_a_replaced_key_gets_no_entry():
+    node = LoneNode(hidden_board())
+    with pytest.raises(Refusal, match="token is invalid"):
+        await node.application.signed_roll.get_entry(node.token("ada", key_version=9), 1)
+
+
+@pytest.mark.parametrize("name", ["board", "unknown"])
+async def test_outsider_gets_the_same_entry_for_a_hidden_election_as_for_an_unknown_one(name):
+    node = LoneNode(hidden_board())
+    entry = await node.application.signed_roll.get_entry(node.token("zed"), 1, name)
+    assert entry == node.machine.state.roll.get("zed")

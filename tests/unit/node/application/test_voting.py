@@ -6,15 +6,25 @@ from typing import Any, TypeVar, cast
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from quorate_common.data_format import DataFormat
 from quorate_node.application import validation
 from quorate_node.application.voting import Application, Ballot
+from quorate_node.auth.audience import ANYBODY
 from quorate_node.auth.secrets import ClusterSecret
 from quorate_node.auth.tokens import TOKEN_LIFETIME_US, TokenIssuer
 from quorate_node.errors import Refusal
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication import Elections, EngineStatus, NotCommitted, Outcome, Replica
+from quorate_replication import (
+    Elections,
+    EngineStatus,
+    NotCommitted,
+    Outcome,
+    OutcomeUnknown,
+    Replica,
+)
 from quorate_replication.state import limits
 from support.node_clock import LoneMachine, believing
+from unit.node.application.lone_node import FORGED_TOKEN, LoneNode, board_election, hidden_board
 
 NOON = 1_800_000_000_000_000
 LONG = "x" * (limits.MAX_NAME_BYTES + 1)
@@ -183,3 +193,74 @@ async def test_an_election_that_a_wrong_cluster_clock_would_close_at_once_is_ref
         request_id=b"e", name="lunch", groups=["staff"], choices=["yes"], end_us=2 * NOON
     )
     assert await node.application.create(node.token, lunch, 1) is Outcome.ACCEPTED, "a repeat"
+
+
+def test_forged_token_is_refused():
+    with pytest.raises(Refusal, match="the token is invalid or has expired"):
+        LoneNode().application.verify_token(FORGED_TOKEN)
+
+
+async def test_forged_token_writes_nothing_to_the_log():
+    node = LoneNode(board_election("ann"))
+    application = node.application
+    outcomes = [
+        await application.create(FORGED_TOKEN, pb.CreateElection(name="lunch"), 1),
+        await application.extend(FORGED_TOKEN, pb.ExtendElection(name="board"), 1),
+        *await application.cast([Ballot(FORGED_TOKEN, b"id", "board", "", b"[[0]]")], 1),
+    ]
+    assert outcomes == [Outcome.INVALID_TOKEN] * 3
+    assert not node.replica.proposed
+
+
+async def test_node_that_distrusts_its_clock_refuses_every_call_that_depends_on_it():
+    node = LoneNode()
+    application = node.application
+    token = node.token("ann")
+    node.clock_is_sane = False
+    calls = [
+        lambda: application.create(token, pb.CreateElection(), 1),
+        lambda: application.cast_sealed(pb.CastSealed(), 1),
+        lambda: application.list_my_elections(token, "", 10, 1),
+        lambda: application.get_ballot("board", "ann", b"id", 1, ANYBODY),
+        lambda: application.signed_roll.get_entry(token, 1),
+        lambda: application.signed_roll.put_details(pb.PutVoterDetails(), 1),
+        lambda: application.signed_roll.replace_keys(pb.ReplaceKeys(), 1),
+        lambda: application.logins.log_in("ann", b"challenge", bytes(64), 1),
+        lambda: application.logins.course_log_in("ann", bytes(64), 1),
+    ]
+    for call in calls:
+        with pytest.raises(NotCommitted, match="cannot trust its clock"):
+            await call()
+    with pytest.raises(NotCommitted, match="cannot trust its clock"):
+        application.logins.course_challenge("ann")
+
+
+async def test_creator_extends_an_election():
+    node = Node()
+    await node.prepare()
+    command = pb.ExtendElection(request_id=b"x", name="lunch", end_us=3 * NOON)
+    assert await node.application.extend(node.token, command, 1) is Outcome.ACCEPTED
+
+
+@pytest.mark.parametrize("name", ["board", "unknown"])
+async def test_hidden_election_rejects_an_outsider_like_an_unknown_one(name):
+    node = LoneNode(hidden_board())
+    token = node.token("zed")
+    ballot = Ballot(token, b"id", name, "", b"[[0]]")
+    assert await node.application.cast([ballot], 1) == [Outcome.ELECTION_NOT_FOUND]
+    extension = pb.ExtendElection(request_id=b"id", name=name, end_us=2 * NOON)
+    assert await node.application.extend(token, extension, 1) is Outcome.ELECTION_NOT_FOUND
+
+
+async def test_read_that_fails_after_ballots_were_cast_leaves_their_outcome_unknown():
+    node = LoneNode(board_election("ann"))
+    node.replica.stops_after_proposing = True
+    rejected_ballot = Ballot(node.token("ann"), b"id", "unknown", "yes")
+    with pytest.raises(OutcomeUnknown, match="the ballots were cast, but this node is stopping"):
+        await node.application.cast([rejected_ballot], 1)
+
+
+async def test_sealed_ballots_wait_for_a_data_format_that_has_them():
+    node = LoneNode(data_format=DataFormat.V3)
+    with pytest.raises(NotCommitted, match="ballots can be sealed once every node runs this"):
+        await node.application.cast_sealed(pb.CastSealed(), 1)

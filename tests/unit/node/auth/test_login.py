@@ -8,6 +8,7 @@ import grpc
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from quorate_node.auth import login
 from quorate_node.auth.login import Authenticator, SharedBarrier
 from quorate_node.auth.secrets import ClusterSecret
 from quorate_node.auth.tokens import TokenIssuer
@@ -15,6 +16,9 @@ from quorate_node.errors import Refusal
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.login import login_message
 from quorate_replication import Elections, NotCommitted, Replica
+from support.electorate_state import ID, Club, lookup_of
+from support.registrar import private
+from unit.node.application.lone_node import LoneNode, hidden_board
 
 NOON = 1_800_000_000_000_000
 KEY = Ed25519PrivateKey.from_private_bytes(bytes(32))
@@ -190,3 +194,43 @@ async def test_the_courses_clients_log_in_where_a_setting_says_so() -> None:
                 node.logins.course_challenge("ann")
             with pytest.raises(Refusal, match="course_login = false"):
                 await node.logins.course_log_in("ann", response, 1)
+
+
+async def test_shared_barrier_that_outlasts_the_timeout_reads_nothing() -> None:
+    barrier = SharedBarrier(Node().barrier)
+    with pytest.raises(NotCommitted, match="the cluster has no leader; nothing was read"):
+        await barrier.wait(0)
+
+
+@pytest.fixture
+def no_batch_window(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(login, "BATCH_WINDOW_S", 0)
+
+
+@pytest.mark.usefixtures("no_batch_window")
+@pytest.mark.parametrize(
+    ("lookup", "typed_name", "is_found"),
+    [
+        (lookup_of("ada"), "", True),
+        (lookup_of("ada"), "ADA", True),
+        (lookup_of("ada"), "bob", False),
+        (lookup_of("nobody"), "", False),
+        (lookup_of("ada")[:-1], "", False),
+    ],
+)
+async def test_code_reveals_its_owner_unless_another_name_was_typed(lookup, typed_name, is_found):
+    logins = LoneNode(hidden_board()).application.logins
+    owner = await logins.find_by_code(lookup, typed_name, TIMEOUT_S)
+    assert (owner is not None) == is_found
+
+
+@pytest.mark.usefixtures("no_batch_window")
+async def test_entry_of_an_electorate_logs_in_only_after_the_announcement():
+    club = Club()
+    logins = LoneNode(club).application.logins
+    challenge = logins.challenge("ada")
+    signature = private("ada entry 1 login").sign(login_message(None, "ada", challenge))
+    with pytest.raises(Refusal, match="the roll has no voter of this name with this key"):
+        await logins.log_in("ada", challenge, signature, TIMEOUT_S, ID)
+    club.announce()
+    assert await logins.log_in("ada", challenge, signature, TIMEOUT_S, ID)

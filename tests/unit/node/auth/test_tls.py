@@ -9,12 +9,14 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 
 from quorate_node.auth import tls as module
-from quorate_node.auth.tls import CertificateReloader, Credentials, load_credentials
+from quorate_node.auth.tls import CertificateReloader, Credentials, load_credentials, read_revoked
 from quorate_node.config import TlsConfig
 from quorate_node.errors import SetupError
 from quorate_operations.pki import inventory
@@ -314,3 +316,27 @@ def test_a_serial_number_is_revoked_only_for_its_ca(tmp_path: Path) -> None:
         assert parsed(theirs) not in load_credentials(tls, "n1").revoked
     tls.ca.write_bytes(both[0])  # the other was replaced: what it has issued may still be connected
     assert parsed(theirs) in load_credentials(tls, "n1").revoked
+
+
+def test_revocation_list_that_cannot_be_read_is_an_error(tmp_path: Path) -> None:
+    with pytest.raises(SetupError, match=f"cannot read {tmp_path}"):
+        read_revoked(tmp_path, [parsed(AUTHORITY.identity)])
+
+
+def test_ca_whose_key_cannot_sign_has_signed_no_revocation_list(tmp_path: Path) -> None:
+    path = tmp_path / "revoked.pem"
+    path.write_bytes(AUTHORITY.revocation_list([1]))
+    authority = SimpleNamespace(public_key=X25519PrivateKey.generate().public_key)
+    with pytest.raises(SetupError, match="was not signed by this cluster's CA"):
+        read_revoked(path, [authority])
+
+
+def test_node_reports_that_its_own_certificate_is_revoked(tls: TlsConfig, tmp_path: Path) -> None:
+    tls = tls.model_copy(update={"revoked": tmp_path / "revoked.pem"})
+    tls.revoked.write_bytes(AUTHORITY.revocation_list([parsed(NODE).serial_number]))
+    certificates = CertificateReloader(tls, "n1", load_credentials(tls, "n1"))
+    assert certificates.problem() == "its certificate was revoked"
+    assert certificates.warning() == (
+        "this node's certificate was revoked: no member talks to it; "
+        "renew it: quorate certificate renew DIR n1"
+    )

@@ -5,9 +5,11 @@ from typing import Any, cast
 
 import pytest
 
+from quorate_node.admission.limits import MAX_BATCH_BALLOTS
 from quorate_node.application.voting import Application
 from quorate_node.auth.secrets import ClusterSecret
 from quorate_node.auth.tokens import TokenIssuer
+from quorate_node.errors import DEFINITE, DELETED, INDEFINITE
 from quorate_node.sealed import receipts
 from quorate_node.services.ballots import SealedBallotService
 from quorate_proto.internal import command_pb2 as commands
@@ -15,11 +17,13 @@ from quorate_proto.signing.encoding import digest
 from quorate_proto.v1 import sealed_pb2 as pb
 from quorate_record.formats import signed_messages
 from quorate_record.formats.ballots import Receipt
-from quorate_replication import Replica
+from quorate_replication import NotCommitted, Replica
+from quorate_replication import Outcome as StateOutcome
 from support.node_clock import LoneMachine, believing
 from support.sealed import SealedElection
 from support.sealed.people import public, signing_key
 from support.signing_nodes import Node, among_three
+from unit.node.application.lone_node import Caller, expect_status
 
 Send = Callable[[commands.Command], Awaitable[pb.CastSealedBallotResponse]]
 Outcome = pb.CastSealedBallotOutcome
@@ -182,3 +186,78 @@ def test_after_the_end_a_receipt_can_still_be_had_and_nothing_cast(
         assert late.outcome == Outcome.CAST_SEALED_BALLOT_OUTCOME_ELECTION_CLOSED
 
     _at_a_node(election, talk)
+
+
+class ScriptedApplication:
+    """Answers each sealed ballot by its number, with an outcome or by raising an error."""
+
+    def __init__(self, *results: StateOutcome | Exception) -> None:
+        self._results = results
+
+    async def cast_sealed(self, command: commands.CastSealed, _timeout_s: float) -> StateOutcome:
+        result = self._results[command.number]
+        if isinstance(result, Exception):
+            raise result
+        return result
+
+    async def get_sealed_annulment_reason(self, *_: object) -> str:
+        return ""
+
+
+def scripted_service(*results: StateOutcome | Exception) -> SealedBallotService:
+    return SealedBallotService(ScriptedApplication(*results), collector=None)
+
+
+def signed_request(number: int = 0, *, knows_deletion: bool = False) -> pb.CastSealedBallotRequest:
+    key = signing_key("a voter")
+    election_hash = bytes(32)
+    return pb.CastSealedBallotRequest(
+        election=election_hash,
+        number=number,
+        key=public(key),
+        ballot=b"ballot",
+        signature=key.sign(signed_messages.ballot(election_hash, public(key), b"ballot")),
+        knows_deletion=knows_deletion,
+    )
+
+
+def batch_of_two() -> pb.BatchCastSealedBallotsRequest:
+    return pb.BatchCastSealedBallotsRequest(ballots=[signed_request(0), signed_request(1)])
+
+
+async def test_sealed_ballot_for_a_deleted_election_is_an_error_for_old_clients_only() -> None:
+    service = scripted_service(StateOutcome.ELECTION_DELETED)
+    status = await expect_status(service.CastSealedBallot, signed_request())
+    assert status.message == DELETED
+    response = await service.CastSealedBallot(signed_request(knows_deletion=True), Caller())
+    assert response.outcome == Outcome.CAST_SEALED_BALLOT_OUTCOME_ELECTION_DELETED
+
+
+async def test_malformed_sealed_ballot_is_refused_alone_in_its_batch() -> None:
+    service = scripted_service(StateOutcome.MALFORMED, StateOutcome.ELECTION_CLOSED)
+    refused, closed = (await service.BatchCastSealedBallots(batch_of_two(), Caller())).answers
+    assert refused.refused_because == "the request is malformed"
+    assert closed.outcome == Outcome.CAST_SEALED_BALLOT_OUTCOME_ELECTION_CLOSED
+
+
+@pytest.mark.parametrize(
+    ("first_result", "message", "outcome"),
+    [
+        (NotCommitted("no leader"), "no leader", DEFINITE),
+        (StateOutcome.ELECTION_CLOSED, "some were done, and some not: no leader", INDEFINITE),
+    ],
+)
+async def test_failed_sealed_batch_is_definite_only_if_no_ballot_was_answered(
+    first_result: StateOutcome | Exception, message: str, outcome: str
+) -> None:
+    service = scripted_service(first_result, NotCommitted("no leader"))
+    status = await expect_status(service.BatchCastSealedBallots, batch_of_two())
+    assert status.message == message
+    assert status.outcome == outcome
+
+
+async def test_sealed_batch_with_too_many_ballots_is_refused() -> None:
+    ballots = [pb.CastSealedBallotRequest()] * (MAX_BATCH_BALLOTS + 1)
+    request = pb.BatchCastSealedBallotsRequest(ballots=ballots)
+    status = await expect_status(scripted_service().BatchCastSealedBallots, request)
+    assert f"a message has at most {MAX_BATCH_BALLOTS} ballots" in status.message

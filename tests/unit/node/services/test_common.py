@@ -20,6 +20,7 @@ from quorate_node.services.common import (
     Context,
     OfficerAuthorizer,
     call_timeout,
+    check_offset,
     check_page,
     check_request_id,
     check_well_formed,
@@ -250,3 +251,9 @@ def test_a_client_that_leaves_a_stream_is_no_internal_error():
     context = AsyncMock(**{"write.side_effect": grpc.aio.InternalError()})
     with pytest.raises(Refusal, match="hung up"):
         asyncio.run(write_within(context, b"", 1, ""))
+
+
+@pytest.mark.parametrize("token", ["-1", "ten", "\N{ARABIC-INDIC DIGIT ONE}", "1" * 17])
+def test_page_token_that_is_no_offset_is_refused(token: str) -> None:
+    with pytest.raises(Refusal, match="page_token: is not one that a previous page returned"):
+        check_offset(10, token)

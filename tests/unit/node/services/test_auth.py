@@ -1,0 +1,52 @@
+"""Challenges for the codes of electorates, and requests for read tokens."""
+
+import grpc
+import pytest
+
+from quorate_node.auth.officers import REGISTRAR
+from quorate_node.services.auth import CLIENT_TOO_OLD, AuthService
+from quorate_proto.signing.electorate import read_request_message
+from quorate_proto.v1 import auth_pb2 as pb
+from support.electorate_state import ID, READ_TOKEN, lookup_of
+from support.registrar import private, public
+from unit.node.application.lone_node import OFFICERS, Caller, LoneNode, expect_status, hidden_board
+
+
+@pytest.fixture(scope="module")
+def node() -> LoneNode:
+    """A node with the hidden election "board". No test changes it."""
+    return LoneNode(hidden_board())
+
+
+@pytest.fixture
+def service(node) -> AuthService:
+    return AuthService(node.application, OFFICERS)
+
+
+async def test_code_of_an_electorate_needs_a_client_that_knows_electorates(service):
+    request = pb.GetChallengeRequest(code_lookup=lookup_of("ada"))
+    status = await expect_status(service.GetChallenge, request)
+    assert status.code is grpc.StatusCode.PERMISSION_DENIED
+    assert status.message == CLIENT_TOO_OLD
+
+    request.knows_electorates = True
+    response = await service.GetChallenge(request, Caller())
+    assert response.voter_name == "ada"
+    assert response.electorate == ID
+
+
+async def test_request_by_key_needs_a_signature_of_this_very_request(service):
+    signature = private("auditor").sign(read_request_message("another election", b""))
+    request = pb.GetReadTokenRequest(name="board", key=public("auditor"), signature=signature)
+    status = await expect_status(service.GetReadToken, request)
+    assert status.message == "signature: is not that of this request by `key`"
+
+
+async def test_officers_certificate_adds_no_rights_to_a_login_that_it_relays(node, service):
+    request = pb.GetReadTokenRequest(name="board")
+    assert (await service.GetReadToken(request, Caller(REGISTRAR))).read_token == READ_TOKEN
+    assert (await expect_status(service.GetReadToken, request)).code is grpc.StatusCode.NOT_FOUND
+
+    request.token = node.token("zed")
+    status = await expect_status(service.GetReadToken, request, Caller(REGISTRAR))
+    assert status.code is grpc.StatusCode.NOT_FOUND
