@@ -73,7 +73,7 @@ def own() -> Iterator[SocketScanner]:
         (socket.AF_INET6, "::ffff:127.0.0.1", "ipv4:127.0.0.1"),
     ],
 )
-def test_a_connection_is_seen_under_the_name_that_grpc_gives_it_and_can_be_ended(
+def test_scanner_lists_a_connection_under_its_grpc_name_and_can_close_it(
     own: SocketScanner, family: socket.AddressFamily, host: str, name: str
 ) -> None:
     with socket.socket(family) as listener:
@@ -119,7 +119,7 @@ def test_a_reused_descriptor_is_not_closed(
         assert other.recv(1) == b"x"
 
 
-def test_it_works_when_no_descriptor_is_left(
+def test_scanner_works_when_no_descriptor_is_left(
     own: SocketScanner, connection: tuple[socket.socket, socket.socket]
 ) -> None:
     caller, _ = connection

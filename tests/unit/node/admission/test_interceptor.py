@@ -142,7 +142,7 @@ async def test_invalid_calls_are_refused_at_once_and_definitely(
     assert refusal(caught.value) == (code, "definite")
 
 
-async def test_a_call_without_a_message_ends_at_once_and_one_that_never_sends_it_in_time(
+async def test_call_without_a_message_is_refused_at_once_and_a_silent_call_at_the_timeout(
     channel: grpc.aio.Channel,
 ) -> None:
     for half_closed, code in (

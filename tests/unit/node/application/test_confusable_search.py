@@ -67,7 +67,7 @@ def test_two_ways_to_write_one_name_look_the_same(other: str) -> None:
     assert "Zoë" in find_confusables(other, names)
 
 
-def test_different_names_are_different() -> None:
+def test_distinct_names_are_not_confusable() -> None:
     assert find_confusable_pair(["a", "A", "aa", "a b", "ab"]) is None
     names = SortedMap[int]()
     for number in range(3000):

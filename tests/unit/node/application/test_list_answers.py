@@ -56,7 +56,7 @@ async def listed(replica: Replica, question: str, index: int = 0, size: int = 10
     return await list_answers(replica, "board", question, index, size, 1.0)
 
 
-async def test_equal_answers_are_one_entry_and_in_no_voters_order() -> None:
+async def test_equal_answers_are_one_entry_and_entries_are_sorted() -> None:
     found = await listed(held(MIN_BALLOTS), "chair")
     assert found.entries == [(b"[0]", 7), (b"[1]", 7), (b"[2]", 6)]
     assert found.next_start == 0

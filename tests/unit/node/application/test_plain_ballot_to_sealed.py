@@ -23,7 +23,7 @@ class Reading:
         return look(self._state)
 
 
-async def test_a_vote_that_would_be_good_is_dropped_before_the_log() -> None:
+async def test_plaintext_vote_for_a_sealed_election_stays_out_of_the_log() -> None:
     reading = Reading()
     documents = BallotFormCache(cast(Replica, reading))
     vote = b"[[0],[[1]]]"

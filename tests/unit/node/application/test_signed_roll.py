@@ -103,7 +103,7 @@ async def test_a_rejection_names_the_failing_entry(session: SignedRollApplicatio
     assert await session.put_batch(batch, registrar(), 1) == (Outcome.ACT_INVALID, 2, "")
 
 
-async def test_the_first_batch_is_for_this_cluster(session: SignedRollApplication) -> None:
+async def test_first_batch_for_another_cluster_is_rejected(session: SignedRollApplication) -> None:
     batch = Registrar(bytes(16)).batch(add("ada", 1), names=["ada"]).put_roll_batch
     assert await session.put_batch(batch, registrar(), 1) == (Outcome.CLUSTER_DIFFERS, 0, "")
 
@@ -116,7 +116,7 @@ async def test_an_invalid_key_replacement_stays_out_of_the_log(
     assert not log.proposed
 
 
-async def test_nothing_is_signed_before_every_node_reads_it(
+async def test_batch_is_refused_until_the_data_format_has_the_signed_roll(
     session: SignedRollApplication, log: LogOfOne
 ) -> None:
     log.status = EngineStatus(configuration=ClusterConfig(format=3))

@@ -109,7 +109,7 @@ async def test_a_repeated_ballot_is_recognized_after_its_token_expires() -> None
     assert await node.cast(b"another") is Outcome.INVALID_TOKEN
 
 
-async def test_a_skewed_clock_does_not_judge_tokens() -> None:
+async def test_node_with_a_skewed_clock_refuses_ballots_and_challenges() -> None:
     node = Node()
     await node.prepare()
     node.now_us += 2 * TOKEN_LIFETIME_US
@@ -144,7 +144,7 @@ async def test_oversized_fields_are_rejected_in_order_without_filling_the_log() 
 
 
 @pytest.mark.parametrize("key", [b"\x01" + bytes(31), bytes(32), b"\x02" + bytes(31), b""])
-async def test_a_key_that_anybody_or_nobody_can_sign_for_does_not_enter_the_roll(
+async def test_small_order_or_invalid_key_is_not_registered(
     key: bytes,
 ) -> None:
     node = Node()
@@ -154,7 +154,7 @@ async def test_a_key_that_anybody_or_nobody_can_sign_for_does_not_enter_the_roll
     assert await node.cast(b"ballot") is Outcome.ACCEPTED  # her registration stands
 
 
-async def test_a_group_that_is_named_a_thousand_times_is_one_group() -> None:
+async def test_duplicate_groups_of_a_new_election_count_as_one() -> None:
     node = Node()
     await node.prepare()
     change = pb.CreateElection(

@@ -48,7 +48,7 @@ def test_a_rare_weight_gets_a_warning_in_a_weighted_election() -> None:
     assert "(1000)" in reported
 
 
-def test_a_rare_weight_is_named_as_a_share_and_is_no_secret_in_a_roll_call() -> None:
+def test_rare_weight_warning_uses_the_weight_unit_and_is_left_out_for_a_roll_call() -> None:
     shares = replace(define("Ann", "Ben", weighted=True), weight_unit="0.01")
     [reported] = find_warnings(shares, ["Staff"], {1: 500, 7450: 1})
     assert "(74.50)" in reported

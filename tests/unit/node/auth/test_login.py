@@ -80,7 +80,7 @@ async def logs_in(node: Node, name: str, key: Ed25519PrivateKey = KEY) -> bool:
     return bool(token)
 
 
-async def test_a_key_that_was_replaced_logs_in_at_no_node_however_it_lags() -> None:
+async def test_replaced_key_cannot_log_in_at_a_lagging_node() -> None:
     node = Node()
     node.lags = [registration("ann", Ed25519PrivateKey.generate(), b"again")]
     assert not await logs_in(node, "ann")
@@ -136,7 +136,7 @@ async def test_a_flood_of_wrong_signatures_shares_one_barrier() -> None:
     assert node.asked.count("barrier") == 1
 
 
-async def test_without_a_leader_a_wrong_signature_gets_no_verdict(
+async def test_wrong_signature_without_a_leader_is_not_committed_rather_than_refused(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """This node may lag behind her registration: another may know better."""
@@ -152,7 +152,7 @@ async def test_without_a_leader_a_wrong_signature_gets_no_verdict(
     assert [type(error) for error in reported] == [NotCommitted] * 2
 
 
-async def test_without_a_challenge_of_ours_or_a_whole_signature_nothing_is_looked_up() -> None:
+async def test_login_with_a_foreign_challenge_or_a_malformed_signature_reads_no_state() -> None:
     node = Node(course_login=True)
     challenge = node.logins.challenge("ann")
     signature = KEY.sign(login_message(AUTHORITY, "ann", challenge))
@@ -168,7 +168,7 @@ async def test_without_a_challenge_of_ours_or_a_whole_signature_nothing_is_looke
     assert node.asked == []
 
 
-async def test_the_earliest_clients_log_in_only_where_the_courses_do() -> None:
+async def test_earliest_native_clients_log_in_only_if_course_login_is_set() -> None:
     node = Node(course_login=True)
     signature = KEY.sign(node.logins.challenge("ann"))
     token, _ = await node.logins.log_in("ann", b"", signature, 1)
@@ -181,7 +181,7 @@ async def test_the_earliest_clients_log_in_only_where_the_courses_do() -> None:
     assert refusal.value.code is grpc.StatusCode.UNAUTHENTICATED
 
 
-async def test_the_courses_clients_log_in_where_a_setting_says_so() -> None:
+async def test_course_clients_log_in_only_if_course_login_is_set() -> None:
     for course_login in (True, False):
         node = Node(course_login=course_login)
         response = KEY.sign(node.identity.course_challenge("ann", NOON))

@@ -66,7 +66,7 @@ async def test_an_invalid_file_is_logged_and_ignored(
     assert node.bearer(identity(OLD).token("ann", 1, NOON)[0], NOON)
 
 
-async def test_a_node_with_another_secret_is_named_once(caplog: pytest.LogCaptureFixture) -> None:
+async def test_node_with_another_secret_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
     statuses = [
         NodeStatus(name="n2", secret_fingerprint=identity(OLD).fingerprint(NOON)),
         NodeStatus(name="n3", secret_fingerprint=identity(NEW).fingerprint(NOON)),

@@ -60,7 +60,7 @@ def test_valid_files_are_loaded(tls: TlsConfig) -> None:
 
 
 @pytest.mark.parametrize("which", ["ca", "certificate", "key"])
-def test_a_missing_file_is_named(tls: TlsConfig, which: str) -> None:
+def test_error_for_a_missing_file_names_it(tls: TlsConfig, which: str) -> None:
     path = getattr(tls, which)
     path.unlink()
     assert str(path) in error(tls)
@@ -68,7 +68,9 @@ def test_a_missing_file_is_named(tls: TlsConfig, which: str) -> None:
 
 @pytest.mark.parametrize("which", ["ca", "certificate", "key"])
 @pytest.mark.parametrize("content", [b"", b"hello", b"-----BEGIN CERTIFICATE-----\n", b"\xff\0"])
-def test_a_file_of_something_else_is_named(tls: TlsConfig, which: str, content: bytes) -> None:
+def test_error_for_a_file_with_invalid_content_names_it(
+    tls: TlsConfig, which: str, content: bytes
+) -> None:
     path = getattr(tls, which)
     path.write_bytes(content)
     assert str(path) in error(tls)
@@ -293,7 +295,7 @@ async def test_expiry_is_announced_weeks_ahead(
     assert node.now.expires_at == end == node.now.report().end.ToDatetime(dt.UTC)
 
 
-def test_the_nodes_and_the_list_of_certificates_warn_from_the_same_day_on() -> None:
+def test_nodes_and_the_certificate_inventory_warn_of_expiry_equally_early() -> None:
     assert module.EXPIRY_WARNING == inventory.RENEWAL_WINDOW
 
 

@@ -48,7 +48,9 @@ def others() -> list[TokenIssuer]:
 # ------------------------------------------------------------------ challenges
 
 
-def test_every_node_gives_the_same_challenge_and_takes_the_answer(identity: TokenIssuer) -> None:
+def test_every_node_issues_the_same_challenge_and_accepts_its_signature(
+    identity: TokenIssuer,
+) -> None:
     challenge = identity.challenge("ann", NOON)
     assert same_elsewhere().challenge("ann", NOON) == challenge
     assert same_elsewhere().issued("ann", challenge, NOON)
@@ -57,9 +59,7 @@ def test_every_node_gives_the_same_challenge_and_takes_the_answer(identity: Toke
 
 
 @given(asked_us=st.integers(0, CHALLENGE_WINDOW_US - 1), waited_us=st.integers(0, 10**9))
-def test_a_challenge_is_good_for_a_minute_at_least_and_two_at_most(
-    asked_us: int, waited_us: int
-) -> None:
+def test_challenge_is_valid_for_one_to_two_minutes(asked_us: int, waited_us: int) -> None:
     identity, asked_us = same_elsewhere(), NOON + asked_us
     native = identity.issued("ann", identity.challenge("ann", asked_us), asked_us + waited_us)
     response = KEY.sign(identity.course_challenge("ann", asked_us))
@@ -72,7 +72,7 @@ def test_a_challenge_is_good_for_a_minute_at_least_and_two_at_most(
         assert not course
 
 
-def test_a_challenge_of_a_node_whose_clock_is_a_little_ahead_is_taken(
+def test_challenge_of_a_node_whose_clock_is_slightly_ahead_is_accepted(
     identity: TokenIssuer,
 ) -> None:
     turn = NOON - NOON % CHALLENGE_WINDOW_US
@@ -96,7 +96,7 @@ def test_another_cluster_or_secret_gives_other_challenges(identity: TokenIssuer)
 
 
 @pytest.mark.parametrize("length", [0, 31, 33, 64, 250_000])
-def test_a_challenge_of_another_length_was_never_given(identity: TokenIssuer, length: int) -> None:
+def test_challenge_of_the_wrong_length_is_refused(identity: TokenIssuer, length: int) -> None:
     assert not identity.issued("ann", bytes(length), NOON)
 
 
@@ -106,7 +106,7 @@ def test_a_challenge_of_another_length_was_never_given(identity: TokenIssuer, le
 @pytest.mark.parametrize(
     ("authority", "name"), [(bytes(32), "ann"), (None, "ann"), (AUTHORITY, "bob")]
 )
-def test_a_signature_for_another_cluster_or_voter_is_no_login_here(
+def test_login_signed_for_another_cluster_or_voter_is_refused(
     identity: TokenIssuer, authority: bytes | None, name: str
 ) -> None:
     """A false server may hand on the challenge of the real one: what she signs names the false."""
@@ -115,7 +115,7 @@ def test_a_signature_for_another_cluster_or_voter_is_no_login_here(
     assert not identity.verify_login("ann", PUBLIC, challenge, signature)
 
 
-def test_in_lab_mode_only_what_was_signed_for_lab_mode_counts() -> None:
+def test_lab_mode_accepts_only_logins_signed_for_lab_mode() -> None:
     lab = TokenIssuer([SECRET], CLUSTER, None)
     challenge = lab.challenge("ann", NOON)
     assert lab.verify_login(
@@ -125,7 +125,7 @@ def test_in_lab_mode_only_what_was_signed_for_lab_mode_counts() -> None:
     assert not lab.verify_login("ann", PUBLIC, challenge, signature)
 
 
-def test_neither_kind_of_login_can_be_used_for_the_other(identity: TokenIssuer) -> None:
+def test_course_and_native_login_signatures_are_not_interchangeable(identity: TokenIssuer) -> None:
     native, course = identity.challenge("ann", NOON), identity.course_challenge("ann", NOON)
     assert not identity.issued("ann", course, NOON)
     for challenge in (native, course):
@@ -147,7 +147,7 @@ def test_a_signature_derived_from_the_voters_is_refused(identity: TokenIssuer) -
     assert not identity.verify_login("ann", PUBLIC, challenge, made)
 
 
-def test_a_key_that_needs_no_private_key_logs_nobody_in(identity: TokenIssuer) -> None:
+def test_small_order_key_cannot_log_in(identity: TokenIssuer) -> None:
     """Such a key may be on the roll from before it was refused there."""
     anybodys = bytes([1]) + bytes(31)
     forged = anybodys + bytes(32)
@@ -160,7 +160,7 @@ def test_a_key_that_needs_no_private_key_logs_nobody_in(identity: TokenIssuer) -
 
 
 @given(name=NAMES)
-def test_both_forms_of_response_are_taken_and_nothing_else(name: str) -> None:
+def test_course_login_accepts_only_a_detached_or_a_combined_signature(name: str) -> None:
     identity = same_elsewhere()
     challenge = identity.course_challenge(name, NOON)
     signature = KEY.sign(challenge)
@@ -180,7 +180,9 @@ def test_the_combined_form_must_end_with_the_challenge_that_was_signed(
 
 
 @given(key=st.binary(max_size=64), response=st.binary(max_size=200))
-def test_no_key_and_no_response_make_it_raise(key: bytes, response: bytes) -> None:
+def test_login_verification_never_raises_for_any_key_or_response(
+    key: bytes, response: bytes
+) -> None:
     assert same_elsewhere().verify_course_login("ann", key, response, NOON) is False
     assert same_elsewhere().verify_login("ann", key, bytes(32), response) is False
 
@@ -203,9 +205,7 @@ def test_a_token_names_its_bearer_on_every_node_for_exactly_an_hour(
 
 
 @pytest.mark.parametrize("name", ["a", "nul\0inside", "\0", "投票者", "x" * 256, printable])
-def test_every_flipped_bit_and_every_cut_of_a_token_is_refused(
-    identity: TokenIssuer, name: str
-) -> None:
+def test_token_with_a_flipped_bit_or_truncated_is_refused(identity: TokenIssuer, name: str) -> None:
     token, _ = identity.token(name, 7, NOON)
     for bit in range(8 * len(token)):
         flipped = bytearray(token)
@@ -222,7 +222,7 @@ def test_made_up_tokens_are_refused_and_never_raise(token: bytes) -> None:
     assert same_elsewhere().bearer(token, NOON) is None
 
 
-def test_the_longest_name_has_a_token_that_is_taken(identity: TokenIssuer) -> None:
+def test_token_for_the_longest_name_is_accepted(identity: TokenIssuer) -> None:
     name = "\N{BALLOT BOX WITH BALLOT}" * 85  # of 3 bytes each
     token, _ = identity.token(name, 2**64 - 1, NOON)
     assert identity.bearer(token, NOON) == Bearer(name, 2**64 - 1)
@@ -234,7 +234,7 @@ def test_tokens_of_another_cluster_or_secret_are_refused(identity: TokenIssuer) 
         assert identity.bearer(token, NOON) is None
 
 
-def test_a_challenge_is_no_token_and_no_part_of_one(identity: TokenIssuer) -> None:
+def test_challenge_is_not_accepted_as_a_token_or_as_its_mac(identity: TokenIssuer) -> None:
     """Challenges and tokens have keys of their own: who may ask for any MAC must not forge."""
     token, _ = identity.token("ann", 1, NOON)
     body = token[:-32]
@@ -256,7 +256,7 @@ def rotated(*, old_until_us: int) -> TokenIssuer:
     return TokenIssuer([old, new], CLUSTER, AUTHORITY)
 
 
-def test_a_changed_secret_ends_no_token_and_no_challenge_before_its_time(
+def test_secret_rotation_does_not_end_tokens_or_challenges_early(
     identity: TokenIssuer,
 ) -> None:
     token, _ = identity.token("ann", 1, NOON)
@@ -270,7 +270,7 @@ def test_a_changed_secret_ends_no_token_and_no_challenge_before_its_time(
     assert identity.verify_course_login("ann", PUBLIC, response, SWITCH + CHALLENGE_WINDOW_US // 2)
 
 
-def test_nodes_that_have_the_new_file_and_the_new_secret_at_other_moments_agree() -> None:
+def test_nodes_that_switch_secrets_at_different_times_accept_each_others_tokens() -> None:
     late, early = same_elsewhere(), rotated(old_until_us=SWITCH + HOUR_US)
     token, _ = late.token("ann", 1, SWITCH - 1)
     assert early.bearer(token, SWITCH - 1) == Bearer("ann", 1)

@@ -76,7 +76,7 @@ def _at_a_node(election: SealedElection, talk: Callable[[Send], Awaitable[None]]
     among_three(election.state, among, lambda number: election.nodes[number - 1])
 
 
-def test_a_ballot_is_accepted_once_and_signed_for_as_often_as_it_comes(
+def test_repeated_ballot_is_accepted_and_gets_a_receipt_each_time(
     election: SealedElection,
 ) -> None:
     ballot = election.casting("ada", election.seal("ada", [0]).cast)
@@ -173,7 +173,7 @@ def test_election_errors_take_precedence_over_ballot_errors(
     _at_a_node(election, talk)
 
 
-def test_after_the_end_a_receipt_can_still_be_had_and_nothing_cast(
+def test_closed_election_gives_receipts_again_but_takes_no_new_ballot(
     election: SealedElection,
 ) -> None:
     ballot = election.casting("ada", election.seal("ada", [0]).cast)

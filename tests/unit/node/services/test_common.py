@@ -80,12 +80,12 @@ def with_certificate(certificate: bytes) -> Context:
 # ------------------------------------------------------------------ time
 
 
-def test_a_call_without_a_deadline_has_ours() -> None:
+def test_call_without_a_deadline_gets_the_nodes_timeout() -> None:
     assert call_timeout(context(None)) == MAX_CALL_S
 
 
 @given(st.floats(-1e6, 0) | st.floats(1e-6, 1e6))
-def test_we_answer_before_the_caller_gives_up(remaining_s: float) -> None:
+def test_call_timeout_is_shorter_than_the_callers_deadline(remaining_s: float) -> None:
     given_s = call_timeout(context(remaining_s))
     assert 0 <= given_s <= MAX_CALL_S
     assert given_s < remaining_s or remaining_s <= 0
@@ -123,7 +123,7 @@ async def test_every_failure_is_a_status_with_a_stated_outcome(
     assert "ann" not in str(caught.value)
 
 
-async def test_an_answer_is_passed_on() -> None:
+async def test_unary_rpc_returns_the_methods_response() -> None:
     @unary_rpc
     async def method(_service: object, request: int, _context: Context) -> int:
         return request + 1
@@ -152,7 +152,7 @@ NO_ROLES: set[str] = set()
         ),
     ],
 )
-def test_a_role_is_what_the_certificate_says_and_nothing_else(
+def test_roles_come_only_from_the_certificates_officer_uris(
     uris: tuple[bytes, ...], roles: set[str]
 ) -> None:
     assert calling_officer(context(None, *uris)).roles == roles
@@ -189,7 +189,7 @@ def test_a_revoked_certificate_has_no_roles_any_more() -> None:
 
 
 @pytest.mark.parametrize("role", [b"registrar", b"operator", b"", b"Registrar", b"registrar "])
-def test_only_the_roles_that_a_call_names_pass(role: bytes) -> None:
+def test_authorizer_admits_only_the_roles_that_a_method_names(role: bytes) -> None:
     where = context(None, b"urn:quorate:officer:" + role)
     if role == b"registrar":
         OfficerAuthorizer(lab=False, is_revoked=lambda _: False).check(where, REGISTRAR)
@@ -213,11 +213,11 @@ def test_a_request_id_that_can_be_guessed_or_is_too_long_is_malformed(length: in
 
 
 @pytest.mark.parametrize("length", [16, 64])
-def test_a_request_id_is_taken_as_it_is(length: int) -> None:
+def test_valid_request_id_is_returned_unchanged(length: int) -> None:
     assert check_request_id(bytes(length)) == bytes(length)
 
 
-def test_a_page_has_1_to_1000_items_and_100_if_not_said() -> None:
+def test_page_size_is_1_to_1000_and_defaults_to_100() -> None:
     assert check_page(0, "") == (100, "")
     assert check_page(1000, "after") == (1000, "after")
     wrong: list[Any] = [(-1, ""), (1001, ""), (10, "x" * 257), (10, "ö" * 129)]
@@ -236,7 +236,7 @@ def test_malformed_and_log_full_become_error_statuses() -> None:
 
 
 @given(st.integers(-(2**63), 2**63 - 1), st.integers(-(2**31), 2**31 - 1))
-def test_a_timestamp_becomes_microseconds_or_a_time_that_is_refused(
+def test_timestamp_converts_to_microseconds_or_to_an_out_of_range_time(
     seconds: int, nanos: int
 ) -> None:
     time_us = timestamp_us(Timestamp(seconds=seconds, nanos=nanos))
