@@ -1,4 +1,4 @@
-"""The words in which nodes and clients explain a refusal that a wrong cluster clock has caused."""
+"""The message with which nodes and clients explain a refusal caused by a wrong cluster clock."""
 
 from quorate_common.messages import Message
 

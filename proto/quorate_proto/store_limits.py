@@ -1,4 +1,7 @@
-"""The limits of `quorate.v1.StoreService` that both desks and nodes need."""
+"""The limits of `quorate.v1.StoreService`, in which desks keep their encrypted data on the nodes.
+
+They are here because both desks and nodes need them.
+"""
 
 RECORD_ID_BYTES = 16
 REQUEST_ID_BYTES = 16
@@ -7,10 +10,10 @@ HOLDER_BYTES = 16
 MAX_STORE_BYTES = 256 << 20
 MAX_RECORD_BYTES = 2 << 20
 MAX_PART_BYTES = 240 << 10
-"""An uploaded part, or a commit's own `changes`. Each must fit into one log entry."""
+"""The size of an uploaded part, or of a commit's `changes`. Each must fit into one log entry."""
 MAX_PARTS = 1000
 MAX_COMMIT_RECORDS = 500_000
-"""A node applies a commit in one step, and does nothing else meanwhile."""
+"""Limited because a node applies a commit in one step, and does nothing else meanwhile."""
 MAX_HEAD_BYTES = 1024
 MAX_RECOVERY_KEY_BYTES = 4 << 10
 MAX_PUBLIC_RECORD_BYTES = 300 << 10

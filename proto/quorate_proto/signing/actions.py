@@ -10,7 +10,9 @@ from hashlib import sha256
 from quorate_proto.signing.encoding import from_base64, tag, to_base64, to_json
 
 ID_BYTES = 16
+"""The length of an action's id, which is random and serves as its idempotency key."""
 MAX_OFFICER_BYTES = 256
+"""The length of the name of the person for whom a shared certificate acts."""
 
 
 def action_message(
@@ -25,6 +27,7 @@ def action_message(
         act_object: canonical JSON.
         officer: the person for whom a shared certificate acts, if any.
     """
+    # `act_object` is encoded already, so the canonical JSON is put together by hand.
     signed = b'{"id":%b,"object":%b,%b"what":%b}' % (
         to_json(to_base64(act_id)),
         act_object,
@@ -34,7 +37,7 @@ def action_message(
     return tag("act") + cluster + sha256(signed).digest()
 
 
-def encode_row(  # noqa: PLR0913 - a row has that many members
+def encode_row(  # noqa: PLR0913 - a row has that many fields
     *,
     at_us: int,
     by: bytes,
@@ -44,7 +47,11 @@ def encode_row(  # noqa: PLR0913 - a row has that many members
     what: str,
     officer: str = "",
 ) -> bytes:
-    """Return an audit log row as canonical JSON."""
+    """Return an audit log row as canonical JSON.
+
+    `at_us` is the cluster's clock, and `by` is the id of the signer's certificate. The other
+    arguments are those of `action_message`, and the signature on that message.
+    """
     return b'{"at":%d,"by":%b,"id":%b,"object":%b,%b"signature":%b,"what":%b}' % (
         at_us,
         to_json(to_base64(by)),
@@ -57,10 +64,11 @@ def encode_row(  # noqa: PLR0913 - a row has that many members
 
 
 def _officer_field(officer: str) -> bytes:
+    """Return the optional field `officer` with its trailing comma, or nothing."""
     return b'"officer":%b,' % to_json(officer) if officer else b""
 
 
 def row_signer(row: bytes) -> bytes:
     """Return the id of the certificate that a row names, or b"" if it names none."""
-    members = json.loads(row)
-    return from_base64(members["by"])
+    fields = json.loads(row)
+    return from_base64(fields["by"])

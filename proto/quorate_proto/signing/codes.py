@@ -18,14 +18,20 @@ from quorate_proto.signing.encoding import digest, tag, text, u64
 
 ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 """Crockford's base32: no I, L, O, U."""
+BITS_PER_CHARACTER = 5
 RANDOM_BYTES = 16
 LENGTH = 26
+"""The number of characters in a code, with the check character."""
 LOOKUP_BYTES = 16
-_GROUP = 5
+_KEY_BYTES = 32
+_GROUP_LENGTH = 5
 _MISREAD = str.maketrans("ILO", "110")
-_DASHES = {"Pd", "Zs", "Zl", "Zp", "Cc", "Cf"}
+"""The letters that the alphabet lacks, and the digits for which people type them."""
+_IGNORED_CATEGORIES = {"Pd", "Zs", "Zl", "Zp", "Cc", "Cf"}
 """Unicode categories to ignore: dashes, spaces, line breaks and invisible characters."""
 _MINUS = "\u2212"  # looks like a dash, but Unicode calls it a symbol
+
+# Domain separation tags.
 _CHECK = tag("voter-code")
 _LOGIN = tag("login-key")
 _BALLOT = tag("ballot-key")
@@ -44,9 +50,18 @@ def make_code(random: bytes) -> str:
     """Return the code made of 16 random bytes."""
     if len(random) != RANDOM_BYTES:
         raise ValueError(f"a code is made of {RANDOM_BYTES} bytes, not {len(random)}")
-    bits = int.from_bytes(random) >> 3
-    seed = "".join(ALPHABET[bits >> 5 * position & 31] for position in reversed(range(LENGTH - 1)))
+    bits = int.from_bytes(random) >> 3  # 25 characters hold 125 of the 128 bits
+    seed = spell_bits(bits, LENGTH - 1)
     return seed + _check_character(seed)
+
+
+def spell_bits(bits: int, length: int) -> str:
+    """Return a number as `length` characters of `ALPHABET`, the most significant first."""
+    characters: list[str] = []
+    for position in reversed(range(length)):
+        digit = (bits >> (BITS_PER_CHARACTER * position)) % len(ALPHABET)
+        characters.append(ALPHABET[digit])
+    return "".join(characters)
 
 
 def read_code(typed: str) -> str:
@@ -65,20 +80,26 @@ def normalize_typed(typed: str, length: int, what: str) -> str:
         length: the required number of characters.
         what: what the input is called in the message of the ValueError.
     """
-    kept = "".join(c for c in typed if c != _MINUS and unicodedata.category(c) not in _DASHES)
-    if not kept.isascii():
+    compact = "".join(
+        character
+        for character in typed
+        if character != _MINUS and unicodedata.category(character) not in _IGNORED_CATEGORIES
+    )
+    # This check comes first, because `upper` turns some other letters into ASCII, such as ß.
+    if not compact.isascii():
         raise ValueError(f"{what} has only letters and digits")
-    letters = kept.upper().translate(_MISREAD)
-    if strange := sorted({c for c in letters if c not in ALPHABET}):
-        raise ValueError(f"{what} has no {' '.join(strange)}")
-    if len(letters) != length:
-        raise ValueError(f"{what} has {length} letters and digits, and this has {len(letters)}")
-    return letters
+    characters = compact.upper().translate(_MISREAD)
+    if unknown := sorted(set(characters).difference(ALPHABET)):
+        raise ValueError(f"{what} has no {' '.join(unknown)}")
+    if len(characters) != length:
+        raise ValueError(f"{what} has {length} letters and digits, and this has {len(characters)}")
+    return characters
 
 
 def format_code(code: str) -> str:
     """Return a code as it is printed, in groups that can be read out."""
-    groups = [code[position : position + _GROUP] for position in range(0, LENGTH - 1, _GROUP)]
+    starts = range(0, LENGTH - 1, _GROUP_LENGTH)
+    groups = [code[start : start + _GROUP_LENGTH] for start in starts]
     return "-".join(groups) + code[-1]
 
 
@@ -90,25 +111,27 @@ def derive_seeds(code: str, cluster: bytes, name: str) -> Seeds:
         cluster: the 16-byte cluster id of the signed roll.
         name: the voter's login id.
     """
-    whose = text(normalize_name(name))
-    ikm = code[:-1].encode()
-    login, ballot = (
-        HKDF(algorithm=SHA256(), length=32, salt=cluster, info=label + whose).derive(ikm)
-        for label in (_LOGIN, _BALLOT)
+    login_id = text(normalize_name(name))
+    return Seeds(
+        login=_derive_key(code, salt=cluster, info=_LOGIN + login_id),
+        ballot=_derive_key(code, salt=cluster, info=_BALLOT + login_id),
     )
-    return Seeds(login, ballot)
 
 
-def derive_ballot_store(code: str, e: bytes) -> tuple[bytes, bytes]:
-    """Return the name and the key of the ballot that a browser keeps for the election `e`.
+def derive_ballot_store(code: str, election_hash: bytes) -> tuple[bytes, bytes]:
+    """Return the name and the key under which a browser keeps a voter's ballot in an election.
 
     They reveal nothing of the code, which is as `read_code` returns it. See `ballot_store.js`.
     """
-    name, key = (
-        HKDF(algorithm=SHA256(), length=32, salt=e, info=tag(label)).derive(code[:-1].encode())
-        for label in ("storage-name", "storage-key")
-    )
+    name = _derive_key(code, salt=election_hash, info=tag("storage-name"))
+    key = _derive_key(code, salt=election_hash, info=tag("storage-key"))
     return name, key
+
+
+def _derive_key(code: str, salt: bytes, info: bytes) -> bytes:
+    """Derive a key from a code without its check character (HKDF, RFC 5869)."""
+    derivation = HKDF(algorithm=SHA256(), length=_KEY_BYTES, salt=salt, info=info)
+    return derivation.derive(code[:-1].encode())
 
 
 def derive_lookup(code: str) -> bytes:
@@ -117,8 +140,13 @@ def derive_lookup(code: str) -> bytes:
 
 
 def check_of_lookup(lookup: bytes) -> bytes:
-    """Return what tells lookup keys apart, but cannot be used as one. It is empty for none."""
-    return lookup and digest(tag("code-check") + lookup)[: LOOKUP_BYTES // 2]
+    """Return a short hash that distinguishes lookup keys, but cannot be used as one.
+
+    The hash of an empty lookup key is empty.
+    """
+    if not lookup:
+        return lookup
+    return digest(tag("code-check") + lookup)[: LOOKUP_BYTES // 2]
 
 
 def derive_card_code(holder_code: str, card: int) -> str:
@@ -135,4 +163,5 @@ def normalize_name(name: str) -> str:
 
 
 def _check_character(seed: str) -> str:
+    """Return the character that reveals a typo: the first five bits of the seed's hash."""
     return ALPHABET[digest(_CHECK + seed.encode())[0] >> 3]

@@ -18,13 +18,13 @@ from itertools import islice, product
 from quorate_common.messages import Message
 
 MAX_NAME_BYTES = 256
-"""The UTF-8 length of any name. The state machine has the same limit."""
+"""The most UTF-8 bytes in any name. The state machine has the same limit."""
 INVISIBLE_CATEGORIES = {"Cc", "Cf", "Cn", "Co", "Cs", "Zl", "Zp"}
 """Control, format, unassigned, private and surrogate characters, and ends of lines."""
 FILLERS = frozenset("\u034f\u115f\u1160\u17b4\u17b5\u2800\u3164\uffa0")
 """Invisible characters that Unicode classifies as letters, marks or symbols."""
 JOINERS = frozenset("\u200c\u200d")
-"""Persian, Hindi and emoji need them inside a word; elsewhere they show nothing."""
+"""Zero-width joiners. Persian, Hindi and emoji need them in a word; elsewhere they show nothing."""
 SELECTORS = frozenset(map(chr, range(0xFE00, 0xFE10)))
 """Variation selectors, which choose between the glyphs of one character."""
 
@@ -42,7 +42,7 @@ def legibility_error(text: str) -> str | None:
     if text.isascii() and text.isprintable():
         return None
     for position, character in enumerate(text):
-        if character in JOINERS and _joins(text, position):
+        if character in JOINERS and _is_joiner_needed(text, position):
             continue
         if character in FILLERS or unicodedata.category(character) in INVISIBLE_CATEGORIES:
             name = unicodedata.name(character, "a control character or an unassigned one")
@@ -58,7 +58,9 @@ def visual_form(text: str) -> str:
     """Return a form that is equal for all texts that look the same."""
     if not text.isascii():
         text = unicodedata.normalize("NFC", _ZERO_WIDTH.sub("", text))
-    return text if (form := " ".join(text.split())) == text else form  # long lists share it
+    form = " ".join(text.split())
+    # Returning the same object saves a second copy of each name in a long list.
+    return text if form == text else form
 
 
 def tidy(text: str) -> str:
@@ -67,30 +69,35 @@ def tidy(text: str) -> str:
 
 
 def spellings(name: str) -> list[str]:
-    """Return how the roll may spell a typed name: unchanged, or tidied.
+    """Return the spellings that the roll may have for a typed name: unchanged, and tidied.
 
     New names are tidy, but existing names are never changed.
     """
-    return list(dict.fromkeys((name, tidy(name) or name)))
+    return _without_repeats([name, tidy(name) or name])
 
 
 def find_confusable_pair(texts: Iterable[str]) -> tuple[str, str] | None:
     """Return two different texts that look the same, if there are any."""
-    known: dict[str, str] = {}
+    first_by_form: dict[str, str] = {}
     for text in texts:
-        other = known.setdefault(visual_form(text), text)
-        if other != text:
-            return other, text
+        first = first_by_form.setdefault(visual_form(text), text)
+        if first != text:
+            return first, text
     return None
 
 
-def _joins(text: str, position: int) -> bool:
-    """Return whether a joiner stands between characters that it may join."""
-    return 0 < position < len(text) - 1 and not (text[position - 1] + text[position + 1]).isascii()
+def _is_joiner_needed(text: str, position: int) -> bool:
+    """Return whether a joiner stands between two characters, of which one is not ASCII."""
+    if not 0 < position < len(text) - 1:
+        return False
+    neighbours = text[position - 1] + text[position + 1]
+    return not neighbours.isascii()
 
 
 MAX_SPELLINGS = 32
+"""The most spellings of one name that a client tries."""
 _MAX_MIXTURES = 8
+"""The most spellings that combine the two commonest characters of `GROUPS`."""
 GROUPS = (
     "'\u2019\u2018\u02bc\u02bb\u00b4`\u2032",  # apostrophes
     "-\u2013\u2010\u2011\u2014\u2212\u2012",  # hyphens and dashes
@@ -105,14 +112,19 @@ GROUPS = (
 """Characters that stand for each other, the most common first."""
 _GROUP_OF = {character: group for group in GROUPS for character in group}
 _MOST_COMMON = {ord(character): group[0] for character, group in _GROUP_OF.items()}
+"""A table for `str.translate` that replaces each character by the first of its group."""
 _ACCENTS = re.compile("[\u0300-\u036f]")
 _INVISIBLE = re.compile("[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069\ufeff]")
-"""Copied text brings them along. Joiners are not among them: names on the roll may have those."""
+"""Invisible characters that come with copied text. Joiners are left out: names may have those."""
+_JOINER = re.compile("[\u200c\u200d]")
+_FIRST_OF_WORD = re.compile(r"(?<![^ '-])[^ '-]")
+"""A character at the start, or after a space, an apostrophe or a hyphen."""
 
 
 def skeleton(text: str) -> str:
-    """Return the same string for all texts that a reader takes for the same, in any letter case."""
-    return unicodedata.normalize("NFKC", _plain(visual_form(_INVISIBLE.sub("", text)))).casefold()
+    """Return a string that is equal for all confusable texts, in any letter case."""
+    visible = visual_form(_INVISIBLE.sub("", text))
+    return unicodedata.normalize("NFKC", _use_common_characters(visible)).casefold()
 
 
 def name_key(name: str) -> str:
@@ -120,41 +132,58 @@ def name_key(name: str) -> str:
     if not name.isascii():
         decomposed = unicodedata.normalize("NFKD", skeleton(name))
         name = _ACCENTS.sub("", decomposed)
-    return " ".join(sorted(name.lower().replace(",", " ").split()))
+    words = name.lower().replace(",", " ").split()
+    return " ".join(sorted(words))
 
 
 def code_spellings(name: str) -> list[str]:
-    """Return `lookalikes`, and then the capitalized name if it was typed in one case."""
-    found = lookalikes(name)
+    """Return `lookalikes`, and then the capitalized name if its words were typed in one case."""
+    candidates = lookalikes(name)
     tidied = tidy(name)
-    if " " not in tidied or tidied not in (tidied.lower(), tidied.upper()):
-        return found
-    capitalized = re.sub(r"(?<![^ '-])[^ '-]", lambda first: first[0].upper(), tidied.lower())
-    return list(dict.fromkeys([*found[: MAX_SPELLINGS - 1], capitalized]))
+    has_several_words = " " in tidied
+    is_in_one_case = tidied in (tidied.lower(), tidied.upper())
+    if not (has_several_words and is_in_one_case):
+        return candidates
+    capitalized = _FIRST_OF_WORD.sub(lambda match: match[0].upper(), tidied.lower())
+    return _without_repeats([*candidates[: MAX_SPELLINGS - 1], capitalized])
 
 
 def lookalikes(name: str) -> list[str]:
-    """Return how the roll may spell a typed name: as typed first, then the likeliest."""
-    visible = spellings(_INVISIBLE.sub("", name) or name)[-1]
-    bare = unicodedata.normalize("NFKC", _plain(re.sub("[\u200c\u200d]", "", visible)))
-    found = [*spellings(name), visible, *_respelled(visible, bare or visible)]
-    return list(dict.fromkeys(found))[:MAX_SPELLINGS]
+    """Return the spellings that the roll may have for a name: as typed, then the likeliest."""
+    without_invisible = _INVISIBLE.sub("", name) or name
+    visible = tidy(without_invisible) or without_invisible
+    without_joiners = _JOINER.sub("", visible)
+    simplest = unicodedata.normalize("NFKC", _use_common_characters(without_joiners)) or visible
+    candidates = [*spellings(name), visible, *_list_respellings(visible, simplest)]
+    return _without_repeats(candidates)[:MAX_SPELLINGS]
 
 
-def _plain(text: str) -> str:
+def _use_common_characters(text: str) -> str:
+    """Replace each character of `GROUPS` by the most common one of its group."""
     return text.translate(_MOST_COMMON)
 
 
-def _respelled(name: str, bare: str) -> list[str]:
-    """Return mixtures of the common characters first, then `bare`, then the rarer characters."""
-    common = [_GROUP_OF.get(character, character)[:2] for character in name]
-    plain = _plain(name)
-    return [
-        *("".join(each) for each in islice(product(*common), _MAX_MIXTURES)),
-        bare,
-        re.sub('"([^"]*)"', "\u201c\\1\u201d", plain),
-        re.sub('"([^"]*)"', "\u201e\\1\u201c", plain),
-        re.sub("'([^']*)'", "\u2018\\1\u2019", plain),
-        "".join(each[-1] for each in common),
-        *(plain.replace(group[0], other) for group in GROUPS for other in group[1:]),
-    ]
+def _list_respellings(name: str, simplest: str) -> list[str]:
+    """Return a name with other characters of `GROUPS`, the likeliest spellings first."""
+    # For each position, the two commonest characters of its group, or else the one that is there.
+    options = [_GROUP_OF.get(character, character)[:2] for character in name]
+    mixtures = islice(product(*options), _MAX_MIXTURES)
+    respellings = ["".join(mixture) for mixture in mixtures]
+    respellings.append(simplest)
+
+    # Typographic quotes come in pairs: English double, German double and English single ones.
+    plain = _use_common_characters(name)
+    respellings.append(re.sub('"([^"]*)"', "\u201c\\1\u201d", plain))
+    respellings.append(re.sub('"([^"]*)"', "\u201e\\1\u201c", plain))
+    respellings.append(re.sub("'([^']*)'", "\u2018\\1\u2019", plain))
+
+    # Then the second character of every group at once, and at last each rarer one by itself.
+    respellings.append("".join(option[-1] for option in options))
+    for group in GROUPS:
+        respellings += [plain.replace(group[0], rarer) for rarer in group[1:]]
+    return respellings
+
+
+def _without_repeats(texts: Iterable[str]) -> list[str]:
+    """Return the first occurrence of each text, in order."""
+    return list(dict.fromkeys(texts))

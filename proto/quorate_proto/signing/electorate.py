@@ -1,4 +1,4 @@
-"""What is hashed and signed for an electorate, the signed roll of one election or meeting.
+"""Signed messages and limits of an electorate: the signed roll of one election or meeting.
 
 Its changes and rows are those of the roll (`roll`). An entry's `group` is its kind, and never the
 member's group, which could identify them.
@@ -30,10 +30,13 @@ def electorate_message(
 
 
 def hash_read_token(read_token: bytes) -> bytes:
-    """Return the `audience` of a sealed definition."""
+    """Return the hash of a read token, which a sealed definition has as its `audience`."""
     return digest(tag("read-token") + read_token)
 
 
-def read_request_message(name: str, e: bytes) -> bytes:
-    """Return what a trustee or a named auditor signs to get the read token. One may be empty."""
-    return tag("read-request") + text(name) + e
+def read_request_message(name: str, election_hash: bytes) -> bytes:
+    """Return the bytes that a trustee or a named auditor signs to get the read token.
+
+    They name the election by its `name` and its hash. One of the two may be empty.
+    """
+    return tag("read-request") + text(name) + election_hash

@@ -12,7 +12,7 @@ third of the time. That matters, because an audit reads hundreds of thousands of
 
 import json
 from base64 import urlsafe_b64decode, urlsafe_b64encode
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from hashlib import sha256
 from typing import NoReturn, Self, TypeVar, cast
 
@@ -64,7 +64,9 @@ def from_base64(written: object) -> bytes:
     """Decode the output of `to_base64`. Raises ValueError for anything else."""
     if not isinstance(written, str):
         raise ValueError("bytes must be a base64url string")  # noqa: TRY004 - invalid data, not a wrong call
-    data = urlsafe_b64decode(written + "=" * (-len(written) % 4))
+    padding = "=" * (-len(written) % 4)
+    data = urlsafe_b64decode(written + padding)
+    # The decoder accepts several encodings of the same bytes, which rule 2 forbids.
     if to_base64(data) != written:
         raise ValueError("bytes must be canonical base64url, without padding")
     return data
@@ -78,7 +80,7 @@ _ENCODER = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), sort_keys
 def to_json(value: object) -> bytes:
     """Encode canonical JSON. Raises ValueError for a value that it cannot hold."""
     try:
-        if _is_simple(value):
+        if _suits_fast_encoder(value):
             return _ENCODER.encode(value).encode()
         return rfc8785.dumps(cast("str", value))
     except (rfc8785.CanonicalizationError, UnicodeError) as error:
@@ -90,7 +92,9 @@ def from_json(data: bytes) -> object:
     if json_is_deeper(data, MAX_JSON_DEPTH):
         raise ValueError("not canonical JSON: it is nested too deeply")
     try:
-        value: object = json.loads(data.decode(), parse_float=_no_number, parse_constant=_no_number)
+        value: object = json.loads(
+            data.decode(), parse_float=_refuse_number, parse_constant=_refuse_number
+        )
     except ValueError:
         raise ValueError("not canonical JSON: it cannot be parsed") from None
     if to_json(value) != data:
@@ -98,33 +102,40 @@ def from_json(data: bytes) -> object:
     return value
 
 
-def _is_simple(value: object) -> bool:
+def _suits_fast_encoder(value: object) -> bool:
     """Return whether Python's encoder gives the canonical bytes.
 
-    Raises ValueError for null and fractions, which RFC 8785 would allow.
+    Raises ValueError for null and fractions, which RFC 8785 would allow. To find all of them, the
+    loops go on after the answer is known.
     """
-    simple = True
+    is_suitable = True
     if isinstance(value, dict):
-        for name, each in cast("dict[object, object]", value).items():
-            simple &= isinstance(name, str) and name.isascii()
-            simple &= isinstance(each, str) or _is_simple(each)
+        for name, item in cast("dict[object, object]", value).items():
+            # Python sorts names by code point, and RFC 8785 by UTF-16 code unit.
+            if not isinstance(name, str) or not name.isascii():
+                is_suitable = False
+            if not isinstance(item, str) and not _suits_fast_encoder(item):
+                is_suitable = False
     elif isinstance(value, list | tuple):
-        for each in cast("list[object]", value):
-            simple &= isinstance(each, str) or _is_simple(each)
+        for item in cast("list[object]", value):
+            if not isinstance(item, str) and not _suits_fast_encoder(item):
+                is_suitable = False
     elif value is None or isinstance(value, float):
         raise ValueError("not canonical JSON: null or a fraction")
     elif isinstance(value, int):
-        simple = -MAX_JSON_INT <= value <= MAX_JSON_INT
+        is_suitable = -MAX_JSON_INT <= value <= MAX_JSON_INT
     else:
-        simple = isinstance(value, str)
-    return simple
+        is_suitable = isinstance(value, str)
+    return is_suitable
 
 
-def _no_number(_: str) -> NoReturn:
+def _refuse_number(_: str) -> NoReturn:
+    """Stop the JSON parser at a fraction, NaN or Infinity."""
     raise ValueError("a fraction")
 
 
 Read = TypeVar("Read")
+"""The type that a parser returns."""
 MAX_TEXT_BYTES = 1 << 20
 
 
@@ -140,6 +151,8 @@ class MemberError(ValueError):
 class FieldReader:
     """A strict reader of one JSON object. Each method consumes a field and checks its type.
 
+    The parameter `member` is the name of a field, as RFC 8259 calls it.
+
     Args:
         value: the decoded JSON. Raises MemberError if it is not an object.
         where: the object's path, for error messages.
@@ -148,20 +161,20 @@ class FieldReader:
     def __init__(self, value: object, where: str = "") -> None:
         if not isinstance(value, dict):
             raise MemberError(where or "object", "must be a JSON object")
-        self._left = dict(cast("dict[str, object]", value))
+        self._unread = dict(cast("dict[str, object]", value))
         self._where = where
 
     @classmethod
     def read(cls, value: object, read: Callable[[Self], Read], where: str = "") -> Read:
         """Parse an object with `read`, and reject any field that is left."""
-        members = cls(value, where)
-        made = read(members)
-        members.finish()
-        return made
+        fields = cls(value, where)
+        parsed = read(fields)
+        fields.finish()
+        return parsed
 
     def has(self, member: str) -> bool:
         """Return whether an optional field is present."""
-        return member in self._left
+        return member in self._unread
 
     def text(self, member: str, most: int = MAX_TEXT_BYTES, *, least: int = 0) -> str:
         """Read a string of `least` to `most` bytes."""
@@ -186,6 +199,7 @@ class FieldReader:
     def integer(self, member: str, least: int = 0, most: int = MAX_JSON_INT) -> int:
         """Read an integer."""
         value = self._take(member)
+        # `isinstance` would let booleans pass.
         if type(value) is not int or not least <= value <= most:
             raise self.error(member, f"must be a whole number from {least} to {most}")
         return value
@@ -202,17 +216,20 @@ class FieldReader:
         value = self._take(member)
         if not isinstance(value, list):
             raise self.error(member, "must be a list")
-        given = cast("list[object]", value)
-        if not least <= len(given) <= most:
-            raise self.error(member, f"has {len(given)} entries; {least} to {most} are allowed")
-        return given
+        entries = cast("list[object]", value)
+        if not least <= len(entries) <= most:
+            raise self.error(member, f"has {len(entries)} entries; {least} to {most} are allowed")
+        return entries
 
     def each(
         self, member: str, read: Callable[[Self], Read], least: int = 0, most: int = MAX_JSON_INT
     ) -> tuple[Read, ...]:
         """Read a list of objects, and parse each with `read`."""
-        listed = enumerate(self.array(member, least, most))
-        return tuple(self.read(each, read, self._name(f"{member}[{at}]")) for at, each in listed)
+        parsed: list[Read] = []
+        for index, entry in enumerate(self.array(member, least, most)):
+            path = self._path_of(f"{member}[{index}]")
+            parsed.append(self.read(entry, read, path))
+        return tuple(parsed)
 
     def mapping(self, member: str) -> dict[str, object]:
         """Read an object without parsing it."""
@@ -223,27 +240,40 @@ class FieldReader:
 
     def inner(self, member: str, read: Callable[[Self], Read]) -> Read:
         """Read an object and parse it with `read`."""
-        return self.read(self._take(member), read, self._name(member))
+        return self.read(self._take(member), read, self._path_of(member))
 
     def finish(self) -> None:
         """Raise MemberError if any field is unread."""
-        for member in sorted(self._left):
-            raise self.error(member, "is not a known field")
+        if self._unread:
+            raise self.error(min(self._unread), "is not a known field")
 
     def error(self, member: str, reason: str) -> MemberError:
         """Return the error to raise for a field."""
-        return MemberError(self._name(member), reason)
+        return MemberError(self._path_of(member), reason)
 
-    whole, flaw = integer, error  # the names of earlier releases
+    # The names of earlier releases.
+    whole = integer
+    flaw = error
 
-    def _name(self, member: str) -> str:
+    def _path_of(self, member: str) -> str:
         return f"{self._where}.{member}" if self._where else member
 
     def _take(self, member: str) -> object:
-        if member not in self._left:
+        """Return a field's value, and mark the field as read."""
+        if member not in self._unread:
             raise self.error(member, "is missing")
-        return self._left.pop(member)
+        return self._unread.pop(member)
 
 
 Members = FieldReader
 """The name of earlier releases."""
+
+
+def decode_entries(
+    entries: Iterable[object], label: str, length: int | None = None
+) -> tuple[bytes, ...]:
+    """Decode the entries of a JSON list as base64url bytes, each of `length` if that is given.
+
+    Raises MemberError, which calls an invalid entry by its `label`.
+    """
+    return tuple(FieldReader({label: entry}).data(label, length) for entry in entries)

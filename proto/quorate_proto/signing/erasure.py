@@ -12,9 +12,9 @@ from quorate_proto.signing.encoding import digest, tag, text
 SALT_BYTES = 16
 ATTACHMENT_BYTES = SALT_BYTES + KEY_BYTES
 MAX_SPELLINGS = 20
-"""Other names of the person that one plan searches for."""
+"""The most other spellings of the person's name that one plan of an erasure searches for."""
 MAX_LISTED = 100
-"""Of a plan's obstacles, and of its mentions. The response then stays below 64 KiB."""
+"""The most obstacles, and the most mentions, that a plan lists. It then stays below 64 KiB."""
 
 
 def hash_voter(name: str, attachment: bytes) -> bytes:

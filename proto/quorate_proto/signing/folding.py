@@ -1,7 +1,7 @@
 """Folds names for searching, so that anybody can find them with a keyboard of plain letters.
 
-`name_key` drops accents, but Unicode does not decompose letters such as ł and ø. That key also
-decides which name a login accepts, so it stays as it is.
+`name_key` drops accents, but Unicode does not decompose letters such as ł and ø, so they remain.
+`name_key` also decides which name a login accepts. So it must not change, and `fold` builds on it.
 """
 
 import re
@@ -10,16 +10,30 @@ import unicodedata
 from quorate_proto.signing.confusables import name_key
 
 _WITH_MARK = re.compile("LATIN SMALL LETTER (?:DOTLESS )?([A-Z])(?: WITH .*| BAR)?")
-_LETTERS = {
-    code: found[1].lower()
-    for code in range(0xE0, 0x2B0)
-    if (found := _WITH_MARK.fullmatch(unicodedata.name(chr(code), "")))
-} | str.maketrans(
-    {"æ": "ae", "œ": "oe", "þ": "th", "ð": "d", "ŋ": "n", "ə": "e", "ǝ": "e", "ɛ": "e", "ɔ": "o"}
-)
+"""The Unicode name of a letter with a stroke or another mark. Group 1 is the plain letter."""
+_LATIN_CODE_POINTS = range(0xE0, 0x2B0)  # from à to the end of the phonetic alphabet
+
+
+def _build_plain_letters() -> dict[int, str]:
+    """Return a table for `str.translate` that replaces special Latin letters by plain ones."""
+    table: dict[int, str] = {}
+    for code_point in _LATIN_CODE_POINTS:
+        unicode_name = unicodedata.name(chr(code_point), "")
+        if match := _WITH_MARK.fullmatch(unicode_name):
+            table[code_point] = match[1].lower()
+    # The Unicode names of these letters do not follow the pattern.
+    ligatures = {"æ": "ae", "œ": "oe", "þ": "th"}
+    others = {"ð": "d", "ŋ": "n", "ə": "e", "ǝ": "e", "ɛ": "e", "ɔ": "o"}
+    return table | str.maketrans(ligatures | others)
+
+
+_PLAIN_LETTERS = _build_plain_letters()
 
 
 def fold(name: str) -> str:
     """Return a name's `name_key`, with plain letters in place of those such as ł, ø, đ and æ."""
     key = name_key(name)
-    return key if key.isascii() else " ".join(sorted(key.translate(_LETTERS).split()))
+    if key.isascii():
+        return key
+    words = key.translate(_PLAIN_LETTERS).split()
+    return " ".join(sorted(words))  # the new letters may change the order

@@ -27,6 +27,6 @@ def login_message(authority: bytes | None, voter_name: str, challenge: bytes) ->
         raise ValueError(f"a challenge has {CHALLENGE_BYTES} bytes, not {len(challenge)}")
     if authority is not None and len(authority) != AUTHORITY_BYTES:
         raise ValueError(f"an authority has {AUTHORITY_BYTES} bytes, not {len(authority)}")
-    where = _LAB_LOGIN if authority is None else _LOGIN + authority
+    prefix = _LAB_LOGIN if authority is None else _LOGIN + authority
     name = voter_name.encode()
-    return where + len(name).to_bytes(4) + name + challenge
+    return prefix + len(name).to_bytes(4) + name + challenge

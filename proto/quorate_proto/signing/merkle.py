@@ -21,32 +21,34 @@ def root(entries: Iterable[bytes]) -> bytes:
 class MerkleTree:
     """An append-only Merkle tree. It stores one hash for each bit of its size."""
 
-    __slots__ = ("_full", "count")
+    __slots__ = ("_subtree_roots", "count")
 
     def __init__(self) -> None:
         self.count = 0
         """The number of entries."""
-        self._full: list[bytes] = []  # roots of full subtrees, the largest first: one for each bit
+        self._subtree_roots: list[bytes] = []
+        """The roots of the full subtrees, the largest first: one for each set bit of `count`."""
 
     def append(self, entry: bytes) -> None:
         """Add an entry at the end."""
-        grown = sha256(b"\0" + entry).digest()
+        node = sha256(b"\0" + entry).digest()
         size = self.count
+        # Subtrees of equal size merge, as the carry does when 1 is added to a binary number.
         while size & 1:
-            grown = sha256(b"\1" + self._full.pop() + grown).digest()
+            node = sha256(b"\1" + self._subtree_roots.pop() + node).digest()
             size >>= 1
-        self._full.append(grown)
+        self._subtree_roots.append(node)
         self.count += 1
 
     @property
     def root(self) -> bytes:
         """The root hash of all entries so far."""
-        if not self._full:
+        if not self._subtree_roots:
             return EMPTY
-        whole = self._full[-1]
-        for left in reversed(self._full[:-1]):
-            whole = sha256(b"\1" + left + whole).digest()
-        return whole
+        node = self._subtree_roots[-1]
+        for left in reversed(self._subtree_roots[:-1]):
+            node = sha256(b"\1" + left + node).digest()
+        return node
 
 
 def leaf(entry: bytes) -> bytes:
@@ -57,19 +59,24 @@ def leaf(entry: bytes) -> bytes:
 def paths(entries: Iterable[bytes]) -> list[tuple[bytes, ...]]:
     """Return each entry's inclusion proof: the sibling hashes from its leaf up to the root."""
     level = [leaf(entry) for entry in entries]
-    found: list[list[bytes]] = [[] for _ in level]
-    width = 1
+    proofs: list[list[bytes]] = [[] for _ in level]
+    leaves_per_node = 1
     while len(level) > 1:
-        for at, path in enumerate(found):
-            sibling = at // width ^ 1
+        for index, proof in enumerate(proofs):
+            ancestor = index // leaves_per_node
+            sibling = ancestor ^ 1  # the other node of its pair
             if sibling < len(level):  # the last node of an odd level has no sibling
-                path.append(level[sibling])
-        level = [
-            sha256(b"\1" + b"".join(level[at : at + 2])).digest() if at + 1 < len(level) else last
-            for at, last in zip(range(0, len(level), 2), level[::2], strict=True)
+                proof.append(level[sibling])
+
+        parents = [
+            sha256(b"\1" + level[left] + level[left + 1]).digest()
+            for left in range(0, len(level) - 1, 2)
         ]
-        width *= 2
-    return [tuple(path) for path in found]
+        if len(level) % 2:
+            parents.append(level[-1])  # a node without a sibling moves up unchanged
+        level = parents
+        leaves_per_node *= 2
+    return [tuple(proof) for proof in proofs]
 
 
 def root_by_path(entry: bytes, index: int, size: int, path: Sequence[bytes]) -> bytes | None:
@@ -83,19 +90,24 @@ def root_by_path(entry: bytes, index: int, size: int, path: Sequence[bytes]) -> 
     """
     if not 0 <= index < size:
         return None
+
+    # The indexes of the current node and of the last node of its level: `fn` and `sn` in the RFC.
     position = index
     last = size - 1
-    reached = leaf(entry)
+    node = leaf(entry)
     for sibling in path:
         if last == 0:
-            return None
+            return None  # the path is too long
         if position & 1 or position == last:
-            reached = sha256(b"\1" + sibling + reached).digest()
+            node = sha256(b"\1" + sibling + node).digest()
+            # Skip the levels in which this node was the last one and had no sibling.
             while not position & 1 and position:
-                position = position >> 1
-                last = last >> 1
+                position >>= 1
+                last >>= 1
         else:
-            reached = sha256(b"\1" + reached + sibling).digest()
-        position = position >> 1
-        last = last >> 1
-    return reached if last == 0 else None
+            node = sha256(b"\1" + node + sibling).digest()
+        position >>= 1
+        last >>= 1
+    if last != 0:
+        return None  # the path is too short
+    return node

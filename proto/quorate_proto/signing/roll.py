@@ -23,7 +23,7 @@ SIGNER_BYTES = 16
 EMPTY_HASH = digest(b"")
 """The predecessor of the first batch."""
 MAX_LISTED_NUMBERS = 1000
-"""In one `ListVotersRequest`."""
+"""The most voter numbers in one `ListVotersRequest`."""
 
 
 class Add(NamedTuple):
@@ -41,7 +41,7 @@ class Add(NamedTuple):
         """Return its canonical JSON (RFC 8785)."""
         return (
             f'{{"act":"add","ballot_key":"{to_base64(self.ballot_key)}",'
-            f'"group":{_quoted(self.group)},"login_key":"{to_base64(self.login_key)}",'
+            f'"group":{_quote(self.group)},"login_key":"{to_base64(self.login_key)}",'
             f'"name":"{to_base64(self.name)}","number":{self.number},"weight":{self.weight}}}'
         ).encode()
 
@@ -55,7 +55,7 @@ class Change(NamedTuple):
 
     def write(self) -> bytes:
         """Return its canonical JSON."""
-        group = _quoted(self.group)
+        group = _quote(self.group)
         return (
             f'{{"act":"change","group":{group},"number":{self.number},"weight":{self.weight}}}'
         ).encode()
@@ -92,37 +92,40 @@ Strike = Remove
 """The name of earlier releases."""
 
 Act = Add | Change | Reissue | Remove
+"""Any change of the roll. The stored rows call a change an "act"."""
 
 
 def parse_change(written: bytes) -> Act:
     """Parse a change of the roll. Raises ValueError unless the bytes are canonical."""
     try:
         fields = json.loads(written.decode())
-        act = _change_of(fields)
+        change = _read_change(fields)
     except (KeyError, TypeError, RecursionError):
         raise ValueError("not a change of the roll") from None
-    if act.write() != written:
+    if change.write() != written:
         raise ValueError("a change of the roll is not in canonical form")
-    return act
+    return change
 
 
-def _change_of(fields: dict[str, object]) -> Act:
-    number = _number(fields["number"])
+def _read_change(fields: dict[str, object]) -> Act:
+    """Build a change from its JSON fields. Raises KeyError, TypeError and ValueError."""
+    number = _read_positive(fields["number"])
     match fields["act"]:
         case "add":
             return Add(
                 number,
-                _text(fields["group"]),
-                _number(fields["weight"]),
-                _hash(fields["login_key"]),
-                _hash(fields["ballot_key"]),
-                _hash(fields["name"]),
+                group=_read_string(fields["group"]),
+                weight=_read_positive(fields["weight"]),
+                login_key=_read_key_or_hash(fields["login_key"]),
+                ballot_key=_read_key_or_hash(fields["ballot_key"]),
+                name=_read_key_or_hash(fields["name"]),
             )
         case "change":
-            return Change(number, _text(fields["group"]), _number(fields["weight"]))
+            return Change(number, _read_string(fields["group"]), _read_positive(fields["weight"]))
         case "reissue":
-            keys = _hash(fields["login_key"]), _hash(fields["ballot_key"])
-            return Reissue(number, _number(fields["version"]), *keys)
+            login_key = _read_key_or_hash(fields["login_key"])
+            ballot_key = _read_key_or_hash(fields["ballot_key"])
+            return Reissue(number, _read_positive(fields["version"]), login_key, ballot_key)
         case "strike":
             return Remove(number)
         case _:
@@ -139,7 +142,7 @@ def signer_of(certificate: bytes) -> bytes:
     return digest(certificate)[:SIGNER_BYTES]
 
 
-# ---------------------------------------------------------------------- what is signed
+# ---------------------------------------------------------------------- signed messages
 
 
 def batch_message(cluster: bytes, seq: int, before: bytes, acts: Iterable[bytes]) -> bytes:
@@ -173,7 +176,10 @@ class NewKeys(NamedTuple):
 
 
 def batch_row(acts: Sequence[bytes], by: bytes, seq: int, signature: bytes) -> bytes:
-    """Return a batch's row: canonical JSON without the end of the line."""
+    """Return a batch's row: canonical JSON without the end of the line.
+
+    `acts` are the encoded changes, and `by` is the id of the registrar's certificate.
+    """
     return b'{"acts":[%b],"by":"%b","seq":%d,"signature":"%b"}' % (
         b",".join(acts),
         to_base64(by).encode(),
@@ -184,34 +190,34 @@ def batch_row(acts: Sequence[bytes], by: bytes, seq: int, signature: bytes) -> b
 
 def keys_row(keys: NewKeys, signatures: Sequence[bytes]) -> bytes:
     """Return the row of keys that a voter replaced."""
-    signed = ",".join(f'"{to_base64(signature)}"' for signature in signatures)
+    signature_list = ",".join(f'"{to_base64(signature)}"' for signature in signatures)
     return (
         f'{{"act":"replace-key","ballot_key":"{to_base64(keys.ballot_key)}",'
         f'"login_key":"{to_base64(keys.login_key)}","number":{keys.number},'
-        f'"signatures":[{signed}],"version":{keys.version}}}'
+        f'"signatures":[{signature_list}],"version":{keys.version}}}'
     ).encode()
 
 
-def _quoted(string: str) -> str:
+def _quote(string: str) -> str:
     """Return a JSON string. Python escapes exactly as RFC 8785 requires."""
     return json.dumps(string, ensure_ascii=False)
 
 
-def _number(value: object) -> int:
+def _read_positive(value: object) -> int:
     if type(value) is not int or not 0 < value <= MAX_JSON_INT:
         raise ValueError("expected a positive integer")
     return value
 
 
-def _text(value: object) -> str:
+def _read_string(value: object) -> str:
     if not isinstance(value, str):
         raise ValueError("expected a string")  # noqa: TRY004 - invalid data, not a wrong call
     return value
 
 
-def _hash(value: object) -> bytes:
+def _read_key_or_hash(value: object) -> bytes:
     """Decode a key or a hash. `parse_change` checks that the encoding is canonical."""
-    data = urlsafe_b64decode(_text(value) + "=")
+    data = urlsafe_b64decode(_read_string(value) + "=")
     if len(data) != KEY_BYTES:
         raise ValueError("a key or a hash must have 32 bytes")
     return data

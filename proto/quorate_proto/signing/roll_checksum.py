@@ -20,4 +20,5 @@ def checksum_term(  # noqa: PLR0913, PLR0917 - each field that can change by its
 ) -> int:
     """Return one voter's part of the checksum. The fields are those of `quorate.v1.Voter`."""
     text = f"{name}\0{group}\0{weight or 1}\0{number}\0{display_name}\0{has_code_lookup:d}"
-    return int.from_bytes(blake2b(text.encode() + public_key, digest_size=_TERM_BYTES).digest())
+    term = blake2b(text.encode() + public_key, digest_size=_TERM_BYTES)
+    return int.from_bytes(term.digest())

@@ -36,7 +36,7 @@ MAX_REVOKED = 512
 
 def secret_fingerprint(secret: bytes, cluster_id: str) -> bytes:
     """Return a fingerprint that reveals nothing of the cluster secret (HKDF, RFC 5869)."""
-    derivation = HKDF(SHA256(), 32, salt=cluster_id.encode(), info=b"quorate fingerprint v1")
+    derivation = HKDF(SHA256(), length=32, salt=cluster_id.encode(), info=b"quorate fingerprint v1")
     return derivation.derive(secret)[:FINGERPRINT_BYTES]
 
 
