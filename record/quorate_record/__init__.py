@@ -8,14 +8,24 @@ layer and sorts the output. Voters find their own ballot at every step.
 - `crypto/`: ballot encryption, trustees' keys and key shares.
 - `audit/`: universal verification, by anybody.
 - `voters/`: individual verification, by a voter.
-- `evidence/`: proofs of misbehaviour.
+- `evidence.py`: proofs of misbehaviour.
 - `trustees/`: a trustee's offline work.
 - `audit_request.py`: a complete audit, of several copies and with evidence.
 - `anonymity.py`: the people among whom a ballot hides.
 - `action_types.py`: the table of actions in the audit log.
+- `meetings.py`, `offline_votes.py`: the documents of meetings, paper ballots and shows of hands.
 
-E, or `e`, is the election hash: the hash of the definition. A *step* is the board or a complete
-layer, named by its hash. An attribute `written` is a document's encoded bytes.
+These words are used throughout. `docs/security/sealed-format.md` has the exact rules.
+
+- The *election hash* is the hash of the definition. The format calls it E. Fields and released
+  parameters named `e` hold it.
+- The *board* is the bulletin board: the signed list of all encrypted ballots.
+- An *opening*, or *account*, is a trustee's signed report on decrypting one layer of the ballots of
+  one weight.
+- A *step* is the board or a complete layer, named by its hash.
+- A *head* is the length of a list and the Merkle root over its entries.
+- `written` is a document's encoded bytes.
+- A released parameter named `members` is a `FieldReader`: RFC 8259 calls JSON's fields members.
 
 The package uses no network. It needs `cryptography`, `rfc8785`, `quorate_counting`,
 `quorate_proto.signing` and `quorate_common`.

@@ -13,15 +13,18 @@ from argparse import ArgumentParser, Namespace, RawDescriptionHelpFormatter
 from pathlib import Path
 
 _EXIT_USAGE = 2
+_SHA256_BYTES = 32
 _CHECKOUT = Path(__file__).resolve().parents[2]
 
 
 def main(arguments: list[str] | None = None) -> int:
     """Run a command and return its exit status."""
+    # Auditors run this from a checkout, without installing any of its packages.
     sys.path[:0] = [
         str(_CHECKOUT / package) for package in ("record", "counting", "proto", "common")
     ]
-    args = _parser().parse_args(arguments)
+    args = _build_parser().parse_args(arguments)
+    # Titles and names may have characters that the terminal's encoding lacks.
     for stream in (sys.stdout, sys.stderr):
         stream.reconfigure(errors="backslashreplace")  # type: ignore[union-attr]
     try:
@@ -38,7 +41,7 @@ def main(arguments: list[str] | None = None) -> int:
     return status
 
 
-def _audit(args: Namespace) -> int:
+def _run_audit_command(args: Namespace) -> int:
     # These imports need the path that `main` sets.
     from quorate_record import evidence  # noqa: PLC0415
     from quorate_record.audit import report as audit_report  # noqa: PLC0415
@@ -58,34 +61,36 @@ def _audit(args: Namespace) -> int:
         )
     )
     now_us = time.time_ns() // 1000
-    as_text = audit_report.dump_json(audit_report.as_json(report, now_us)) + "\n"
-    sys.stdout.write(as_text if args.json else audit_report.as_text(report, now_us))
+    if args.json:
+        sys.stdout.write(audit_report.dump_json(audit_report.as_json(report, now_us)) + "\n")
+    else:
+        sys.stdout.write(audit_report.as_text(report, now_us))
     return audit_report.exit_status(report)
 
 
-def _verify(args: Namespace) -> int:
+def _run_verify_command(args: Namespace) -> int:
     from quorate_record.audit.audit import audit  # noqa: PLC0415
     from quorate_record.audit.report import dump_json  # noqa: PLC0415
     from quorate_record.formats import archive  # noqa: PLC0415
     from quorate_record.voters.ballot_file import MAX_BYTES, BallotFile  # noqa: PLC0415
     from quorate_record.voters.verify import parse_voter_number, verify  # noqa: PLC0415
 
-    ballot = BallotFile.read(_read(args.ballot, MAX_BYTES))
-    files = archive.read(_read(args.record, archive.MAX_BYTES))
+    ballot = BallotFile.read(_read_file(args.ballot, MAX_BYTES))
+    files = archive.read(_read_file(args.record, archive.MAX_BYTES))
     report, record = audit(files, e=ballot.definition.e)
     if record is None:
         raise ValueError(f"{args.record}: nothing can be read in this record")
-    found = verify(ballot, parse_voter_number(args.number), record, report)
-    text = dump_json(found.as_json()) if args.json else "\n".join(found.lines())
+    verification = verify(ballot, parse_voter_number(args.number), record, report)
+    text = dump_json(verification.as_json()) if args.json else "\n".join(verification.lines())
     sys.stdout.write(f"{text}\n")
-    return 0 if found.is_good else 1
+    return 0 if verification.is_good else 1
 
 
 def _read_files(paths: list[str], limit: int) -> dict[str, bytes]:
-    return {path: _read(path, limit) for path in paths}
+    return {path: _read_file(path, limit) for path in paths}
 
 
-def _read(path: str, limit: int) -> bytes:
+def _read_file(path: str, limit: int) -> bytes:
     from quorate_common.files.reading import read_bytes  # noqa: PLC0415
 
     return read_bytes(Path(path), limit)
@@ -94,17 +99,18 @@ def _read(path: str, limit: int) -> bytes:
 def _parse_ca_hash(typed: str) -> bytes:
     from quorate_proto.signing.encoding import from_base64  # noqa: PLC0415
 
-    found = from_base64(typed)
-    if len(found) != 32:  # noqa: PLR2004 - SHA-256
+    ca_hash = from_base64(typed)
+    if len(ca_hash) != _SHA256_BYTES:
         raise ValueError("--ca: 43 characters, as `ca` in an election's definition")
-    return found
+    return ca_hash
 
 
-def _parser() -> ArgumentParser:
+def _build_parser() -> ArgumentParser:
     parser = ArgumentParser(
         "quorate_record", description=__doc__, formatter_class=RawDescriptionHelpFormatter
     )
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
+
     audit = commands.add_parser("audit", help="check every signature, rule and count in a record")
     audit.add_argument("record", nargs="+", help="the record; several copies are compared")
     audit.add_argument("--fingerprint", help="the election fingerprint, from a letter or the link")
@@ -114,18 +120,20 @@ def _parser() -> ArgumentParser:
     audit.add_argument(
         "--ca", metavar="HASH", help="the hash of the CA's key, if you have no fingerprint"
     )
-    for option, metavar, what in (
+    for option, metavar, help_text in (
         ("--roll", "CSV", "the registrar's list of voters, to compare with the roll"),
         ("--evidence", "FILE", "evidence to check, as `quorate complain` writes it"),
         ("--receipt", "FILE", "the receipt of a ballot that should be on the board"),
     ):
-        audit.add_argument(option, metavar=metavar, help=what, action="append", default=[])
-    audit.set_defaults(run=_audit)
+        audit.add_argument(option, metavar=metavar, help=help_text, action="append", default=[])
+    audit.set_defaults(run=_run_audit_command)
+
     verify = commands.add_parser("verify", help="check that your ballot was counted")
     verify.add_argument("ballot", help="the file that `quorate vote` wrote")
     verify.add_argument("--number", required=True, help="your voter number, from your letter")
     verify.add_argument("record", help="the election's record")
-    verify.set_defaults(run=_verify)
+    verify.set_defaults(run=_run_verify_command)
+
     for command in (audit, verify):
         command.add_argument("--json", action="store_true", help="print JSON")
     return parser

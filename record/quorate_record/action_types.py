@@ -23,12 +23,14 @@ MAX_SEALED_OBJECT_BYTES = 2 * MAX_OBJECT_BYTES
 """An action on a sealed election may list evidence."""
 MAX_REASON_BYTES = 500
 MAX_GROUPS = 200
-MAX_RETENTION_S = 36_500 * 86_400
 _DAY_S = 86_400
+MAX_RETENTION_S = 36_500 * _DAY_S
 _HASH_BYTES = 32
 _MAX_POSITION = 1000
+"""The highest position of a vote on a meeting's agenda."""
 
 Fields = Mapping[str, object]
+"""The JSON fields of an action, which its row calls `object`."""
 
 
 class PutDraft(NamedTuple):
@@ -64,7 +66,7 @@ class Notice(NamedTuple):
 
 
 class Dispute(NamedTuple):
-    """Record that the member with this entry disowns its ballot."""
+    """Record that the member with this voter number says that they did not cast its ballot."""
 
     name: str
     number: int
@@ -100,7 +102,7 @@ class Disclose(NamedTuple):
 
 
 class DropElectorate(NamedTuple):
-    """Drop an electorate that nothing is announced with."""
+    """Drop an electorate with which no election or meeting has been announced."""
 
     electorate_id: bytes
 
@@ -262,7 +264,7 @@ class ShowVote(NamedTuple):
 
 
 class ShowCode(NamedTuple):
-    """Record that the door has shown the code of a member or a guest."""
+    """Record that the code of a member or a guest was shown to them at the meeting's door."""
 
     name: str
     meeting_id: bytes
@@ -326,12 +328,12 @@ UnsealedAction = (
 
 
 class ActionType(NamedTuple):
-    """One kind of row. Without `parse` and `sealed`, only nodes write it."""
+    """One kind of row. If it has neither `parse` nor `sealed`, only nodes write it."""
 
     wording: str | Callable[[Fields], str]
     """An English template over the row's fields, or a function that chooses one."""
     parse: Callable[[FieldReader], UnsealedAction] | None = None
-    """Reads the fields, if officers can sign it for anything but a sealed election."""
+    """The parser of its fields, if officers can sign it for anything but a sealed election."""
     sealed: bool = False
     """Whether officers can sign it for a sealed election."""
     since: DataFormat = DataFormat.V4
@@ -343,11 +345,11 @@ def _(text: str) -> str:
     return text
 
 
-def _name(fields: FieldReader, field: str = "name") -> str:
+def _read_name(fields: FieldReader, field: str = "name") -> str:
     return fields.text(field, MAX_NAME_BYTES, least=1)
 
 
-def _optional_hash(fields: FieldReader, field: str) -> bytes:
+def _read_optional_hash(fields: FieldReader, field: str) -> bytes:
     value = fields.data(field)
     if len(value) not in (0, _HASH_BYTES):
         raise fields.error(field, f"must have {_HASH_BYTES} bytes or none, not {len(value)}")
@@ -355,21 +357,36 @@ def _optional_hash(fields: FieldReader, field: str) -> bytes:
 
 
 def _parse_announce(fields: FieldReader) -> Announce | AnnounceTo:
-    announce = Announce(_name(fields), fields.data("definition", _HASH_BYTES))
+    name = _read_name(fields)
+    definition = fields.data("definition", _HASH_BYTES)
     if not fields.has("electorate"):
-        return announce
-    return fields.inner(
-        "electorate",
-        lambda f: AnnounceTo(
-            *announce, f.data("id", ID_BYTES), f.integer("count"), f.data("root", _HASH_BYTES)
-        ),
+        return Announce(name, definition)
+
+    def read_electorate(electorate: FieldReader) -> AnnounceTo:
+        return AnnounceTo(
+            name,
+            definition,
+            electorate_id=electorate.data("id", ID_BYTES),
+            rows=electorate.integer("count"),
+            root=electorate.data("root", _HASH_BYTES),
+        )
+
+    return fields.inner("electorate", read_electorate)
+
+
+def _parse_draft(fields: FieldReader) -> PutDraft:
+    return PutDraft(
+        name=_read_name(fields),
+        definition=_read_optional_hash(fields, "definition"),
+        replaces=_read_optional_hash(fields, "replaces"),
     )
 
 
 def _parse_creators(fields: FieldReader) -> SetCreators:
     if not fields.has("everyone"):
-        groups = fields.array("groups", 0, MAX_GROUPS)
-        return SetCreators(tuple(_name(FieldReader({"groups": each}), "groups") for each in groups))
+        entries = fields.array("groups", 0, MAX_GROUPS)
+        groups = [_read_name(FieldReader({"groups": entry}), "groups") for entry in entries]
+        return SetCreators(tuple(groups))
     if not fields.flag("everyone"):
         raise fields.error("everyone", "must be true, or missing")
     return SetCreators(None)
@@ -377,14 +394,39 @@ def _parse_creators(fields: FieldReader) -> SetCreators:
 
 def read_withdrawal(fields: FieldReader) -> tuple[str, str]:
     """Read the question's id and the candidate's name of a withdrawal."""
-    return _name(fields, "question"), _name(fields, "withdrawn")
+    return _read_name(fields, "question"), _read_name(fields, "withdrawn")
 
 
 def read_casting_vote(fields: FieldReader) -> tuple[str, bool]:
     """Read the question's id of a casting vote, and whether the vote is yes."""
-    if (vote := fields.text("vote")) not in ("yes", "no"):
+    vote = fields.text("vote")
+    if vote not in ("yes", "no"):
         raise fields.error("vote", 'must be "yes" or "no"')
-    return _name(fields, "question"), vote == "yes"
+    return _read_name(fields, "question"), vote == "yes"
+
+
+def _parse_withdrawal(fields: FieldReader) -> WithdrawCandidate:
+    name = _read_name(fields)
+    question, candidate = read_withdrawal(fields)
+    return WithdrawCandidate(name, question, candidate)
+
+
+def _parse_casting_vote(fields: FieldReader) -> CastingVote:
+    name = _read_name(fields)
+    question, yes = read_casting_vote(fields)
+    return CastingVote(name, question, yes)
+
+
+def _parse_paper_ballots(fields: FieldReader) -> CountPapers:
+    return CountPapers(
+        name=_read_name(fields),
+        before=fields.integer("before", 0, MAX_MARKS),
+        stack=fields.data("stack", _HASH_BYTES),
+    )
+
+
+def _parse_paper_done(fields: FieldReader) -> FinishPaper:
+    return FinishPaper(_read_name(fields), fields.integer("marks"), fields.integer("papers"))
 
 
 def _word_casting_vote(fields: Fields) -> str:
@@ -426,22 +468,72 @@ def _word_retention(fields: Fields) -> str:
     return _("set the retention period in seconds to %(seconds)s")
 
 
-def _meeting(fields: FieldReader) -> tuple[str, bytes]:
-    return _name(fields), fields.data("meeting", ID_BYTES)
+def _read_meeting_id(fields: FieldReader) -> bytes:
+    return fields.data("meeting", ID_BYTES)
+
+
+def _parse_meeting(fields: FieldReader) -> PutMeeting:
+    return PutMeeting(
+        name=_read_name(fields),
+        terms=_read_optional_hash(fields, "terms"),
+        replaces=_read_optional_hash(fields, "replaces"),
+    )
+
+
+def _parse_change_stage(fields: FieldReader) -> ChangeStage:
+    return ChangeStage(_read_name(fields), _read_meeting_id(fields))
 
 
 def _parse_put_vote(fields: FieldReader) -> PutVote:
-    hashes = _optional_hash(fields, "draft"), _optional_hash(fields, "replaces")
-    position = fields.integer("position", 0, _MAX_POSITION)
-    return PutVote(*_meeting(fields), _name(fields, "vote"), *hashes, position)
+    # The order of reading decides which of several errors is reported.
+    return PutVote(
+        draft=_read_optional_hash(fields, "draft"),
+        replaces=_read_optional_hash(fields, "replaces"),
+        position=fields.integer("position", 0, _MAX_POSITION),
+        name=_read_name(fields),
+        meeting_id=_read_meeting_id(fields),
+        vote=_read_name(fields, "vote"),
+    )
+
+
+def _parse_give_proxy(fields: FieldReader) -> GiveProxy:
+    return GiveProxy(
+        name=_read_name(fields),
+        meeting_id=_read_meeting_id(fields),
+        member=fields.integer("member", 1),
+        holder=fields.integer("holder", 1),
+        card=fields.integer("card", 1),
+    )
+
+
+def _parse_revoke_proxy(fields: FieldReader) -> RevokeProxy:
+    return RevokeProxy(
+        name=_read_name(fields),
+        meeting_id=_read_meeting_id(fields),
+        member=fields.integer("member", 1),
+        card=fields.integer("card", 1),
+    )
+
+
+def _parse_show_vote(fields: FieldReader) -> ShowVote:
+    return ShowVote(
+        name=_read_name(fields),
+        meeting_id=_read_meeting_id(fields),
+        vote=fields.text("vote", MAX_NAME_BYTES),
+    )
+
+
+def _parse_show_code(fields: FieldReader) -> ShowCode:
+    return ShowCode(_read_name(fields), _read_meeting_id(fields), fields.integer("member", 1))
 
 
 def _parse_open_vote(fields: FieldReader) -> OpenVote:
     return OpenVote(
-        *_meeting(fields),
-        vote=_name(fields, "vote"),
+        name=_read_name(fields),
+        meeting_id=_read_meeting_id(fields),
+        vote=_read_name(fields, "vote"),
         draft=fields.data("draft", _HASH_BYTES),
-        definition=_optional_hash(fields, "definition"),
+        definition=_read_optional_hash(fields, "definition"),
         entitled=fields.data("entitled", _HASH_BYTES),
         revision=fields.integer("revision"),
         ends_us=fields.integer("ends"),
@@ -450,8 +542,9 @@ def _parse_open_vote(fields: FieldReader) -> OpenVote:
 
 def _parse_hands(fields: FieldReader) -> ShowOfHands:
     return ShowOfHands(
-        *_meeting(fields),
-        vote=_name(fields, "vote"),
+        name=_read_name(fields),
+        meeting_id=_read_meeting_id(fields),
+        vote=_read_name(fields, "vote"),
         draft=fields.data("draft", _HASH_BYTES),
         definition=fields.data("definition", _HASH_BYTES),
         entitled=fields.data("entitled", _HASH_BYTES),
@@ -479,19 +572,15 @@ def _word_vote(fields: Fields) -> str:
     return _("deleted the vote %(vote)s of the meeting %(name)s")
 
 
-def _of_meetings(
+def _meeting_action_type(
     wording: str | Callable[[Fields], str], parse: Callable[[FieldReader], UnsealedAction]
 ) -> ActionType:
+    """Return the type of an action that came with meetings, in data format 5."""
     return ActionType(wording, parse, since=DataFormat.V5)
 
 
 ACTION_TYPES: Mapping[str, ActionType] = {
-    "draft": ActionType(
-        _word_draft,
-        lambda f: PutDraft(
-            _name(f), _optional_hash(f, "definition"), _optional_hash(f, "replaces")
-        ),
-    ),
+    "draft": ActionType(_word_draft, _parse_draft),
     "announce": ActionType(
         _("announced %(name)s"),
         _parse_announce,
@@ -499,50 +588,53 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     ),
     "extend": ActionType(
         _("moved the end of %(name)s to %(ends)s"),
-        lambda f: Extend(_name(f), f.integer("ends", -MAX_JSON_INT)),
+        lambda fields: Extend(_read_name(fields), fields.integer("ends", -MAX_JSON_INT)),
         sealed=True,
     ),
-    "close": ActionType(_("closed %(name)s"), lambda f: Close(_name(f))),
-    "publish": ActionType(_("published the result of %(name)s"), lambda f: Publish(_name(f))),
+    "close": ActionType(_("closed %(name)s"), lambda fields: Close(_read_name(fields))),
+    "publish": ActionType(
+        _("published the result of %(name)s"), lambda fields: Publish(_read_name(fields))
+    ),
     "annul": ActionType(
         _("annulled %(name)s: %(reason)s"),
-        lambda f: Annul(_name(f), f.text("reason", MAX_REASON_BYTES, least=1)),
+        lambda fields: Annul(_read_name(fields), fields.text("reason", MAX_REASON_BYTES, least=1)),
         sealed=True,
     ),
     "take-over": ActionType(
-        _word_take_over, lambda f: TakeOver(_name(f), f.text("to", MAX_NAME_BYTES))
+        _word_take_over,
+        lambda fields: TakeOver(_read_name(fields), fields.text("to", MAX_NAME_BYTES)),
     ),
     "creators": ActionType(_word_creators, _parse_creators),
     "erase": ActionType(
         _("erased a person's name"),
-        lambda f: Erase(f.data("voter", _HASH_BYTES)),
+        lambda fields: Erase(fields.data("voter", _HASH_BYTES)),
         since=DataFormat.V5,
     ),
     "withdraw-candidate": ActionType(
         _("recorded that %(withdrawn)s withdrew from the question %(question)s in %(name)s"),
-        lambda f: WithdrawCandidate(_name(f), *read_withdrawal(f)),
+        _parse_withdrawal,
         sealed=True,
         since=DataFormat.V5,
     ),
     "casting-vote": ActionType(
         _word_casting_vote,
-        lambda f: CastingVote(_name(f), *read_casting_vote(f)),
+        _parse_casting_vote,
         sealed=True,
         since=DataFormat.V5,
     ),
     "delete": ActionType(
         _("deleted the ballots of %(name)s"),
-        lambda f: Delete(_name(f)),
+        lambda fields: Delete(_read_name(fields)),
         since=DataFormat.V5,
     ),
     "resume": ActionType(
         _("stated that the old servers are gone for good, and resumed %(name)s"),
-        lambda f: Resume(_name(f), f.data("record")),
+        lambda fields: Resume(_read_name(fields), fields.data("record")),
         since=DataFormat.V6,
     ),
     "restore-done": ActionType(
         _("stated that the restore is dealt with"),
-        lambda f: SettleRestore(f.integer("restored")),
+        lambda fields: SettleRestore(fields.integer("restored")),
         since=DataFormat.V6,
     ),
     "clock-back": ActionType(
@@ -552,83 +644,68 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     ),
     "retention": ActionType(
         _word_retention,
-        lambda f: SetRetention(f.integer("seconds", 0, MAX_RETENTION_S)),
+        lambda fields: SetRetention(fields.integer("seconds", 0, MAX_RETENTION_S)),
         since=DataFormat.V5,
     ),
     # Electorates and corrections.
     "notice": ActionType(
         _("posted a notice in %(name)s: %(text)s"),
-        lambda f: Notice(_name(f), f.text("text", MAX_NOTICE_BYTES, least=1)),
+        lambda fields: Notice(_read_name(fields), fields.text("text", MAX_NOTICE_BYTES, least=1)),
         sealed=True,
         since=DataFormat.V6,
     ),
     "disputed": ActionType(
         _("recorded that voter %(number)s disputes their ballot or paper mark in %(name)s"),
-        lambda f: Dispute(_name(f), f.integer("number", 1)),
+        lambda fields: Dispute(_read_name(fields), fields.integer("number", 1)),
         sealed=True,
         since=DataFormat.V6,
     ),
     "disclose": ActionType(
-        _("made %(name)s public"), lambda f: Disclose(_name(f)), since=DataFormat.V6
+        _("made %(name)s public"), lambda fields: Disclose(_read_name(fields)), since=DataFormat.V6
     ),
     "drop-electorate": ActionType(
         _("discarded the list of voters of an unannounced election"),
-        lambda f: DropElectorate(f.data("id", ID_BYTES)),
+        lambda fields: DropElectorate(fields.data("id", ID_BYTES)),
         since=DataFormat.V6,
     ),
     # Paper ballots.
     "paper": ActionType(
         _("marked voter %(number)s for a paper ballot in %(name)s"),
-        lambda f: MarkPaper(_name(f), f.integer("number", 1)),
+        lambda fields: MarkPaper(_read_name(fields), fields.integer("number", 1)),
         sealed=True,
         since=DataFormat.V6,
     ),
     "paper-ballots": ActionType(
         _("entered paper ballots in %(name)s"),
-        lambda f: CountPapers(
-            _name(f), f.integer("before", 0, MAX_MARKS), f.data("stack", _HASH_BYTES)
-        ),
+        _parse_paper_ballots,
         since=DataFormat.V6,
     ),
     "paper-done": ActionType(
         _("finished the paper ballots of %(name)s (marks: %(marks)s, papers: %(papers)s)"),
-        lambda f: FinishPaper(_name(f), f.integer("marks"), f.integer("papers")),
+        _parse_paper_done,
         sealed=True,
         since=DataFormat.V6,
     ),
     # General meetings.
-    "meeting": _of_meetings(
-        _word_meeting,
-        lambda f: PutMeeting(_name(f), _optional_hash(f, "terms"), _optional_hash(f, "replaces")),
-    ),
-    "meeting-begin": _of_meetings(
-        _("began the meeting %(name)s"), lambda f: ChangeStage(*_meeting(f))
-    ),
-    "meeting-end": _of_meetings(
-        _("ended the meeting %(name)s"), lambda f: ChangeStage(*_meeting(f))
-    ),
-    "meeting-vote": _of_meetings(_word_vote, _parse_put_vote),
-    "meeting-open": _of_meetings(
+    "meeting": _meeting_action_type(_word_meeting, _parse_meeting),
+    "meeting-begin": _meeting_action_type(_("began the meeting %(name)s"), _parse_change_stage),
+    "meeting-end": _meeting_action_type(_("ended the meeting %(name)s"), _parse_change_stage),
+    "meeting-vote": _meeting_action_type(_word_vote, _parse_put_vote),
+    "meeting-open": _meeting_action_type(
         _("opened the vote %(vote)s of the meeting %(name)s"), _parse_open_vote
     ),
-    "meeting-proxy": _of_meetings(
+    "meeting-proxy": _meeting_action_type(
         _("recorded that voter %(holder)s represents voter %(member)s at the meeting %(name)s"),
-        lambda f: GiveProxy(
-            *_meeting(f), f.integer("member", 1), f.integer("holder", 1), f.integer("card", 1)
-        ),
+        _parse_give_proxy,
     ),
-    "meeting-revoke": _of_meetings(
+    "meeting-revoke": _meeting_action_type(
         _("ended the proxy of voter %(member)s at the meeting %(name)s"),
-        lambda f: RevokeProxy(*_meeting(f), f.integer("member", 1), f.integer("card", 1)),
+        _parse_revoke_proxy,
     ),
-    "meeting-show": ActionType(
-        _word_show,
-        lambda f: ShowVote(*_meeting(f), f.text("vote", MAX_NAME_BYTES)),
-        since=DataFormat.V6,
-    ),
+    "meeting-show": ActionType(_word_show, _parse_show_vote, since=DataFormat.V6),
     "meeting-code": ActionType(
         _("showed the code of voter %(member)s at the meeting %(name)s"),
-        lambda f: ShowCode(*_meeting(f), f.integer("member", 1)),
+        _parse_show_code,
         since=DataFormat.V6,
     ),
     "meeting-hands": ActionType(
@@ -663,7 +740,7 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     "seen": ActionType(_("auditor %(auditor)s witnessed a step of %(name)s")),
 }
 BEFORE_ANNOUNCEMENT = ("freeze", "thaw")
-"""These name a sealed election by its `id`. All later actions name it by its hash, `election`."""
+"""The actions that name a sealed election by its `id`. Later ones name it by its hash."""
 
 
 def parse_action(name: str, data: bytes) -> UnsealedAction | SealedAction:
@@ -673,19 +750,23 @@ def parse_action(name: str, data: bytes) -> UnsealedAction | SealedAction:
         value = from_json(data)
     except ValueError as error:
         raise MemberError("object", str(error)) from None
-    members = FieldReader(value)
+    reader = FieldReader(value)  # refuses anything but an object
     fields = cast("Fields", value)
+
     if name in BEFORE_ANNOUNCEMENT:
         return SealedAction(fields)
-    if members.has("election"):
-        # Every released node rejects this, and replicas must agree. Only `lost` has a field `by`.
-        if (first := next(iter(fields))) not in ("by", "election"):
-            raise members.error(first, "is not a known field")
+    if reader.has("election"):
+        # Fields are sorted by name. Every released node rejects an action with a field before
+        # `election`, and replicas must agree. The exception is `by`, which only `lost` has.
+        first_field = next(iter(fields))
+        if first_field not in ("by", "election"):
+            raise reader.error(first_field, "is not a known field")
         return SealedAction(fields)
+
     parse = ACTION_TYPES[name].parse if name in ACTION_TYPES else None
     if parse is None:
-        known = ", ".join(each for each, kind in ACTION_TYPES.items() if kind.parse)
-        raise MemberError("what", f"must be one of {known}")
+        valid_names = [key for key, action_type in ACTION_TYPES.items() if action_type.parse]
+        raise MemberError("what", f"must be one of {', '.join(valid_names)}")
     _check_size(data, MAX_OBJECT_BYTES)
     return FieldReader.read(value, parse)
 
@@ -704,14 +785,20 @@ def describe_action(name: str, fields: Fields) -> tuple[str, dict[str, object]] 
         return None
     wording = ACTION_TYPES[name].wording
     template = wording if isinstance(wording, str) else wording(fields)
+
     values = dict(fields)
-    if isinstance(ends := fields.get("ends"), int):
-        values["ends"] = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=ends)
-    if isinstance(seconds := fields.get("seconds"), int):
+    ends_us = fields.get("ends")
+    if isinstance(ends_us, int):
+        values["ends"] = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=ends_us)
+    seconds = fields.get("seconds")
+    if isinstance(seconds, int):
         values["days"] = seconds // _DAY_S
-    if isinstance(groups := fields.get("groups"), list):
+    groups = fields.get("groups")
+    if isinstance(groups, list):
         values["groups"] = ", ".join(map(str, cast("list[object]", groups)))
+
     try:
-        return (template, values) if template % values else None
+        description = template % values
     except KeyError:
-        return None
+        return None  # the row lacks a field that the template needs
+    return (template, values) if description else None

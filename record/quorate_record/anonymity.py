@@ -1,10 +1,11 @@
-"""The people among whom a ballot hides, and the warnings if they are too few.
+"""Anonymity sets: the people among whom a ballot hides, and the warnings if they are too few.
 
 Rule 1: a ballot hides only among those of its weight, because each weight is counted apart.
 Rule 2: people count, not ballots. The holder of proxies knows all the ballots that they cast.
-Rule 3: tellers know the papers. From them, a paper hides only among papers, and an online ballot
-        only among online ones.
-Rule 4: only a paper can have a spoilt answer, so that tells every reader of a record it is one.
+Rule 3: tellers know the paper ballots. So from tellers, a paper ballot hides only among paper
+ballots, and an online ballot only among online ones.
+Rule 4: only a paper ballot can have a spoilt answer. Such an answer therefore shows every reader of
+the record that its ballot was on paper.
 """
 
 from collections import defaultdict
@@ -28,8 +29,9 @@ ONLINE_CODES = (
     "proxies-few-people",
     "proxies-few-people-of",
 )
-"""The codes of `online_warnings`."""
+"""The message codes of the warnings that `online_warnings` returns."""
 _MAX_SHOWN = 5
+"""The most weights that a warning lists."""
 
 
 class Ballot(NamedTuple):
@@ -41,7 +43,10 @@ class Ballot(NamedTuple):
 
 
 class AnonymitySet(NamedTuple):
-    """The ballots of one weight, the people who cast them, and how many do so in each way."""
+    """The number of ballots of one weight, and of the people who cast them.
+
+    `online` and `on_paper` count the people who cast ballots in that way.
+    """
 
     ballots: int
     people: int
@@ -52,41 +57,54 @@ class AnonymitySet(NamedTuple):
 def anonymity_sets(
     ballots: Iterable[Ballot], entitled: EntitledSet | None = None
 ) -> dict[int, AnonymitySet]:
-    """Return the set of each weight, in ascending order. A meeting's vote has `entitled`."""
-    holders = {each.card: each.holder for each in entitled.proxies} if entitled else {}
-    casters = defaultdict[int, tuple[list[int], list[int]]](lambda: ([], []))
+    """Return the anonymity set of each weight, ascending. A meeting's vote has `entitled`."""
+    holder_by_card = {proxy.card: proxy.holder for proxy in entitled.proxies} if entitled else {}
+    online_casters = defaultdict[int, list[int]](list)
+    paper_casters = defaultdict[int, list[int]](list)
     for number, weight, on_paper in ballots:
-        casters[weight][on_paper].append(holders.get(number, number))
-    return {
-        weight: AnonymitySet(
-            len(online) + len(paper), len({*online, *paper}), len(set(online)), len(set(paper))
+        casters = paper_casters if on_paper else online_casters
+        casters[weight].append(holder_by_card.get(number, number))  # rule 2
+
+    sets: dict[int, AnonymitySet] = {}
+    for weight in sorted(online_casters.keys() | paper_casters.keys()):
+        online = online_casters[weight]
+        paper = paper_casters[weight]
+        sets[weight] = AnonymitySet(
+            ballots=len(online) + len(paper),
+            people=len(set(online + paper)),
+            online=len(set(online)),
+            on_paper=len(set(paper)),
         )
-        for weight, (online, paper) in sorted(casters.items())
-    }
+    return sets
 
 
 def people_by_weight(entitled: EntitledSet) -> dict[int, int]:
     """Return how many people could cast ballots of each weight in a meeting's vote."""
     ballots = (Ballot(number, entitled.weight_of(number)) for number in entitled.voters)
-    return {weight: it.people for weight, it in anonymity_sets(ballots, entitled).items()}
+    sets = anonymity_sets(ballots, entitled)
+    return {weight: anonymity_set.people for weight, anonymity_set in sets.items()}
 
 
 def rare_weights(people: Mapping[int, int], least: int = MIN_BALLOTS) -> list[int]:
-    """Return the weights that too few people have. If all have the same, it is not rare."""
-    return sorted(weight for weight, count in people.items() if count < least) * (len(people) > 1)
+    """Return the weights that fewer than `least` people have, given their number by weight."""
+    if len(people) <= 1:
+        return []  # a weight that everybody has identifies nobody
+    return sorted(weight for weight, count in people.items() if count < least)
 
 
 def list_weights(weights: Sequence[int], unit: str, most: int | None = _MAX_SHOWN) -> str:
     """Return the first few weights as shares of a `WeightUnit`, for a warning."""
-    shown = [WeightUnit(unit).format(each) for each in weights[:most]]
-    return ", ".join(shown) + (", ..." if len(weights) > len(shown) else "")
+    labels = [WeightUnit(unit).format(weight) for weight in weights[:most]]
+    ellipsis = ", ..." if len(weights) > len(labels) else ""
+    return ", ".join(labels) + ellipsis
 
 
 def ordinary_weights_warning(
     people: Mapping[int, int], unit: str, least: int = MIN_HOLDERS
 ) -> Message | None:
     """Return a warning if the totals of a weighted ordinary ballot could reveal a vote."""
-    if not (rare := list_weights(rare_weights(people, least), unit)):
+    rare = list_weights(rare_weights(people, least), unit)
+    if not rare:
         return None
     text = f"fewer than {least} voters share a weight ({rare}): {UNMASKS}"
     return Message(text, code="weight-identifies", least=least, weights=rare)
@@ -96,9 +114,12 @@ def secret_weights_warning(people: Mapping[int, int], unit: str, min_class: int)
     """Return a warning if a weighted secret vote would be refused, or would reveal a vote."""
     is_refused = bool(rare_weights(people, min_class))
     least = min_class if is_refused else MIN_BALLOTS
-    if not (rare := list_weights(rare_weights(people, least), unit)):
+    rare = list_weights(rare_weights(people, least), unit)
+    if not rare:
         return None
-    if set(people.values()) != {1} and is_refused:
+
+    all_weights_differ = set(people.values()) == {1}
+    if is_refused and not all_weights_differ:
         return Message(
             f"fewer than {least} voters have the weight {rare}, so this vote cannot open while it "
             "keeps rare weights secret; vote by heads (one vote each), or count every ballot, "
@@ -113,7 +134,7 @@ def secret_weights_warning(people: Mapping[int, int], unit: str, min_class: int)
             "hides nothing if it counts every ballot; vote by heads (one vote each)",
             code="secrecy-refused-for-all",
         )
-    if set(people.values()) == {1}:
+    if all_weights_differ:
         return Message(
             "all weights differ, so this secret vote hides nothing: anybody who checks the count "
             "can read each member's vote; to keep them secret, vote by heads (one vote each)",
@@ -129,81 +150,92 @@ def secret_weights_warning(people: Mapping[int, int], unit: str, min_class: int)
 
 
 def online_warnings(
-    terms: Definition, sets: Mapping[int, AnonymitySet], *, papers_may_follow: bool
+    definition: Definition, sets: Mapping[int, AnonymitySet], *, papers_may_follow: bool
 ) -> list[Message]:
-    """Return whose online votes the tellers, or else holders of proxies, could work out.
+    """Return warnings if tellers, or else holders of proxies, could work out online votes.
 
     If `papers_may_follow`, anybody without a ballot may still send an envelope.
     """
-    withheld = terms.withheld({weight: it.ballots for weight, it in sets.items()})
-    holders = {each.weight: each.holders for each in terms.classes}
-    to_tellers = dict[int, int]()
-    to_holders = list[int]()
-    for weight, it in sets.items():
-        may_grow = papers_may_follow and it.ballots < holders.get(weight, 0)
-        has_papers = may_grow or (it.on_paper and weight not in withheld)
-        if has_papers and 0 < it.online < enough_online(terms):
-            to_tellers[weight] = it.online
-        elif it.people < min(MIN_BALLOTS, it.ballots) and weight not in withheld:
-            to_holders.append(weight)
-    unit = terms.weight_unit if terms.classes[1:] else None
-    return [
-        *([_few_online(to_tellers, unit)] if to_tellers else []),
-        *([_few_people(to_holders, unit)] if to_holders else []),
-    ]
+    ballot_counts = {weight: anonymity_set.ballots for weight, anonymity_set in sets.items()}
+    withheld = definition.withheld(ballot_counts)
+    voter_counts = {entry.weight: entry.holders for entry in definition.classes}
+
+    exposed_to_tellers = dict[int, int]()  # the number of online voters, by weight
+    exposed_to_holders = list[int]()
+    for weight, anonymity_set in sets.items():
+        is_opened = weight not in withheld
+        may_get_papers = papers_may_follow and anonymity_set.ballots < voter_counts.get(weight, 0)
+        is_mixed_with_papers = may_get_papers or (anonymity_set.on_paper > 0 and is_opened)
+        if is_mixed_with_papers and 0 < anonymity_set.online < enough_online(definition):
+            exposed_to_tellers[weight] = anonymity_set.online  # rule 3
+        elif is_opened and anonymity_set.people < min(MIN_BALLOTS, anonymity_set.ballots):
+            exposed_to_holders.append(weight)  # rule 2: few people, and somebody cast several
+
+    # If all voters have one weight, the warnings name no weight.
+    unit = definition.weight_unit if len(definition.classes) > 1 else None
+    warnings: list[Message] = []
+    if exposed_to_tellers:
+        warnings.append(_warn_of_few_online(exposed_to_tellers, unit))
+    if exposed_to_holders:
+        warnings.append(_warn_of_few_people(exposed_to_holders, unit))
+    return warnings
 
 
-def _few_online(online: Mapping[int, int], unit: str | None) -> Message:
+def _warn_of_few_online(online: Mapping[int, int], unit: str | None) -> Message:
     count = sum(online.values())
-    why = "The tellers know the papers, so the result may show them how these members voted"
+    reason = "The tellers know the papers, so the result may show them how these members voted"
     if unit is None:
-        return Message(f"only {count} voted online. {why}", code="paper-few-online", online=count)
-    shown = list_weights([*online], unit, None)
-    text = f"only {count} voted online with the weight {shown}. {why}"
-    return Message(text, code="paper-few-online-of", online=count, weights=shown)
+        return Message(
+            f"only {count} voted online. {reason}", code="paper-few-online", online=count
+        )
+    weight_list = list_weights([*online], unit, None)
+    text = f"only {count} voted online with the weight {weight_list}. {reason}"
+    return Message(text, code="paper-few-online-of", online=count, weights=weight_list)
 
 
-def _few_people(weights: Sequence[int], unit: str | None) -> Message:
-    few = f"fewer than {MIN_BALLOTS} people cast the ballots"
-    why = "A holder of proxies knows their own, so the result can reveal the other votes"
+def _warn_of_few_people(weights: Sequence[int], unit: str | None) -> Message:
+    problem = f"fewer than {MIN_BALLOTS} people cast the ballots"
+    reason = "A holder of proxies knows their own, so the result can reveal the other votes"
     if unit is None:
-        return Message(f"{few}. {why}", code="proxies-few-people", least=MIN_BALLOTS)
-    shown = list_weights(weights, unit, None)
-    text = f"{few} with the weight {shown}. {why}"
-    return Message(text, code="proxies-few-people-of", least=MIN_BALLOTS, weights=shown)
+        return Message(f"{problem}. {reason}", code="proxies-few-people", least=MIN_BALLOTS)
+    weight_list = list_weights(weights, unit, None)
+    text = f"{problem} with the weight {weight_list}. {reason}"
+    return Message(text, code="proxies-few-people-of", least=MIN_BALLOTS, weights=weight_list)
 
 
-def enough_online(terms: Definition) -> int:
+def enough_online(definition: Definition) -> int:
     """Return how many online voters of a weight hide each other from the tellers."""
-    return max(FEW_ONLINE, terms.min_cast)
+    return max(FEW_ONLINE, definition.min_cast)
 
 
 def exposed_papers(sets: Mapping[int, AnonymitySet]) -> list[int]:
     """Return the weights whose papers come from too few people to hide them from the tellers."""
-    return [weight for weight, it in sets.items() if 0 < it.on_paper < MIN_BALLOTS]
+    return [
+        weight for weight, anonymity_set in sets.items() if 0 < anonymity_set.on_paper < MIN_BALLOTS
+    ]
 
 
 def papers_warning(weights: Sequence[int], unit: str | None, *, spoilt: bool = False) -> Message:
     """Return the warning about `exposed_papers`. `unit` is None if ballots have no weights."""
-    of = "" if unit is None else _with_weights(weights, unit)
+    weight_phrase = "" if unit is None else _describe_weights(weights, unit)
     if spoilt:
         return Message(
-            f"fewer than {MIN_BALLOTS} people voted on paper{of}, and a spoilt answer marks a "
-            "paper in the published ballots: anybody who checks the count can read its other "
-            "answers, and tell whose they may be",
+            f"fewer than {MIN_BALLOTS} people voted on paper{weight_phrase}, and a spoilt answer "
+            "marks a paper in the published ballots: anybody who checks the count can read its "
+            "other answers, and tell whose they may be",
             code="paper-spoilt-identifies",
             least=MIN_BALLOTS,
-            of=of,
+            of=weight_phrase,
         )
     return Message(
-        f"fewer than {MIN_BALLOTS} people vote on paper{of} so far. Unless more do, the tellers "
-        "can tell how they voted",
+        f"fewer than {MIN_BALLOTS} people vote on paper{weight_phrase} so far. Unless more do, "
+        "the tellers can tell how they voted",
         code="paper-few-papers",
         least=MIN_BALLOTS,
-        of=of,
+        of=weight_phrase,
     )
 
 
-def _with_weights(weights: Sequence[int], unit: str) -> Message:
-    shown = list_weights(weights, unit, None)
-    return Message(f" with the weight {shown}", code="with-weights", weights=shown)
+def _describe_weights(weights: Sequence[int], unit: str) -> Message:
+    weight_list = list_weights(weights, unit, None)
+    return Message(f" with the weight {weight_list}", code="with-weights", weights=weight_list)

@@ -43,23 +43,26 @@ _SIGNATURE_FIELDS: Mapping[str, str] = {
 """The field that lists the nodes' signatures, for each file that has one."""
 
 
-def differing_files(here: Record, there: Record) -> Iterator[str]:
+def differing_files(first: Record, second: Record) -> Iterator[str]:
     """Yield the names of the files that both copies have and that disagree."""
-    rows = min(_signed_rows(here), _signed_rows(there))
-    for name in archive.sort_names(here.files.keys() & there.files.keys() - _PER_COPY_FILES):
-        one = here.files[name]
-        other = there.files[name]
+    signed_rows = min(_count_signed_rows(first), _count_signed_rows(second))
+    shared_names = (first.files.keys() & second.files.keys()) - _PER_COPY_FILES
+    for name in archive.sort_names(shared_names):
+        left = first.files[name]
+        right = second.files[name]
+        if left == right:
+            continue
         if name == archive.ACTIONS:
-            same = one.split(b"\n")[:rows] == other.split(b"\n")[:rows]
-        elif name == here.roll_name:  # it grows until the board
-            same = one.startswith(other) or other.startswith(one)
+            agree = left.split(b"\n")[:signed_rows] == right.split(b"\n")[:signed_rows]
+        elif name == first.roll_name:  # the roll grows until there is a board
+            agree = left.startswith(right) or right.startswith(left)
         else:
-            same = one == other or _without_signers(name, one) == _without_signers(name, other)
-        if not same:
+            agree = _without_signers(name, left) == _without_signers(name, right)
+        if not agree:
             yield name
 
 
-def _signed_rows(record: Record) -> int:
+def _count_signed_rows(record: Record) -> int:
     """Return the length of the audit log at the last head that nodes signed."""
     if rows := record.final_rows():
         return len(rows)
@@ -71,21 +74,26 @@ def _signed_rows(record: Record) -> int:
 def _without_signers(name: str, written: bytes) -> object:
     """Return a file's content without the nodes' signatures."""
     try:
-        members = from_json(written)
+        document = from_json(written)
     except ValueError:
         return written
-    if name not in _SIGNATURE_FIELDS or not isinstance(members, dict):
+    if name not in _SIGNATURE_FIELDS or not isinstance(document, dict):
         return written
-    payload = cast("dict[str, object]", members)
-    return {member: value for member, value in payload.items() if member != _SIGNATURE_FIELDS[name]}
+    fields = cast("dict[str, object]", document)
+    return {key: value for key, value in fields.items() if key != _SIGNATURE_FIELDS[name]}
 
 
 @dataclass(frozen=True, kw_only=True)
 class AuditRequest:
     """The input of an audit. Each mapping holds file contents by file name.
 
-    `records` has at least one entry. `e` and `ca` are the trust anchors of `audit`. `letters` are
-    the registrar's lists (CSV).
+    Attributes:
+        records: the copies of the record; at least one.
+        e: the election hash or its printed prefix, which `audit` takes as its trust anchor.
+        ca: the hash of the CA's key, a weaker trust anchor.
+        letters: the registrar's lists of voters (CSV).
+        evidence: the files of evidence.
+        receipts: the receipts of ballots that should be on the board.
     """
 
     records: Mapping[str, bytes]
@@ -104,28 +112,35 @@ def run_audit(request: AuditRequest, progress: Progress | None = None) -> Report
         reports[name], record = _audit_archive(name, written, request, progress)
         if record is not None:
             records[name] = record
-    known = _attributable(records, reports)
-    first, *others = reports.values()
-    for name, other in zip(list(reports)[1:], others, strict=True):
-        if name not in known:
-            other.clear_blame()
-        for found in other.findings:
-            first.add_finding(f"{name}: {found.where}", found.what, found.parties)
-    _compare(records, known, first)
-    if known:
-        _check_attachments(request, next(iter(known.values())), first)
-    return first
+    trusted = _select_trusted(records, reports)
+
+    first_name, *other_names = reports
+    combined = reports[first_name]
+    for name in other_names:
+        report = reports[name]
+        if name not in trusted:
+            report.clear_blame()
+        for finding in report.findings:
+            combined.add_finding(f"{name}: {finding.where}", finding.what, finding.parties)
+
+    _compare_records(records, trusted, combined)
+    if trusted:
+        record = next(iter(trusted.values()))
+        _check_evidence(request, record, combined)
+        for name, written in request.letters.items():
+            _compare_voter_list(name, written, record, combined)
+    return combined
 
 
-def _attributable(
+def _select_trusted(
     records: Mapping[str, Record], reports: Mapping[str, Report]
 ) -> dict[str, Record]:
     """Return the records whose parties' names can be trusted (rule 3)."""
-    asked_for = {name: record for name, record in records.items() if not reports[name].is_other}
-    definitions = [record.definition for record in asked_for.values()]
-    return {
-        name: record for name, record in asked_for.items() if record.definition == definitions[0]
-    }
+    requested = {name: record for name, record in records.items() if not reports[name].is_other}
+    if not requested:
+        return {}
+    definition = next(iter(requested.values())).definition
+    return {name: record for name, record in requested.items() if record.definition == definition}
 
 
 def _audit_archive(
@@ -140,10 +155,12 @@ def _audit_archive(
     return audit(files, e=request.e, ca=request.ca, progress=progress)
 
 
-def _compare(records: Mapping[str, Record], known: Mapping[str, Record], report: Report) -> None:
+def _compare_records(
+    records: Mapping[str, Record], trusted: Mapping[str, Record], report: Report
+) -> None:
     """Report the differences between the records, and who signed both versions."""
     for evidence in find_equivocations(list(records.values())):
-        for record in known.values():
+        for record in trusted.values():
             verdict = verify_evidence(evidence, record)
             if verdict.parties:
                 report.add_finding("the records together", verdict.reason, verdict.parties)
@@ -156,8 +173,9 @@ def _compare(records: Mapping[str, Record], known: Mapping[str, Record], report:
             report.add_finding(f"{other_name}: {file}", f"differs from that in {name}")
 
 
-def _check_attachments(request: AuditRequest, record: Record, report: Report) -> None:
-    dropped: set[tuple[bytes, int]] = set()
+def _check_evidence(request: AuditRequest, record: Record, report: Report) -> None:
+    """Report what each file of evidence and each receipt proves, and the total of lost votes."""
+    dropped: set[tuple[bytes, int]] = set()  # two files may show the same ballot
     for name, evidence in _read_evidence(request, report):
         verdict = verify_evidence(evidence, record)
         if verdict.parties:
@@ -171,20 +189,30 @@ def _check_attachments(request: AuditRequest, record: Record, report: Report) ->
             f"Ballots that were dropped, as shown here: {len(dropped)}, worth {votes} votes."
             + describe_closest_margin(record)
         )
-    for name, written in request.letters.items():
-        try:
-            listed = roll.read_voter_list(written.decode())
-        except ValueError as error:
-            report.add_finding(name, str(error))
-            continue
-        for difference in roll.list_differences(record.persons(), listed):
-            report.add_finding(name, difference)
-        salted = sum(number in listed and bool(listed[number].salt) for number in record.people)
-        report.add_check("people", salted, f"the same on the roll as in {name}")
-        if bare := sum(bool(each.name) and not each.salt for each in listed.values()):
-            report.add_note(f"{name} has {bare:,} names without a salt: nobody can compare them.")
-        if erased := sum(number in listed and listed[number].is_erased for number in record.people):
-            report.add_note(f"Numbers on the roll whose names are erased in {name}: {erased:,}.")
+
+
+def _compare_voter_list(name: str, written: bytes, record: Record, report: Report) -> None:
+    """Report the differences between a registrar's list of voters and the record's roll."""
+    try:
+        voter_list = roll.read_voter_list(written.decode())
+    except ValueError as error:
+        report.add_finding(name, str(error))
+        return
+    for difference in roll.list_differences(record.persons(), voter_list):
+        report.add_finding(name, difference)
+
+    # The roll has only salted hashes, so a name can be compared only with its salt.
+    on_roll = [voter_list[number] for number in record.people if number in voter_list]
+    with_salt = [voter for voter in on_roll if voter.salt]
+    report.add_check("people", len(with_salt), f"the same on the roll as in {name}")
+    unsalted = [voter for voter in voter_list.values() if voter.name and not voter.salt]
+    if unsalted:
+        report.add_note(
+            f"{name} has {len(unsalted):,} names without a salt: nobody can compare them."
+        )
+    erased = [voter for voter in on_roll if voter.is_erased]
+    if erased:
+        report.add_note(f"Numbers on the roll whose names are erased in {name}: {len(erased):,}.")
 
 
 def _dropped_ballots(evidence: Evidence, record: Record) -> set[tuple[bytes, int]]:
@@ -198,6 +226,7 @@ def _dropped_ballots(evidence: Evidence, record: Record) -> set[tuple[bytes, int
 
 
 def _read_evidence(request: AuditRequest, report: Report) -> Iterator[tuple[str, Evidence]]:
+    """Yield the evidence and the receipts by file name, and note the files that are unreadable."""
     for name, written in (*request.evidence.items(), *request.receipts.items()):
         try:
             if name in request.evidence:

@@ -3,11 +3,11 @@
 - `layer`: a ballot before and after a layer, with the ephemeral key that links the two.
 - `receipt`: the nodes' signatures for a ballot.
 - `deposit`: a trustee's key shares that do not give the key.
-- `twice`: an equivocation, two signed messages of which the signer may sign only one.
+- `twice`: an equivocation, which is two signed messages of which the signer may sign only one.
 
-To equivocate is to sign two messages for one slot. A trustee may sign one acceptance for an
-election id, and one opening for a layer and weight. A node may sign one announcement for an
-election id, and one board, one outcome and one final attestation for an E.
+A *slot* is a subject on which a key may sign only one message. A trustee may sign one acceptance
+for an election id, and one opening for a layer and weight. A node may sign one announcement for an
+election id. For an election hash it may sign one board, one outcome and one final attestation.
 """
 
 from collections.abc import Iterator, Sequence
@@ -19,6 +19,7 @@ from quorate_proto.signing.ed25519 import SIGNATURE_BYTES, is_signed
 from quorate_proto.signing.encoding import (
     FieldReader,
     MemberError,
+    decode_entries,
     digest,
     from_json,
     tag,
@@ -42,12 +43,16 @@ from quorate_record.formats.signed_messages import Signed, Signer, valid_signers
 
 MAX_BYTES = 16 * MIB
 """The size limit of an evidence file or a receipt."""
-_MAX_SHARES = 20
+_MAX_SHARES = 20  # of one key, with 7 trustees
 
 
 @dataclass(frozen=True, slots=True)
 class LayerEvidence:
-    """Proof that `before` encrypts `after`, with the key `ephemeral`. `election` is E."""
+    """Proof that the ballot `before` a layer decrypts to `after`.
+
+    Anybody can repeat the encryption with the voter's key `ephemeral`. `election` is the election
+    hash.
+    """
 
     election: bytes
     layer: int
@@ -71,7 +76,7 @@ class LayerEvidence:
 
 @dataclass(frozen=True, slots=True)
 class ReceiptEvidence:
-    """A receipt for a ballot."""
+    """A receipt, as proof that nodes held a ballot that the board may lack."""
 
     receipt: Receipt
 
@@ -82,7 +87,7 @@ class ReceiptEvidence:
 
 @dataclass(frozen=True, slots=True)
 class DepositEvidence:
-    """All shares of a trustee's key."""
+    """All shares of a trustee's key, as proof that they do not give the key."""
 
     trustee: int
     shares: tuple[bytes, ...]
@@ -95,7 +100,10 @@ class DepositEvidence:
 
 @dataclass(frozen=True, slots=True)
 class EquivocationEvidence:
-    """Two conflicting messages. `objects` are their definitions, both empty if E is the same."""
+    """Two conflicting messages that the key `signer` has signed.
+
+    `objects` are the messages' definitions. Both are empty if the definition is the same.
+    """
 
     messages: tuple[bytes, bytes]
     objects: tuple[bytes, bytes]
@@ -107,7 +115,7 @@ class EquivocationEvidence:
         return {
             "kind": "twice",
             "messages": list(map(to_base64, self.messages)),
-            "objects": [from_json(each) if each else "" for each in self.objects],
+            "objects": [from_json(definition) if definition else "" for definition in self.objects],
             "signatures": list(map(to_base64, self.signatures)),
             "signer": to_base64(self.signer),
         }
@@ -128,67 +136,65 @@ def evidence_hash(evidence: Evidence) -> bytes:
 
 def read(written: bytes) -> Evidence:
     """Read a file of evidence. Raises ValueError."""
-    return FieldReader.read(from_json(written), _read, "evidence")
+    return FieldReader.read(from_json(written), _read_evidence, "evidence")
 
 
-def _read(members: FieldReader) -> Evidence:
-    kind = members.text("kind")
+def _read_evidence(fields: FieldReader) -> Evidence:
+    kind = fields.text("kind")
     match kind:
         case "layer":
             return LayerEvidence(
-                election=members.data("election", HASH_BYTES),
-                layer=members.integer("layer", 1, MAX_TRUSTEES),
-                weight=members.integer("weight", 1),
-                before=members.data("before"),
-                after=members.data("after"),
-                ephemeral=members.data("ephemeral", PUBLIC_KEY_BYTES),
+                election=fields.data("election", HASH_BYTES),
+                layer=fields.integer("layer", 1, MAX_TRUSTEES),
+                weight=fields.integer("weight", 1),
+                before=fields.data("before"),
+                after=fields.data("after"),
+                ephemeral=fields.data("ephemeral", PUBLIC_KEY_BYTES),
             )
         case "receipt":
-            return ReceiptEvidence(members.inner("receipt", Receipt.read))
+            return ReceiptEvidence(fields.inner("receipt", Receipt.read))
         case "deposit":
-            shares = [
-                FieldReader({"piece": each}) for each in members.array("pieces", 1, _MAX_SHARES)
-            ]
-            trustee = members.integer("trustee", 1, MAX_TRUSTEES)
-            return DepositEvidence(
-                trustee, tuple(each.data("piece", PUBLIC_KEY_BYTES) for each in shares)
-            )
+            entries = fields.array("pieces", 1, _MAX_SHARES)
+            trustee = fields.integer("trustee", 1, MAX_TRUSTEES)
+            return DepositEvidence(trustee, decode_entries(entries, "piece", PUBLIC_KEY_BYTES))
         case "twice":
             return EquivocationEvidence(
-                messages=_pair(members, "messages"),
-                objects=_objects(members),
-                signatures=_pair(members, "signatures", SIGNATURE_BYTES),
-                signer=members.data("signer", PUBLIC_KEY_BYTES),
+                messages=_read_pair(fields, "messages"),
+                objects=_read_definitions(fields),
+                signatures=_read_pair(fields, "signatures", SIGNATURE_BYTES),
+                signer=fields.data("signer", PUBLIC_KEY_BYTES),
             )
         case _:
             raise MemberError("evidence.kind", "must be layer, receipt, deposit or twice")
 
 
-def _pair(members: FieldReader, member: str, length: int | None = None) -> tuple[bytes, bytes]:
-    first, second = (FieldReader({member: each}) for each in members.array(member, 2, 2))
-    return first.data(member, length), second.data(member, length)
+def _read_pair(fields: FieldReader, name: str, length: int | None = None) -> tuple[bytes, bytes]:
+    first, second = decode_entries(fields.array(name, 2, 2), name, length)
+    return first, second
 
 
-def _objects(members: FieldReader) -> tuple[bytes, bytes]:
-    first, second = members.array("objects", 2, 2)
-    return _definition(first), _definition(second)
+def _read_definitions(fields: FieldReader) -> tuple[bytes, bytes]:
+    first, second = fields.array("objects", 2, 2)
+    return _read_definition(first), _read_definition(second)
 
 
-def _definition(value: object) -> bytes:
+def _read_definition(value: object) -> bytes:
     if value == "":
         return b""
     return to_json(FieldReader({"objects": value}, "evidence").mapping("objects"))
 
 
-_ACCEPTS = tag("trustee-accepts")
-_OPENING = tag("opening")
-_OF_NODES = (tag("board"), tag("outcome"), tag("final"))
-_ANNOUNCED = tag("announced")
-_OPENED = 32 + 1 + 8  # E, layer and weight
+_ACCEPTS_TAG = tag("trustee-accepts")
+_OPENING_TAG = tag("opening")
+_ANNOUNCED_TAG = tag("announced")
+_ONCE_PER_ELECTION_TAGS = (tag("board"), tag("outcome"), tag("final"))
+"""The tags of the messages that a node may sign once for an election hash."""
+_OPENING_SUBJECT_BYTES = len(_OPENING_TAG) + HASH_BYTES + 1 + 8
+"""The start of an opening's message: the tag, the election hash, the layer and the weight."""
 
 
 class Slot(NamedTuple):
-    """A subject for which one key may sign only one message. `party` names the key's owner."""
+    """A subject `what`, on which `key` may sign only one message. `party` names the key's owner."""
 
     what: bytes
     key: bytes
@@ -196,6 +202,8 @@ class Slot(NamedTuple):
 
 
 class _SignedMessage(NamedTuple):
+    """A validly signed message that fills a slot, with the definition of its election."""
+
     slot: Slot
     message: bytes
     signature: bytes
@@ -207,77 +215,96 @@ def slot_of(definition: Definition, message: bytes, signer: bytes = b"") -> Slot
 
     `signer` is the signing key, for messages that every node or trustee may sign once.
     """
-    e = definition.e
-    by_id = definition.election_id + definition.e
-    node = next((each for each in definition.nodes if each.key == signer), None)
-    if message.startswith(_ACCEPTS + by_id):
-        number = message[len(_ACCEPTS + by_id) :][:1]
-        trustee = definition.trustees[int.from_bytes(number) - 1 : int.from_bytes(number)]
-        return _slot_of_trustee(_ACCEPTS + definition.election_id + number, trustee)
-    if message.startswith(_OPENING + e):
-        matching = [each for each in definition.trustees if each.signing_key == signer]
-        return _slot_of_trustee(message[: len(_OPENING) + _OPENED], matching)
+    election_id = definition.election_id
+    election_hash = definition.e
+
+    # The slots of an acceptance and an announcement leave out the hash, so that two definitions
+    # with one id conflict.
+    accepts_prefix = _ACCEPTS_TAG + election_id + election_hash
+    if message.startswith(accepts_prefix):
+        number_byte = message.removeprefix(accepts_prefix)[:1]
+        number = int.from_bytes(number_byte)
+        if not 1 <= number <= len(definition.trustees):
+            return None
+        subject = _ACCEPTS_TAG + election_id + number_byte
+        return _trustee_slot(subject, definition.trustees[number - 1])
+
+    if message.startswith(_OPENING_TAG + election_hash):
+        for trustee in definition.trustees:
+            if trustee.signing_key == signer:
+                return _trustee_slot(message[:_OPENING_SUBJECT_BYTES], trustee)
+        return None
+
+    node = next((node for node in definition.nodes if node.key == signer), None)
     if node is None:
         return None
-    if message.startswith(_ANNOUNCED + by_id):
-        return Slot(_ANNOUNCED + definition.election_id, node.key, f"node {node.name}")
-    found = next((each for each in _OF_NODES if message.startswith(each + e)), None)
-    return None if found is None else Slot(found + e, node.key, f"node {node.name}")
+    party = f"node {node.name}"
+    if message.startswith(_ANNOUNCED_TAG + election_id + election_hash):
+        return Slot(_ANNOUNCED_TAG + election_id, node.key, party)
+    for message_tag in _ONCE_PER_ELECTION_TAGS:
+        if message.startswith(message_tag + election_hash):
+            return Slot(message_tag + election_hash, node.key, party)
+    return None
+
+
+def _trustee_slot(subject: bytes, trustee: Trustee) -> Slot:
+    return Slot(subject, trustee.signing_key, f"trustee {trustee.name}")
 
 
 def find_equivocations(records: Sequence[Record]) -> Iterator[EquivocationEvidence]:
     """Yield evidence of equivocation in records of one election or one election id."""
-    known: dict[tuple[bytes, bytes], _SignedMessage] = {}
+    first_in_slot: dict[tuple[bytes, bytes], _SignedMessage] = {}
     for record in records:
-        for statement in _exclusive_messages(record):
-            place = (statement.slot.what, statement.slot.key)
-            other = known.setdefault(place, statement)
-            if other.message != statement.message:
-                same = other.definition == statement.definition
-                yield EquivocationEvidence(
-                    (other.message, statement.message),
-                    (b"", b"") if same else (other.definition, statement.definition),
-                    (other.signature, statement.signature),
-                    statement.slot.key,
-                )
+        for current in _find_slot_messages(record):
+            first = first_in_slot.setdefault((current.slot.what, current.slot.key), current)
+            if first.message == current.message:
+                continue
+            definitions = (first.definition, current.definition)
+            if first.definition == current.definition:
+                definitions = (b"", b"")
+            yield EquivocationEvidence(
+                messages=(first.message, current.message),
+                objects=definitions,
+                signatures=(first.signature, current.signature),
+                signer=current.slot.key,
+            )
 
 
-def _slot_of_trustee(what: bytes, found: Sequence[Trustee]) -> Slot | None:
-    return Slot(what, found[0].signing_key, f"trustee {found[0].name}") if found else None
-
-
-def _exclusive_messages(record: Record) -> Iterator[_SignedMessage]:
+def _find_slot_messages(record: Record) -> Iterator[_SignedMessage]:
     """Yield every validly signed message of a record that fills a slot."""
-    d = record.definition
-    trustees = trustees_as_signers(d)
-    nodes = d.nodes
+    definition = record.definition
+    trustees = trustees_as_signers(definition)
+    nodes = definition.nodes
     if record.announcement is not None:
         for accept in record.announcement.accepts:
             signed = (Signed(accept.trustee, accept.signature),)
-            yield from _validly_signed(d, signed, trustees, accept.message(d))
-        message = signed_messages.announced(d.election_id, d.e)
-        yield from _validly_signed(d, record.announcement.nodes, nodes, message)
+            yield from _filter_valid(definition, signed, trustees, accept.message(definition))
+        message = signed_messages.announced(definition.election_id, definition.e)
+        yield from _filter_valid(definition, record.announcement.nodes, nodes, message)
     if record.board is not None:
-        yield from _validly_signed(d, record.board.signatures, nodes, record.board.message(d.e))
+        message = record.board.message(definition.e)
+        yield from _filter_valid(definition, record.board.signatures, nodes, message)
     for (layer, weight), opening in record.openings.items():
-        before = record.previous(layer, weight) or b""
+        message = opening.message(definition.e, record.previous(layer, weight) or b"")
         signed = (Signed(opening.by, opening.signature),)
-        yield from _validly_signed(d, signed, trustees, opening.message(d.e, before))
+        yield from _filter_valid(definition, signed, trustees, message)
     if record.outcome is not None and record.outcome_signed is not None:
-        message = signed_messages.outcome(d.e, digest(record.files[archive.OUTCOME]))
-        yield from _validly_signed(d, record.outcome_signed.nodes, nodes, message)
+        message = signed_messages.outcome(definition.e, digest(record.files[archive.OUTCOME]))
+        yield from _filter_valid(definition, record.outcome_signed.nodes, nodes, message)
     if record.final is not None and (rows := record.final_rows()):
-        message = signed_messages.final(d.e, signed_messages.Head.of(rows))
-        yield from _validly_signed(d, record.final.nodes, nodes, message)
+        message = signed_messages.final(definition.e, signed_messages.Head.of(rows))
+        yield from _filter_valid(definition, record.final.nodes, nodes, message)
 
 
-def _validly_signed(
-    definition: Definition, signed: Sequence[Signed], signers: Sequence[Signer], message: bytes
+def _filter_valid(
+    definition: Definition, signatures: Sequence[Signed], signers: Sequence[Signer], message: bytes
 ) -> Iterator[_SignedMessage]:
-    for by in valid_signers(signed, signers, message):
-        signature = next(each.signature for each in signed if each.by == by)
-        slot = slot_of(definition, message, signers[by - 1].key)
-        if slot is not None and slot.key == signers[by - 1].key:
+    """Yield the message once for each valid signature by a key whose slot it fills."""
+    for number in valid_signers(signatures, signers, message):
+        signature = next(signed.signature for signed in signatures if signed.by == number)
+        key = signers[number - 1].key
+        slot = slot_of(definition, message, key)
+        if slot is not None and slot.key == key:
             yield _SignedMessage(slot, message, signature, definition.written)
 
 
@@ -285,7 +312,7 @@ _ALTERED = "this copy of the record is not as it was signed: try another one"
 
 
 class Verdict(NamedTuple):
-    """What evidence shows. `parties` are at fault; there are none if it proves nothing."""
+    """The judgement on evidence. `parties` are at fault; there are none if it proves nothing."""
 
     reason: str
     parties: tuple[str, ...] = ()
@@ -305,28 +332,32 @@ def verify_evidence(evidence: Evidence, record: Record) -> Verdict:
 
 
 def _verify_layer(evidence: LayerEvidence, record: Record) -> Verdict:
+    """Return whether a trustee received a well-formed ballot, and left it out of their output."""
     definition = record.definition
-    place = (evidence.layer, evidence.weight)
+    layer = evidence.layer
+    weight = evidence.weight
     if evidence.election != definition.e:
         return Verdict("it is about another election")
-    opening = record.openings.get(place)
-    taken = record.layer_input(*place)
+    opening = record.openings.get((layer, weight))
+    inputs = record.layer_input(layer, weight)
     if opening is None:
         return Verdict("the layer is not opened yet, or its weight stays sealed")
-    by = signer_of(record, opening)
-    if taken is None or not by or not record.has_intact_list(*place):
+
+    # The trustee answers only for the input and the output that they signed.
+    signer = signer_of(record, opening)
+    if inputs is None or not signer or not record.has_intact_list(layer, weight):
         return Verdict(_ALTERED)
-    if evidence.before not in taken:
+
+    if evidence.before not in inputs:
         return Verdict("that ballot was not among those to be opened")
-    if len(evidence.after) != definition.entry_bytes(evidence.layer):
+    if len(evidence.after) != definition.entry_bytes(layer):
         return Verdict("the sealed content is not the length of a ballot: it does not open")
-    if not any(
-        _is_sealed(evidence, definition, key) for key in _candidate_ballot_keys(evidence, record)
-    ):
+    ballot_keys = _candidate_ballot_keys(evidence, record)
+    if not any(_encrypts_to_input(evidence, definition, key) for key in ballot_keys):
         return Verdict("the ballot does not contain what the evidence claims")
-    if evidence.after in record.lists[place]:
+    if evidence.after in record.lists[layer, weight]:
         return Verdict("the ballot is in the next list, where it belongs")
-    return Verdict("a ballot went in and did not come out", (by,))
+    return Verdict("a ballot went in and did not come out", (signer,))
 
 
 def _candidate_ballot_keys(evidence: LayerEvidence, record: Record) -> Iterator[bytes]:
@@ -343,13 +374,15 @@ def _candidate_ballot_keys(evidence: LayerEvidence, record: Record) -> Iterator[
             yield row.key
 
 
-def _is_sealed(evidence: LayerEvidence, definition: Definition, ballot_key: bytes) -> bool:
+def _encrypts_to_input(evidence: LayerEvidence, definition: Definition, ballot_key: bytes) -> bool:
+    """Return whether encrypting the evidence's `after` again gives exactly its `before`."""
     info = hpke.ballot_info(definition.e, evidence.weight, evidence.layer, ballot_key)
     key = definition.trustees[evidence.layer - 1].opening_key
     return hpke.seal(key, info, evidence.after, evidence.ephemeral) == evidence.before
 
 
 def _verify_receipt(evidence: ReceiptEvidence, record: Record) -> Verdict:
+    """Return whether nodes signed both a receipt and a board that lacks its ballot."""
     receipt = evidence.receipt
     definition = record.definition
     board = record.board
@@ -357,8 +390,8 @@ def _verify_receipt(evidence: ReceiptEvidence, record: Record) -> Verdict:
         return Verdict("it is about another election")
     if not receipt.has_voter_signature():
         return Verdict("its ballot was not signed by this key")
-    signers = receipt.signers(definition)
-    if not signers:
+    receipt_signers = receipt.signers(definition)
+    if not receipt_signers:
         return Verdict("no node has signed the receipt")
     if board is None:
         return Verdict("there is no board yet")
@@ -366,58 +399,65 @@ def _verify_receipt(evidence: ReceiptEvidence, record: Record) -> Verdict:
         return Verdict("the ballot is on the board, where it belongs")
     if not record.has_intact_board:
         return Verdict(_ALTERED)
-    on_board = valid_signers(board.signatures, definition.nodes, board.message(definition.e))
-    both = sorted(signers & on_board)
-    if not both:
+
+    board_signers = valid_signers(board.signatures, definition.nodes, board.message(definition.e))
+    signers_of_both = sorted(receipt_signers & board_signers)
+    if not signers_of_both:
         return Verdict("no node has signed both the receipt and the board")
-    parties = tuple(f"node {definition.nodes[by - 1].name}" for by in both)
+    parties = tuple(f"node {definition.nodes[number - 1].name}" for number in signers_of_both)
     return Verdict("signed for a ballot, and for a board without it", parties)
 
 
 def _verify_deposit(evidence: DepositEvidence, record: Record) -> Verdict:
+    """Return whether a trustee committed to key shares that do not give their key."""
     definition = record.definition
     announcement = record.announcement
     accepts = () if announcement is None else announcement.accepts
-    accept = next((each for each in accepts if each.trustee == evidence.trustee), None)
+    accept = next((accept for accept in accepts if accept.trustee == evidence.trustee), None)
     if accept is None or accept.deposit is None or evidence.trustee > len(definition.trustees):
         return Verdict("this trustee has deposited nothing")
     trustee = definition.trustees[evidence.trustee - 1]
     deposit = accept.deposit
     if not is_signed(trustee.signing_key, accept.message(definition), accept.signature):
         return Verdict(_ALTERED)
-    expected = len(excluded_sets(definition, evidence.trustee))
+
     shares = dict(enumerate(evidence.shares))
-    if len(shares) != expected or not all(
-        matches_commitment(definition, deposit, place, share) for place, share in shares.items()
+    is_complete = len(shares) == len(excluded_sets(definition, evidence.trustee))
+    if not is_complete or not all(
+        matches_commitment(definition, deposit, index, share) for index, share in shares.items()
     ):
         return Verdict("these are not all the key shares that the trustee committed to")
-    rebuilt = trustee_keys.reconstruct_key(shares).public_key().public_bytes_raw()
-    if rebuilt == trustee.opening_key:
+    rebuilt_key = trustee_keys.reconstruct_key(shares).public_key().public_bytes_raw()
+    if rebuilt_key == trustee.opening_key:
         return Verdict("the key shares give the trustee's key, as they should")
     return Verdict("deposited key shares that do not give the key", (f"trustee {trustee.name}",))
 
 
 def _verify_equivocation(evidence: EquivocationEvidence, definition: Definition) -> Verdict:
-    if evidence.messages[0] == evidence.messages[1]:
+    """Return whether one key signed two different messages for one slot."""
+    first_message, second_message = evidence.messages
+    if first_message == second_message:
         return Verdict("both messages are the same")
+
     definitions = [definition, definition]
     if any(evidence.objects):
         try:
-            definitions = [Definition.read(each) for each in evidence.objects]
+            definitions = [Definition.read(written) for written in evidence.objects]
         except ValueError:
             return Verdict("its definitions can't be read")
-        # Take names only from the trusted definition: a forged one can have any names.
         if definition not in definitions:
             return Verdict("it is about another election")
-    first, second = (
-        slot_of(of, message, evidence.signer)
-        for of, message in zip(definitions, evidence.messages, strict=True)
-    )
-    if first is None or second is None or first.what != second.what:
+
+    first_slot = slot_of(definitions[0], first_message, evidence.signer)
+    second_slot = slot_of(definitions[1], second_message, evidence.signer)
+    if first_slot is None or second_slot is None or first_slot.what != second_slot.what:
         return Verdict("the two messages do not contradict each other")
-    if not first.key == second.key == evidence.signer:
+    if first_slot.key != evidence.signer or second_slot.key != evidence.signer:
         return Verdict("the signer is not the one whose messages these are")
-    if not all(map(is_signed, [evidence.signer] * 2, evidence.messages, evidence.signatures)):
-        return Verdict("a signature is invalid")
-    party = (first if definitions[0] == definition else second).party
-    return Verdict("signed two messages that contradict each other", (party,))
+    for message, signature in zip(evidence.messages, evidence.signatures, strict=True):
+        if not is_signed(evidence.signer, message, signature):
+            return Verdict("a signature is invalid")
+
+    # Take the name only from the trusted definition: a forged one can have any names.
+    trusted_slot = first_slot if definitions[0] == definition else second_slot
+    return Verdict("signed two messages that contradict each other", (trusted_slot.party,))

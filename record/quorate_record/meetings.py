@@ -41,6 +41,7 @@ ID_BYTES = 16
 MAX_CHARTER_BYTES = 32 << 10
 MAX_PROXIES_HELD = 100
 MAX_MEETING_VOTES = 100
+"""The most votes on one meeting's agenda."""
 MAX_EXCLUDED = 1000
 MAX_VOTE_US = 24 * 3600 * 1_000_000
 """A vote that nobody closes ends after this time."""
@@ -48,20 +49,20 @@ MAX_VOTE_US = 24 * 3600 * 1_000_000
 PAPER_S = 24 * 3600
 """How long after its close a vote waits for its paper ballots."""
 
-_CARD = "quorate-card:"
-_GUEST = "quorate-guest:"
+_CARD_PREFIX = "quorate-card:"
+_GUEST_PREFIX = "quorate-guest:"
 
-T = TypeVar("T")
+Parsed = TypeVar("Parsed")
 
 
 def card_name(number: int) -> str:
     """Return the login id of a voting card."""
-    return f"{_CARD}{number}"
+    return f"{_CARD_PREFIX}{number}"
 
 
 def guest_name(number: int) -> str:
     """Return the login id of a guest: somebody who holds proxies, and is no member."""
-    return f"{_GUEST}{number}"
+    return f"{_GUEST_PREFIX}{number}"
 
 
 def read_weight_unit(fields: FieldReader) -> str:
@@ -75,17 +76,17 @@ def read_weight_unit(fields: FieldReader) -> str:
 
 def card_group(meeting_id: bytes) -> str:
     """Return the group that a meeting's voting cards have on the roll."""
-    return _CARD + meeting_id.hex()
+    return _CARD_PREFIX + meeting_id.hex()
 
 
 def is_card_group(group: str) -> bool:
     """Return whether the group's entries on the roll are voting cards and not people."""
-    return group.startswith(_CARD)
+    return group.startswith(_CARD_PREFIX)
 
 
 @dataclass(frozen=True)
 class _Document:
-    """A document with one encoding."""
+    """The base of documents that have exactly one encoding, and so one hash."""
 
     @cached_property
     def written(self) -> bytes:
@@ -153,7 +154,7 @@ class MeetingTerms(_Document):
 
     @property
     def needs_format_6(self) -> bool:
-        """Whether they have a field that data format 5 lacks."""
+        """Whether the terms have a field that data format 5 lacks."""
         return self.weighted is not None or self.has_electorate or bool(self.weight_unit)
 
     @property
@@ -162,28 +163,33 @@ class MeetingTerms(_Document):
         return bool(self.codes) or self.audience == MEMBERS or self.officers_see_voters
 
     def _as_json(self) -> dict[str, object]:
+        fields: dict[str, object] = {
+            "title": self.title,
+            "groups": sorted(set(self.groups)),
+            "id": to_base64(self.meeting_id),
+        }
+        if self.weighted is not None:  # here False is not the default
+            fields["weighted"] = self.weighted
         optional = {
             "at_door_only": not self.self_check_in,
-            "audience": self.audience == MEMBERS and MEMBERS,
+            "audience": MEMBERS if self.audience == MEMBERS else None,
             "codes": self.codes,
             "officers_see_voters": self.officers_see_voters,
-            "charter": self.charter and from_json(self.charter),
+            "charter": from_json(self.charter) if self.charter else None,
             "description": self.description,
             "max_proxies": self.max_proxies,
             "paper": self.paper,
-            "quorum": self.quorum and self.quorum.as_json(),
+            "quorum": self.quorum.as_json() if self.quorum else None,
             "starts": self.starts_us,
             "weight_unit": self.weight_unit,
         }
-        named = {"groups": sorted(set(self.groups)), "id": to_base64(self.meeting_id)}
-        rule = {} if self.weighted is None else {"weighted": self.weighted}
-        return {"title": self.title, **named, **rule, **_given(optional)}
+        return fields | _without_defaults(optional)
 
     @classmethod
     def _read(cls, fields: FieldReader) -> Self:
         groups = tuple(
-            FieldReader({"groups": each}).text("groups", MAX_NAME_BYTES, least=1)
-            for each in fields.array("groups", 1, MAX_GROUPS)
+            FieldReader({"groups": entry}).text("groups", MAX_NAME_BYTES, least=1)
+            for entry in fields.array("groups", 1, MAX_GROUPS)
         )
         if any(map(is_card_group, groups)):
             raise fields.error("groups", "voting cards cannot be members")
@@ -193,23 +199,22 @@ class MeetingTerms(_Document):
         codes = fields.text("codes") if fields.has("codes") else ""
         if codes not in ("", ELECTION_CODES, LASTING_CODES):
             raise fields.error("codes", f'must be "{ELECTION_CODES}" or "{LASTING_CODES}"')
-        has_quorum = fields.has("quorum")
-        has_limit = fields.has("max_proxies")
+
         terms = cls(
             meeting_id=fields.data("id", ID_BYTES),
             title=fields.text("title", MAX_TITLE_BYTES, least=1),
             groups=groups,
-            quorum=_rule(Quorum.from_json, fields.mapping("quorum")) if has_quorum else None,
-            max_proxies=fields.integer("max_proxies", 0, MAX_PROXIES_HELD) if has_limit else 0,
-            self_check_in=not _flag(fields, "at_door_only"),
+            quorum=_read_quorum(fields),
+            max_proxies=_read_max_proxies(fields),
+            self_check_in=not _read_flag(fields, "at_door_only"),
             starts_us=fields.integer("starts") if fields.has("starts") else 0,
-            description=_description(fields),
+            description=_read_description(fields),
             charter=charter,
             weighted=fields.flag("weighted") if fields.has("weighted") else None,
             codes=codes,
             audience=fields.text("audience") if fields.has("audience") else PUBLIC,
-            officers_see_voters=_flag(fields, "officers_see_voters"),
-            paper=_flag(fields, "paper"),
+            officers_see_voters=_read_flag(fields, "officers_see_voters"),
+            paper=_read_flag(fields, "paper"),
             weight_unit=read_weight_unit(fields),
         )
         if terms.paper and not terms.has_electorate:
@@ -242,15 +247,19 @@ class VoteDraft(_Document):
     @property
     def needs_format_6(self) -> bool:
         """Whether it has a field that data format 5 lacks."""
-        has_heads_majority = any(each.heads_majority for each in self.questions)
+        has_heads_majority = any(question.heads_majority for question in self.questions)
         return self.count_every_ballot or self.roll_call or has_heads_majority
 
     def definition(self, terms: MeetingTerms, ends_us: int) -> Definition:
         """Return the definition of its election, with the meeting's groups and quorum."""
+        codes = terms.codes
+        if not codes and terms.has_electorate:
+            codes = LASTING_CODES
         return Definition(
             title=self.title,
             questions=tuple(
-                replace(each, quorum=each.quorum or terms.quorum) for each in self.questions
+                replace(question, quorum=question.quorum or terms.quorum)
+                for question in self.questions
             ),
             groups=tuple(sorted(set(terms.groups))),
             ends_us=ends_us,
@@ -258,7 +267,7 @@ class VoteDraft(_Document):
             publish_by_hand=self.publish_by_hand,
             weighted=self.weighted,
             description=self.description,
-            codes=terms.codes or (LASTING_CODES if terms.has_electorate else ""),
+            codes=codes,
             audience=terms.audience,
             officers_see_voters=terms.officers_see_voters,
             paper_s=PAPER_S if terms.paper else 0,
@@ -276,25 +285,25 @@ class VoteDraft(_Document):
             "description": self.description,
             "excluded": sorted(set(self.excluded)),
             "publish_by_hand": self.publish_by_hand,
-            "questions": [each.as_json() for each in self.questions],
+            "questions": [question.as_json() for question in self.questions],
             "roll_call": self.roll_call,
             "secret": self.secret,
             "weighted": self.weighted,
         }
-        return {"title": self.title, **_given(optional)}
+        return {"title": self.title, **_without_defaults(optional)}
 
     @classmethod
     def _read(cls, fields: FieldReader) -> Self:
         title = fields.text("title", MAX_TITLE_BYTES, least=1)
         if not fields.has("questions"):
-            return cls(title, (), description=_description(fields))
+            return cls(title, (), description=_read_description(fields))
         questions = tuple(
-            _rule(Question.from_json, each, f"questions[{at}].")
-            for at, each in enumerate(fields.array("questions", 1, MAX_QUESTIONS))
+            _parse_counting_value(Question.from_json, entry, f"questions[{index}].")
+            for index, entry in enumerate(fields.array("questions", 1, MAX_QUESTIONS))
         )
-        if len({each.id for each in questions}) < len(questions):
+        if len({question.id for question in questions}) < len(questions):
             raise fields.error("questions", "two have the same id")
-        if any(each.attachments for each in questions):
+        if any(question.attachments for question in questions):
             raise fields.error("questions", "a meeting's votes have no photos or statement files")
         if fields.has("roll_call") and fields.has("secret"):
             raise fields.error("roll_call", "a vote cannot be both secret and a roll call")
@@ -302,13 +311,13 @@ class VoteDraft(_Document):
         return cls(
             title=title,
             questions=questions,
-            secret=_flag(fields, "secret"),
-            excluded=_numbers(excluded, "excluded"),
-            description=_description(fields),
-            weighted=_flag(fields, "weighted"),
-            publish_by_hand=_flag(fields, "publish_by_hand"),
-            count_every_ballot=_flag(fields, "count_every_ballot"),
-            roll_call=_flag(fields, "roll_call"),
+            secret=_read_flag(fields, "secret"),
+            excluded=_require_ascending(excluded, "excluded"),
+            description=_read_description(fields),
+            weighted=_read_flag(fields, "weighted"),
+            publish_by_hand=_read_flag(fields, "publish_by_hand"),
+            count_every_ballot=_read_flag(fields, "count_every_ballot"),
+            roll_call=_read_flag(fields, "roll_call"),
         )
 
 
@@ -322,7 +331,7 @@ class Proxy(NamedTuple):
 
 @dataclass(frozen=True)
 class EntitledSet(_Document):
-    """Who takes part in one vote. Numbers ascend.
+    """The members who take part in one vote. All lists of voter numbers ascend.
 
     Attributes:
         revision: the number of changes of attendance that it reflects.
@@ -345,30 +354,32 @@ class EntitledSet(_Document):
 
     @cached_property
     def voters(self) -> Mapping[int, int]:
-        """By the number of each member or card that may cast a ballot, whose ballot it is."""
+        """The members and cards that may cast a ballot: for each number, whose ballot it is."""
         excluded = set(self.excluded)
-        own = {member: member for member in self.present if member not in excluded}
-        return own | {
-            each.card: each.member
-            for each in self.proxies
-            if each.holder not in excluded and each.member not in excluded
-        }
+        voters = {member: member for member in self.present if member not in excluded}
+        for proxy in self.proxies:
+            if proxy.holder not in excluded and proxy.member not in excluded:  # rule 3
+                voters[proxy.card] = proxy.member
+        return voters
 
     def cards_of(self, holder: int) -> tuple[Proxy, ...]:
         """Return the proxies with which a member may cast ballots."""
-        return self._cards.get(holder, ())
+        return self._proxies_by_holder.get(holder, ())
 
     def weight_of(self, number: int) -> int:
         """Return the weight of a member's or a card's ballot; 0 if it may cast none."""
-        return self.weights.get(self.voters[number], 1) if number in self.voters else 0
+        if number not in self.voters:
+            return 0
+        member = self.voters[number]
+        return self.weights.get(member, 1)
 
     @cached_property
-    def _cards(self) -> Mapping[int, tuple[Proxy, ...]]:
-        held: dict[int, tuple[Proxy, ...]] = {}
+    def _proxies_by_holder(self) -> Mapping[int, tuple[Proxy, ...]]:
+        by_holder: dict[int, tuple[Proxy, ...]] = {}
         for proxy in self.proxies:
             if proxy.card in self.voters:
-                held[proxy.holder] = (*held.get(proxy.holder, ()), proxy)
-        return held
+                by_holder[proxy.holder] = (*by_holder.get(proxy.holder, ()), proxy)
+        return by_holder
 
     def _as_json(self) -> dict[str, object]:
         return {
@@ -376,73 +387,105 @@ class EntitledSet(_Document):
             "meeting": to_base64(self.meeting_id),
             "presence": self.presence.as_json(),
             "present": list(self.present),
-            "proxies": [list(each) for each in self.proxies],
+            "proxies": [list(proxy) for proxy in self.proxies],
             "revision": self.revision,
-            "weights": [list(each) for each in sorted(self.weights.items())],
-            **_given({"guests": list(self.guests)}),
+            "weights": [[member, weight] for member, weight in sorted(self.weights.items())],
+            **_without_defaults({"guests": list(self.guests)}),
         }
 
     @classmethod
     def _read(cls, fields: FieldReader) -> Self:
-        present = _numbers(fields.array("present"), "present")
-        proxies = tuple(Proxy(*_row(each, "proxies", 3)) for each in fields.array("proxies"))
-        represented = _numbers((each.member for each in proxies), "proxies")
-        guests = _numbers(fields.array("guests", 1), "guests") if fields.has("guests") else ()
-        everybody = [*present, *guests, *represented, *(each.card for each in proxies)]
-        if len(set(everybody)) < len(everybody):
+        present = _require_ascending(fields.array("present"), "present")
+        proxies = tuple(_read_proxy(entry) for entry in fields.array("proxies"))
+        represented = _require_ascending((proxy.member for proxy in proxies), "proxies")
+        guests: tuple[int, ...] = ()
+        if fields.has("guests"):
+            guests = _require_ascending(fields.array("guests", 1), "guests")
+
+        cards = [proxy.card for proxy in proxies]
+        everybody = [*present, *guests, *represented, *cards]
+        if len(set(everybody)) < len(everybody):  # rule 1
             raise fields.error("proxies", "a member or a card takes part twice")
-        holders = {each.holder for each in proxies}
-        if not holders.issubset((*present, *guests)):
+        holders = {proxy.holder for proxy in proxies}
+        if not holders.issubset(present + guests):  # rule 2
             raise fields.error("proxies", "a holder is not present")
         if not holders.issuperset(guests):
             raise fields.error("guests", "a guest holds no proxy")
-        weights = (_row(each, "weights", 2) for each in fields.array("weights"))
+
+        weight_rows = fields.array("weights")
         return cls(
             meeting_id=fields.data("meeting", ID_BYTES),
             revision=fields.integer("revision"),
             present=present,
             proxies=proxies,
-            excluded=_numbers(fields.array("excluded"), "excluded"),
-            presence=_rule(Presence.from_json, fields.mapping("presence")),
-            weights={row[0]: row[1] for row in weights},
+            excluded=_require_ascending(fields.array("excluded"), "excluded"),
+            presence=_parse_counting_value(Presence.from_json, fields.mapping("presence")),
+            weights=dict(_read_weight(entry) for entry in weight_rows),
             guests=guests,
         )
 
 
-def _given(fields: Mapping[str, object]) -> dict[str, object]:
+def _without_defaults(fields: Mapping[str, object]) -> dict[str, object]:
+    """Return the fields that are not empty, zero, false or None."""
     return {name: value for name, value in fields.items() if value}
 
 
-def _flag(fields: FieldReader, name: str) -> bool:
+def _read_flag(fields: FieldReader, name: str) -> bool:
     return fields.has(name) and fields.flag(name)
 
 
-def _description(fields: FieldReader) -> str:
+def _read_quorum(fields: FieldReader) -> Quorum | None:
+    if not fields.has("quorum"):
+        return None
+    return _parse_counting_value(Quorum.from_json, fields.mapping("quorum"))
+
+
+def _read_max_proxies(fields: FieldReader) -> int:
+    return fields.integer("max_proxies", 0, MAX_PROXIES_HELD) if fields.has("max_proxies") else 0
+
+
+def _read_proxy(value: object) -> Proxy:
+    member, holder, card = _read_number_row(value, "proxies", 3)
+    return Proxy(member, holder, card)
+
+
+def _read_weight(value: object) -> tuple[int, int]:
+    member, weight = _read_number_row(value, "weights", 2)
+    return member, weight
+
+
+def _read_description(fields: FieldReader) -> str:
     return fields.text("description", MAX_TEXT_BYTES) if fields.has("description") else ""
 
 
-def _rule(parse: Callable[[object], T], value: object, where: str = "") -> T:
-    """Parse a value of the counting package, whose errors begin with the field's name."""
+def _parse_counting_value(
+    parse: Callable[[object], Parsed], value: object, path_prefix: str = ""
+) -> Parsed:
+    """Parse a value with the counting package, and turn its errors into MemberError.
+
+    The text of such an error begins with the field's name.
+    """
     try:
         return parse(value)
     except QuestionError as error:
-        member, _, reason = str(error).partition(": ")
-        raise MemberError(where + member, reason) from None
+        field_name, _, reason = str(error).partition(": ")
+        raise MemberError(path_prefix + field_name, reason) from None
 
 
-def _positive(values: Iterable[object], name: str) -> tuple[int, ...]:
+def _require_positive(values: Iterable[object], name: str) -> tuple[int, ...]:
     numbers = tuple(values)
-    if not all(type(each) is int and 0 < each <= MAX_JSON_INT for each in numbers):
+    if not all(type(number) is int and 0 < number <= MAX_JSON_INT for number in numbers):
         raise MemberError(name, "must have only positive whole numbers")
     return cast("tuple[int, ...]", numbers)
 
 
-def _numbers(values: Iterable[object], name: str) -> tuple[int, ...]:
-    numbers = _positive(values, name)
+def _require_ascending(values: Iterable[object], name: str) -> tuple[int, ...]:
+    numbers = _require_positive(values, name)
     if list(numbers) != sorted(set(numbers)):
         raise MemberError(name, "must ascend, none of them twice")
     return numbers
 
 
-def _row(value: object, name: str, length: int) -> tuple[int, ...]:
-    return _positive(FieldReader({name: value}).array(name, length, length), name)
+def _read_number_row(value: object, name: str, length: int) -> tuple[int, ...]:
+    """Read a JSON list of exactly `length` positive numbers."""
+    return _require_positive(FieldReader({name: value}).array(name, length, length), name)

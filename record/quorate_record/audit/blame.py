@@ -8,7 +8,6 @@ Rule 3: the final attestation hashes only the rows. So for a row about ballots o
 signers of the outcome are accountable.
 """
 
-from collections.abc import Callable
 from dataclasses import dataclass
 
 from quorate_proto.signing.encoding import digest
@@ -18,16 +17,21 @@ from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.signed_messages import Head, Signed, valid_signers
 
 Parties = tuple[str, ...]
+"""The names of those who are accountable, such as "node n1" or "trustee Ada"."""
 _FILE_ACTIONS = frozenset({"differs", "disputed", "seen", "lost", "go-on"})
-"""The rows that are checked against the board or a step."""
+"""The rows that are checked against the board or a step (rule 3)."""
 
 
 @dataclass(slots=True)
 class Coverage:
     """The parties who are accountable for each part of a record.
 
-    `actions` has each signed length of the audit log with its signers, the earliest first.
-    `counted` is its length when the last layer was decrypted.
+    Attributes:
+        board: the nodes that signed the board, if they are a majority and this copy is intact.
+        outcome: the same for the outcome.
+        final: the same for the final attestation.
+        actions: each signed length of the audit log with its signers, the earliest first.
+        counted: the length of the audit log when the last layer was decrypted, or 0.
     """
 
     board: Parties = ()
@@ -36,11 +40,14 @@ class Coverage:
     actions: tuple[tuple[int, Parties], ...] = ()
     counted: int = 0
 
-    def of_action(self, place: int, what: str) -> Parties:
+    def of_action(self, index: int, what: str) -> Parties:
         """Return who is accountable for the row with index `place` and the action `what`."""
         if what in _FILE_ACTIONS:
-            return self.outcome if place < self.counted else ()
-        return next((signers for count, signers in self.actions if place < count), ())
+            return self.outcome if index < self.counted else ()
+        for length, signers in self.actions:
+            if index < length:
+                return signers
+        return ()
 
     @property
     def signed_actions(self) -> int:
@@ -53,95 +60,100 @@ def signature_coverage(record: Record, step: bytes, report: Report) -> Coverage:
 
     `step` is the hash of the last step, computed from this copy.
     """
-    found = Coverage()
-    written = [action.written for action in record.actions]
+    coverage = Coverage()
+    log_rows = [action.written for action in record.actions]
+    _cover_board(record, log_rows, coverage, report)
+    _cover_outcome(record, step, log_rows, coverage, report)
+    _cover_final(record, coverage, report)
+    return coverage
+
+
+def _cover_board(record: Record, log_rows: list[bytes], coverage: Coverage, report: Report) -> None:
+    """Add the signers of the board to `coverage`, if this copy has what they signed."""
     board = record.board
-    if board is not None:
-        heads = {
-            archive.BOARD_ROWS: (board.ballots, record.ballots),
-            record.roll_name: (board.roll, Head.of(record.roll)),
-            archive.ACTIONS: (board.actions, Head.of(written[: board.actions.count])),
-        }
-        whole = _heads_match(archive.BOARD, heads, report)
-        signers = _majority(record, archive.BOARD, board.signatures, board.message, report)
-        if whole and signers:
-            found.board = signers
-            found.actions += ((board.actions.count, signers),)
-    _cover_outcome(record, step, written, found, report)
-    _cover_final(record, found, report)
-    return found
+    if board is None:
+        return
+    heads = {
+        archive.BOARD_ROWS: (board.ballots, record.ballots),
+        record.roll_name: (board.roll, Head.of(record.roll)),
+        archive.ACTIONS: (board.actions, Head.of(log_rows[: board.actions.count])),
+    }
+    is_intact = _heads_match(archive.BOARD, heads, report)
+    message = board.message(record.definition.e)
+    signers = _majority_signers(record, archive.BOARD, board.signatures, message, report)
+    if is_intact and signers:
+        coverage.board = signers
+        coverage.actions += ((board.actions.count, signers),)
 
 
 def _cover_outcome(
-    record: Record, step: bytes, written: list[bytes], found: Coverage, report: Report
+    record: Record, step: bytes, log_rows: list[bytes], coverage: Coverage, report: Report
 ) -> None:
+    """Add the signers of the outcome to `coverage`, if this copy has what they signed."""
     if record.outcome is None:
         return
     if record.outcome.step != step:
         report.add_finding(archive.OUTCOME, "is about different lists: compare records")
     if record.outcome_signed is None:
         return
-    outcome_hash = digest(record.files[archive.OUTCOME])
-    signers = _majority(
-        record,
-        archive.OUTCOME_SIGNED,
-        record.outcome_signed.nodes,
-        lambda e: signed_messages.outcome(e, outcome_hash),
-        report,
-    )
+
+    message = signed_messages.outcome(record.definition.e, digest(record.files[archive.OUTCOME]))
+    signatures = record.outcome_signed.nodes
+    signers = _majority_signers(record, archive.OUTCOME_SIGNED, signatures, message, report)
     head = record.outcome.actions
-    heads = {archive.ACTIONS: (head, Head.of(written[: head.count]))}
-    whole = (
+    heads = {archive.ACTIONS: (head, Head.of(log_rows[: head.count]))}
+    is_intact = (
         _heads_match(archive.OUTCOME, heads, report)
         and record.has_intact_board
         and record.has_intact_roll
         and record.outcome.step == step
     )
-    if whole and signers:
-        found.outcome = signers
-        found.counted = head.count
-        found.actions += ((head.count, signers),)
+    if is_intact and signers:
+        coverage.outcome = signers
+        coverage.counted = head.count
+        coverage.actions += ((head.count, signers),)
     if record.board is not None and head.count < record.board.actions.count:
         what = "names an audit log that ends before the election had closed"
-        report.add_finding(archive.OUTCOME, what, found.outcome)
+        report.add_finding(archive.OUTCOME, what, coverage.outcome)
 
 
-def _cover_final(record: Record, found: Coverage, report: Report) -> None:
+def _cover_final(record: Record, coverage: Coverage, report: Report) -> None:
+    """Add the signers of the final attestation to `coverage`."""
     if record.final is None:
         return
-    if not (rows := record.final_rows()):
+    rows = record.final_rows()
+    if not rows:
         report.add_finding(archive.FINAL, "its action is not in the audit log")
         return
     head = Head.of(rows)
-    signers = _majority(
-        record, archive.FINAL, record.final.nodes, lambda e: signed_messages.final(e, head), report
-    )
+    message = signed_messages.final(record.definition.e, head)
+    signers = _majority_signers(record, archive.FINAL, record.final.nodes, message, report)
     if signers:
-        found.final = signers
-        found.actions += ((head.count, signers),)
+        coverage.final = signers
+        coverage.actions += ((head.count, signers),)
 
 
 def _heads_match(name: str, heads: dict[str, tuple[Head, Head]], report: Report) -> bool:
-    """Return whether each signed head equals the one computed from this copy."""
-    other = [file for file, (signed, here) in heads.items() if signed != here]
-    for file in other:
+    """Return whether the heads that the file `name` signs equal those computed from this copy.
+
+    `heads` has the signed head and the computed one, by the name of the list's file.
+    """
+    altered_files = [file for file, (signed, computed) in heads.items() if signed != computed]
+    for file in altered_files:
         report.add_finding(name, f"was signed for another {file} than this one: compare records")
-    return not other
+    return not altered_files
 
 
-def _majority(
-    record: Record,
-    name: str,
-    signed: tuple[Signed, ...],
-    message: Callable[[bytes], bytes],
-    report: Report,
+def _majority_signers(
+    record: Record, name: str, signatures: tuple[Signed, ...], message: bytes, report: Report
 ) -> Parties:
-    """Return the nodes that signed, if they are a majority."""
+    """Return the nodes that signed the file `name`, if they are a majority."""
     nodes = record.definition.nodes
-    good = valid_signers(signed, nodes, message(record.definition.e))
-    if len(good) < len(signed):
-        report.add_finding(name, f"{len(signed) - len(good)} signatures are invalid")
-    if len(good) < record.definition.majority:
-        report.add_finding(name, f"{len(good)} of {len(nodes)} nodes have signed it: no majority")
+    signers = valid_signers(signatures, nodes, message)
+    if len(signers) < len(signatures):
+        report.add_finding(name, f"{len(signatures) - len(signers)} signatures are invalid")
+    if len(signers) < record.definition.majority:
+        what = f"{len(signers)} of {len(nodes)} nodes have signed it: no majority"
+        report.add_finding(name, what)
         return ()
-    return tuple(f"node {nodes[by - 1].name}" for by in sorted(good))
+    return tuple(f"node {nodes[number - 1].name}" for number in sorted(signers))

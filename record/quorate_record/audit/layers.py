@@ -9,11 +9,17 @@ for their own ballot.
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
+from typing import NamedTuple
 
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import is_signed
 from quorate_proto.signing.encoding import digest
-from quorate_record.audit.actions import ActionAuditor, ElectionHistory, KeyLoss
+from quorate_record.audit.actions import (
+    ActionAuditor,
+    ElectionHistory,
+    KeyLoss,
+    overruled_evidence,
+)
 from quorate_record.audit.reader import Record, read_record
 from quorate_record.audit.report import Report
 from quorate_record.formats import archive, signed_messages
@@ -29,46 +35,49 @@ def step_hashes(record: Record) -> list[bytes]:
     steps = [digest(record.board.message(record.definition.e))]
     weights = record.weights()
     for layer in range(1, len(record.definition.trustees) + 1):
-        accounts = [record.files.get(archive.account_name(layer, weight)) for weight in weights]
-        whole = [account for account in accounts if account is not None]
-        if len(whole) < len(weights):
+        names = [archive.account_name(layer, weight) for weight in weights]
+        if not all(name in record.files for name in names):
             break
-        steps.append(signed_messages.next_step(steps[-1], whole))
+        accounts = [record.files[name] for name in names]
+        steps.append(signed_messages.next_step(steps[-1], accounts))
     return steps
 
 
 def audit_layers(record: Record, report: Report) -> None:
     """Check every opening against what its own signature covers."""
     weights = record.weights()
-    opened = 0
+    ballots_opened = 0
     for (layer, weight), opening in record.openings.items():
         name = archive.account_name(layer, weight)
-        if (opening.layer, opening.weight) != (layer, weight):
+        if opening.layer != layer or opening.weight != weight:
             report.add_finding(name, "is of another layer or weight")
             continue
-        by = signer_of(record, opening)
-        if not by:
+        signer = signer_of(record, opening)
+        if not signer:
             report.add_finding(name, "is not signed by its trustee for the preceding files")
             continue
-        opened += opening.taken
+        ballots_opened += opening.taken
         if weight not in weights:
-            at_fault = [by] if layer == 1 and record.has_intact_board else []
+            # The trustee is at fault only if the board that they signed for proves this.
+            at_fault = [signer] if layer == 1 and record.has_intact_board else []
             report.add_finding(
                 name, "is for ballots that must stay sealed, or do not exist", at_fault
             )
         elif not record.has_intact_list(layer, weight):
             report.add_finding(archive.list_name(layer, weight), "is not the list that was signed")
         else:
-            for problem in _problems(record, opening):
-                report.add_finding(name, problem, [by])
-            _note_losses(opening, by, report)
+            for problem in _opening_problems(record, opening):
+                report.add_finding(name, problem, [signer])
+            _note_losses(opening, signer, report)
     if record.openings:
-        report.add_check("openings", opened, "every trustee signed their input and output lists")
+        report.add_check(
+            "openings", ballots_opened, "every trustee signed their input and output lists"
+        )
 
 
-def _note_losses(opening: Opening, by: str, report: Report) -> None:
+def _note_losses(opening: Opening, signer: str, report: Report) -> None:
     """Note dropped ballots. They blame nobody, but explain why there are fewer votes."""
-    where = f"layer {opening.layer} ({by}), weight {opening.weight}"
+    where = f"layer {opening.layer} ({signer}), weight {opening.weight}"
     if opening.unopened:
         report.add_note(f"Did not open in {where}, and are not counted: {len(opening.unopened):,}.")
     if opening.surplus:
@@ -77,23 +86,22 @@ def _note_losses(opening: Opening, by: str, report: Report) -> None:
 
 def missing_accounts(record: Record) -> Iterator[str]:
     """Yield the missing accounts of partly present layers: all weights are decrypted together."""
-    there = archive.layers_in(record.files)
-    for layer in sorted({layer for layer, _ in there}):
+    present = archive.layers_in(record.files)
+    for layer in sorted({layer for layer, _ in present}):
         for weight in record.weights():
-            if (layer, weight) not in there:
+            if (layer, weight) not in present:
                 yield archive.account_name(layer, weight)
 
 
 def signer_of(record: Record, opening: Opening) -> str:
-    """Return who signed an opening, or "" unless it validly follows the previous step."""
+    """Return the party that signed an opening, or "" unless it validly follows the step before."""
     definition = record.definition
     previous = record.previous(opening.layer, opening.weight)
     if previous is None or opening.by > len(definition.trustees):
         return ""
     trustee = definition.trustees[opening.by - 1]
-    if not is_signed(
-        trustee.signing_key, opening.message(definition.e, previous), opening.signature
-    ):
+    message = opening.message(definition.e, previous)
+    if not is_signed(trustee.signing_key, message, opening.signature):
         return ""
     return f"trustee {trustee.name}"
 
@@ -108,27 +116,32 @@ def openings_in(record: Record, steps: Sequence[bytes]) -> dict[tuple[int, int],
     }
 
 
+def openings_of_layer(openings: Mapping[tuple[int, int], Opening], layer: int) -> list[Opening]:
+    """Return one layer's openings, from a mapping by layer and weight."""
+    return [opening for (its_layer, _), opening in openings.items() if its_layer == layer]
+
+
 def unauthorized_substitutions(
     record: Record, steps: Sequence[bytes], history: ElectionHistory
 ) -> Iterator[tuple[str, str]]:
-    """Find openings by a substitute trustee that the audit log does not authorize.
+    """Yield the file and the reason for each substitute's opening that the log does not authorize.
 
     `history` is as of the decryption of the last layer.
     """
-    firsts: dict[int, Opening] = {}
+    first_by_layer: dict[int, Opening] = {}
     for (layer, weight), opening in openings_in(record, steps).items():
         name = archive.account_name(layer, weight)
-        first = firsts.setdefault(layer, opening)
+        first = first_by_layer.setdefault(layer, opening)
         if first.by != opening.by:
             yield name, "is by a different trustee than the layer's other weights"
         elif _signer_numbers(first.helpers) != _signer_numbers(opening.helpers):
             yield name, "has different helpers than the layer's other weights"
+
+        losses = history.active_losses(layer)
         if opening.by == layer:
             if opening.helpers:
                 yield name, "has helpers, and nobody needed help"
-        elif not any(
-            _has_valid_helpers(record, opening, loss) for loss in history.active_losses(layer)
-        ):
+        elif not any(_has_valid_helpers(record, opening, loss) for loss in losses):
             yield name, "is by another trustee, without a loss that was declared and enough help"
         for helper in opening.helpers:
             if has_lost_key(record, history, helper.by, layer):
@@ -137,59 +150,78 @@ def unauthorized_substitutions(
 
 def has_lost_key(record: Record, history: ElectionHistory, trustee: int, layer: int) -> bool:
     """Return whether a trustee cannot help with a layer, having lost their key before using it."""
-    opened = any(of == trustee and each.by == trustee for (of, _), each in record.openings.items())
-    return trustee <= layer and bool(history.active_losses(trustee)) and not opened
+    if trustee > layer or not history.active_losses(trustee):
+        return False
+    own_layer = openings_of_layer(record.openings, trustee)
+    return not any(opening.by == trustee for opening in own_layer)
+
+
+class MissingOverride(NamedTuple):
+    """A point at which the tally went on, although that needed the officers' permission."""
+
+    is_before_count: bool
+    """Whether a further layer needed the override, which must then be in the outcome's log."""
+    where: str
+    what: str
 
 
 def missing_overrides(
-    record: Record, steps: Sequence[bytes], then: ElectionHistory, history: ElectionHistory
-) -> Iterator[tuple[bool, str, str]]:
-    """Find where the tally continued after heavy losses or evidence, without an override.
+    record: Record,
+    steps: Sequence[bytes],
+    history_at_count: ElectionHistory,
+    history: ElectionHistory,
+) -> Iterator[MissingOverride]:
+    """Yield where the tally continued after heavy losses or evidence, without an override.
 
-    Yields whether the finding concerns a layer or the outcome, its location, and its text. `then`
-    is the history as of the decryption of the last layer.
+    `history_at_count` is the history as of the decryption of the last layer.
     """
-    every = openings_in(record, steps)
+    openings = openings_in(record, steps)
     for layer in range(1, len(steps)):
-        openings = [opening for (of, _), opening in every.items() if of == layer]
-        goes_on = layer + 1 < len(steps) or record.outcome is not None
-        is_layer = layer < len(record.definition.trustees)
-        overrides = then.overrides if is_layer else history.overrides
-        allowed = any(each.layer == layer + 1 for each in overrides)
-        if goes_on and not allowed and any(map(has_many_losses, openings)):
+        has_gone_on = layer + 1 < len(steps) or record.outcome is not None
+        # The override after the last layer can only come after that layer was decrypted.
+        has_next_layer = layer < len(record.definition.trustees)
+        overrides = history_at_count.overrides if has_next_layer else history.overrides
+        is_allowed = any(override.layer == layer + 1 for override in overrides)
+        lost_many = any(map(has_many_losses, openings_of_layer(openings, layer)))
+        if lost_many and has_gone_on and not is_allowed:
             what = "lost many ballots, and officers did not allow the opening to continue"
-            yield is_layer, f"layer {layer}", what
-    overridden = {each for override in history.overrides for each in override.evidence}
-    if record.outcome is not None and set(history.differs) - overridden:
+            yield MissingOverride(has_next_layer, f"layer {layer}", what)
+
+    missing_ballots = set(history.differs) - overruled_evidence(history.overrides)
+    if record.outcome is not None and missing_ballots:
         what = "a ballot is missing from the board, and officers did not overrule that"
-        yield False, archive.ACTIONS, what
+        yield MissingOverride(is_before_count=False, where=archive.ACTIONS, what=what)
 
 
-def _problems(record: Record, opening: Opening) -> Iterator[str]:
-    """Find the errors in what a trustee signed."""
-    taken = record.layer_input(opening.layer, opening.weight)
-    if taken is None:
+def _opening_problems(record: Record, opening: Opening) -> Iterator[str]:
+    """Yield the errors in what a trustee signed."""
+    inputs = record.layer_input(opening.layer, opening.weight)
+    if inputs is None:
         return  # the input list is missing or altered, so nothing can be checked
-    entries = record.lists[opening.layer, opening.weight]
-    first = opening.layer == 1
-    before = (
-        merkle.root(taken) if first else record.openings[opening.layer - 1, opening.weight].after
-    )
-    if opening.before != before:
+    outputs = record.lists[opening.layer, opening.weight]
+
+    if opening.layer == 1:
+        input_root = merkle.root(inputs)
+    else:
+        input_root = record.openings[opening.layer - 1, opening.weight].after
+    if opening.before != input_root:
         yield "took different ballots than the previous list has"
-    if not is_ascending(entries):
+    if not is_ascending(outputs):
         yield "gave a list that is not in ascending order"
-    if (opening.taken, opening.kept) != (len(taken), len(entries)):
+
+    if opening.taken != len(inputs) or opening.kept != len(outputs):
         yield "miscounted the input or the output"
     if opening.taken != opening.kept + len(opening.unopened) + opening.surplus:
         yield "accounted for more or fewer ballots than the input has"
     if opening.surplus != sum(copies.count - 1 for copies in opening.copies):
         yield "counted the copies wrongly"
-    copied = [copies.entry for copies in opening.copies]
-    if not is_ascending(copied) or not set(copied) <= set(entries):
+
+    duplicates = [copies.entry for copies in opening.copies]
+    if not is_ascending(duplicates) or not set(duplicates) <= set(outputs):
         yield "names copies that are not in the output"
-    ascends = all(left <= right for left, right in pairwise(opening.unopened))
-    if not ascends or Counter(opening.unopened) - Counter(taken):
+    # The board may have equal ballots, so the unopened ones may repeat, as often as the input does.
+    is_sorted = all(left <= right for left, right in pairwise(opening.unopened))
+    if not is_sorted or not Counter(opening.unopened) <= Counter(inputs):
         yield "names ballots as unopened that are not in the input"
 
 
@@ -198,18 +230,18 @@ def _has_valid_helpers(record: Record, opening: Opening, loss: KeyLoss) -> bool:
     definition = record.definition
     helpers = _signer_numbers(opening.helpers)
     message = signed_messages.helps(definition.e, opening.layer, opening.by, loss.message)
-    good = valid_signers(opening.helpers, trustees_as_signers(definition), message)
+    valid_helpers = valid_signers(opening.helpers, trustees_as_signers(definition), message)
     return (
         loss.by == opening.by
-        and good == helpers
+        and valid_helpers == helpers
         and len(helpers) == definition.helpers
         and opening.by in helpers
         and opening.layer not in helpers
     )
 
 
-def _signer_numbers(signed: Sequence[Signed]) -> frozenset[int]:
-    return frozenset(each.by for each in signed)
+def _signer_numbers(signatures: Sequence[Signed]) -> frozenset[int]:
+    return frozenset(signed.by for signed in signatures)
 
 
 def check_next_layer(files: Mapping[str, bytes], layer: int) -> tuple[list[str], bytes]:
@@ -219,28 +251,28 @@ def check_next_layer(files: Mapping[str, bytes], layer: int) -> tuple[list[str],
     are needed. Returns the problems, and the step's hash, which is empty for an incomplete layer.
     """
     report = Report()
-    own = f"layer-{layer}/"
     record = read_record(files, report)
     if record is None or record.board is None:
         return ["the record so far can't be read"], b""
+
+    # Earlier lists may be left out, so only the findings in this layer's files count.
+    folder = f"layer-{layer}/"
     audit_layers(record, report)
-    problems = [
-        f"{each.where} {each.what}" for each in report.findings if each.where.startswith(own)
-    ]
+    findings = [finding for finding in report.findings if finding.where.startswith(folder)]
+    problems = [f"{finding.where} {finding.what}" for finding in findings]
+
     weights = record.weights()
-    given = [weight for of, weight in archive.layers_in(files) if of == layer]
-    if given != weights:
-        problems.append(f"layer {layer} must have the weights {weights}, and has {given}")
+    uploaded = [weight for its_layer, weight in archive.layers_in(files) if its_layer == layer]
+    if uploaded != weights:
+        problems.append(f"layer {layer} must have the weights {weights}, and has {uploaded}")
+
     steps = step_hashes(record)
     history = election_history(record, steps)
-    problems += [
-        f"{where} {what}"
-        for where, what in unauthorized_substitutions(record, steps, history)
-        if where.startswith(own)
-    ]
-    problems += [
-        f"{where} {what}" for _, where, what in missing_overrides(record, steps, history, history)
-    ]
+    for where, what in unauthorized_substitutions(record, steps, history):
+        if where.startswith(folder):
+            problems.append(f"{where} {what}")
+    for _, where, what in missing_overrides(record, steps, history, history):
+        problems.append(f"{where} {what}")
     return problems, steps[layer] if len(steps) > layer else b""
 
 
@@ -248,5 +280,5 @@ def election_history(record: Record, steps: Sequence[bytes]) -> ElectionHistory:
     """Return the history of an election whose audit log has already passed the audit."""
     auditor = ActionAuditor(record.definition, record.officers, steps, lambda _: None)
     for _ in auditor.problems(record.actions):
-        pass  # already reported
+        pass  # checking the rows builds the history
     return auditor.history

@@ -3,7 +3,7 @@
 `EntitledSet.read` refuses a set that has a member both in person and by a card, or by two cards.
 The checks here show that the set names its members and cards truthfully.
 
-Rule 1: whoever is present or represented is a member on the roll, with that weight. No card is.
+Rule 1: everybody present or represented is a member on the roll, with that weight. No card is.
 Each guest is on it as a guest.
 Rule 2: each card is on the roll as a card of this meeting, and an officer has signed that it stands
 for this member, in the hands of this holder, and for nobody else.
@@ -30,12 +30,12 @@ from quorate_record.meetings import MAX_PROXIES_HELD, EntitledSet, card_group
 Standing = tuple[str, int]
 """A voter's group and weight on the roll."""
 SignedRow = tuple[str, Mapping[str, object]]
-"""`what` and `object` of a row that an officer has signed."""
+"""The action's name and the fields of a row that an officer has signed."""
 
 
 def count_members(roll: Iterable[Standing], groups: Collection[str]) -> Headcount:
-    """Return the members of a meeting with these groups."""
-    return _total(weight for group, weight in roll if group in groups)
+    """Return the number and the total weight of the members of a meeting with these groups."""
+    return _count_heads(weight for group, weight in roll if group in groups)
 
 
 def roll_problems(
@@ -44,43 +44,86 @@ def roll_problems(
     find: Callable[[int], Standing | None],
     members: Headcount,
 ) -> Iterator[str]:
-    """Yield each violation of rules 1 and 3, and the cards that are not on the roll as such."""
-    represented = [each.member for each in entitled.proxies]
-    weights: dict[int, int] = {}
-    for number in (*entitled.present, *represented, *entitled.excluded):
-        if (found := find(number)) is not None and found[0] in groups:
-            weights[number] = found[1]
-    attending = (*entitled.present, *represented)
-    if strangers := [number for number in attending if number not in weights]:
-        yield f"number {strangers[0]} is present or represented, and is not a member"
+    """Yield each violation of rules 1 and 3, and the cards that are not on the roll as such.
+
+    `find` looks up a voter number on the roll. `members` is the result of `count_members`.
+    """
+    represented = [proxy.member for proxy in entitled.proxies]
+    attending = [*entitled.present, *represented]
+    member_weights: dict[int, int] = {}
+    for number in (*attending, *entitled.excluded):
+        standing = find(number)
+        if standing is not None:
+            group, weight = standing
+            if group in groups:
+                member_weights[number] = weight
+    if non_members := [number for number in attending if number not in member_weights]:
+        yield f"number {non_members[0]} is present or represented, and is not a member"
         return
+
     yield from card_problems(entitled, find)
     for number in entitled.guests:
-        if (found := find(number)) is None or found[0] != GUEST:
+        if _group_of(number, find) != GUEST:
             yield f"number {number} holds a proxy as a guest, and is not a guest"
-    if entitled.weights != {each: weights[each] for each in attending if weights[each] != 1}:
+
+    # An entitled set lists only the weights that are not 1.
+    expected_weights = {
+        number: member_weights[number] for number in attending if member_weights[number] != 1
+    }
+    if entitled.weights != expected_weights:
         yield "the entitled set has other weights than the roll"
-    parts = (entitled.present, represented, entitled.excluded, entitled.voters.values())
-    totals = (_total(weights[each] for each in part if each in weights) for part in parts)
-    if entitled.presence != Presence(members, *totals):
+    if entitled.presence != _count_presence(entitled, member_weights, members):
         yield "the entitled set has totals that do not follow from the roll"
 
 
+def _count_presence(
+    entitled: EntitledSet, member_weights: Mapping[int, int], members: Headcount
+) -> Presence:
+    """Return the totals that an entitled set must state, given its members' weights on the roll."""
+
+    def count(numbers: Iterable[int]) -> Headcount:
+        return _count_heads(
+            member_weights[number] for number in numbers if number in member_weights
+        )
+
+    return Presence(
+        members,
+        present=count(entitled.present),
+        represented=count(proxy.member for proxy in entitled.proxies),
+        excluded=count(entitled.excluded),
+        voting=count(entitled.voters.values()),
+    )
+
+
 def card_problems(entitled: EntitledSet, find: Callable[[int], Standing | None]) -> Iterator[str]:
-    """Yield each card that is not on the roll as one of this meeting."""
+    """Yield a message for each card that is not on the roll as one of this meeting."""
     for proxy in entitled.proxies:
-        if (found := find(proxy.card)) is None or found[0] != card_group(entitled.meeting_id):
+        if _group_of(proxy.card, find) != card_group(entitled.meeting_id):
             yield f"number {proxy.card} is not a voting card of this meeting"
+
+
+def _group_of(number: int, find: Callable[[int], Standing | None]) -> str | None:
+    """Return the group of a voter number, or None if it is not on the roll."""
+    standing = find(number)
+    if standing is None:
+        return None
+    group, _ = standing
+    return group
 
 
 def log_problems(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> Iterator[str]:
     """Yield each violation of rules 2 and 4."""
-    own = _up_to_opening(entitled, vote, rows)
-    if not own or own[-1][1].get("entitled") != to_base64(entitled.digest):
+    meeting_rows = _rows_up_to_opening(entitled, vote, rows)
+    opening_fields: Mapping[str, object] = {}
+    if meeting_rows:
+        _, opening_fields = meeting_rows[-1]
+    if opening_fields.get("entitled") != to_base64(entitled.digest):
         yield "no officer has opened the vote with this entitled set"
         return
+
+    # The rows' fields are unchecked JSON. `repr` makes any value hashable, and tells 1 from true.
     links: dict[str, list[object]] = {}
-    for what, fields in own:
+    for what, fields in meeting_rows:
         if what == "meeting-proxy":
             link = fields.get("member"), fields.get("holder")
             links.setdefault(repr(fields.get("card")), []).append(link)
@@ -91,8 +134,10 @@ def log_problems(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) ->
 
 def revoked_proxies(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> Iterator[str]:
     """Yield each violation of rule 5."""
-    own = _up_to_opening(entitled, vote, rows)
-    revoked = {repr(fields.get("card")) for what, fields in own if what == "meeting-revoke"}
+    meeting_rows = _rows_up_to_opening(entitled, vote, rows)
+    revoked = {
+        repr(fields.get("card")) for what, fields in meeting_rows if what == "meeting-revoke"
+    }
     for member, _, card in entitled.proxies:
         if repr(card) in revoked:
             yield f"the proxy of member {member} (card {card}) was revoked before the vote opened"
@@ -106,51 +151,62 @@ def terms_problems(definition: Definition, entitled: EntitledSet, written: bytes
     except ValueError as error:
         yield str(error)
         return
+
+    # A value of None means that the terms must not have the field.
     charter = Charter.of(definition)
     expected = {
         "audience": MEMBERS if definition.audience else None,
-        "charter": charter and from_json(charter.written),
+        "charter": from_json(charter.written) if charter else None,
         "codes": definition.codes,
         "groups": list(definition.groups),
         "id": to_base64(entitled.meeting_id),
-        "officers_see_voters": definition.officers_see_voters or None,
-        "paper": bool(definition.paper_s) or None,
+        "officers_see_voters": True if definition.officers_see_voters else None,
+        "paper": True if definition.paper_s else None,
     }
     if definition.weight_unit:
         expected["weight_unit"] = definition.weight_unit
-    stated = {"codes": LASTING_CODES, **terms}
+    stated = {"codes": LASTING_CODES, **terms}  # lasting codes are the default
     for name, value in expected.items():
-        if _encoded(stated.get(name)) != _encoded(value):
+        if _encode_field(stated.get(name)) != _encode_field(value):
             yield f"its field {name} does not match the definition"
-    for holder, held in Counter(each.holder for each in entitled.proxies).items():
+
+    proxies_held = Counter(proxy.holder for proxy in entitled.proxies)
+    for holder, held in proxies_held.items():
         if held > limit:
             yield f"member {holder} holds {held} proxies, and the terms allow {limit}"
 
 
-def _encoded(value: object) -> bytes:
+def _encode_field(value: object) -> bytes:
     """Return a field's JSON, in which true is not 1; empty if the field is absent."""
     return b"" if value is None else to_json(value)
 
 
 def are_last_terms(written: bytes, rows: Sequence[SignedRow]) -> bool:
     """Return whether each `meeting` row replaces the one before, and the last names these terms."""
-    current: object = ""
-    for fields in (fields for what, fields in rows if what == "meeting"):
-        if fields.get("replaces") != current or not fields.get("terms"):
+    terms_hash: object = ""
+    for what, fields in rows:
+        if what != "meeting":
+            continue
+        if fields.get("replaces") != terms_hash or not fields.get("terms"):
             return False
-        current = fields["terms"]
-    return current == to_base64(digest(written))
+        terms_hash = fields["terms"]
+    return terms_hash == to_base64(digest(written))
 
 
-def _up_to_opening(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> list[SignedRow]:
+def _rows_up_to_opening(
+    entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]
+) -> list[SignedRow]:
     """Return the meeting's rows up to the last one that opens the vote; none without that."""
-    meeting = to_base64(entitled.meeting_id)
-    own = [(what, fields) for what, fields in rows if fields.get("meeting") == meeting]
-    while own and (own[-1][0], own[-1][1].get("vote")) != ("meeting-open", vote):
-        own.pop()
-    return own
+    meeting_id = to_base64(entitled.meeting_id)
+    meeting_rows = [(what, fields) for what, fields in rows if fields.get("meeting") == meeting_id]
+    while meeting_rows:
+        what, fields = meeting_rows[-1]
+        if what == "meeting-open" and fields.get("vote") == vote:
+            break
+        meeting_rows.pop()
+    return meeting_rows
 
 
-def _total(weights: Iterable[int]) -> Headcount:
-    listed = list(weights)
-    return Headcount(len(listed), sum(listed))
+def _count_heads(weights: Iterable[int]) -> Headcount:
+    weight_list = list(weights)
+    return Headcount(len(weight_list), sum(weight_list))

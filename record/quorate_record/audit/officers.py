@@ -13,7 +13,14 @@ from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, EllipticCurv
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from quorate_proto.signing.ed25519 import is_signed_by_officer
-from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_base64, to_json
+from quorate_proto.signing.encoding import (
+    FieldReader,
+    decode_entries,
+    digest,
+    from_json,
+    to_base64,
+    to_json,
+)
 from quorate_proto.signing.roll import signer_of
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 
@@ -29,7 +36,7 @@ _UNREADABLE = (
 
 
 class Officer(NamedTuple):
-    """An officer. `key` is an uncompressed P-256 point."""
+    """An officer, as their certificate describes them. `key` is an uncompressed P-256 point."""
 
     name: str
     roles: frozenset[str]
@@ -41,47 +48,48 @@ class Officers:
 
     def __init__(self, authority: bytes, known: dict[bytes, Officer]) -> None:
         self.authority = authority
-        """SHA-256 of its SubjectPublicKeyInfo."""
+        """The SHA-256 of the CA's SubjectPublicKeyInfo."""
         self.known = known
+        """The officers by the id of their certificate."""
         self.used: set[bytes] = set()
+        """The ids of the certificates that the rows checked so far have named."""
 
     @property
     def unused(self) -> int:
-        """How many certificates signed nothing here."""
+        """The number of certificates that no row names."""
         return len(self.known.keys() - self.used)
 
-    def name(self, by: bytes) -> str:
+    def name(self, signer_id: bytes) -> str:
         """Return the name in an officer's certificate."""
-        return self.known[by].name if by in self.known else "unknown"
+        return self.known[signer_id].name if signer_id in self.known else "unknown"
 
-    def signed(self, by: bytes, message: bytes, signature: bytes, role: str = "") -> bool:
+    def signed(self, signer_id: bytes, message: bytes, signature: bytes, role: str = "") -> bool:
         """Return whether an officer signed a message, and has `role` if one is given."""
-        officer = self.known.get(by)
+        officer = self.known.get(signer_id)
         if officer is None or (role and role not in officer.roles):
             return False
-        self.used.add(by)
+        self.used.add(signer_id)
         return is_signed_by_officer(officer.key, message, signature)
 
 
 def read(written: bytes, other_cas: Sequence[bytes] = ()) -> Officers:
     """Read `certificates.json`; `other_cas` are the definition's. Raises ValueError."""
 
-    def parts(members: FieldReader) -> Officers:
-        ca = _certificate(members.data("ca"), "ca")
-        listed = [FieldReader({"officer": each}) for each in members.array("officers")]
-        officers = [each.data("officer") for each in listed]
+    def read_fields(fields: FieldReader) -> Officers:
+        ca = _load_certificate(fields.data("ca"), "ca")
+        officers = list(decode_entries(fields.array("officers"), "officer"))
         if officers != sorted(set(officers), key=digest):
-            raise members.error("officers", "must ascend by their hash, none of them twice")
+            raise fields.error("officers", "must ascend by their hash, none of them twice")
         try:
             if not has_issued(ca, ca):
                 raise ValueError("the CA has not signed its own certificate")
-            issuers = [ca, *(_certificate(each, "other_cas") for each in other_cas)]
-            known = {signer_of(each): _officer(each, issuers) for each in officers}
-            return Officers(ca_fingerprint(ca), known)
+            issuers = [ca] + [_load_certificate(der, "other_cas") for der in other_cas]
+            officers_by_id = {signer_of(der): _read_officer(der, issuers) for der in officers}
+            return Officers(ca_fingerprint(ca), officers_by_id)
         except _UNREADABLE:
             raise ValueError("certificates: one of them is malformed") from None
 
-    return FieldReader.read(from_json(written), parts, "certificates")
+    return FieldReader.read(from_json(written), read_fields, "certificates")
 
 
 def write(ca: bytes, officers: Iterable[bytes]) -> bytes:
@@ -92,17 +100,20 @@ def write(ca: bytes, officers: Iterable[bytes]) -> bytes:
 
 def issued_by(ca: bytes, other_cas: Sequence[bytes], der: bytes) -> bool:
     """Return whether one of a definition's CAs issued a certificate. All are in DER."""
-    certificate = _certificate(der, "officers")
-    return any(has_issued(_certificate(each, "ca"), certificate) for each in (ca, *other_cas))
+    certificate = _load_certificate(der, "officers")
+    issuers = (_load_certificate(ca_der, "ca") for ca_der in (ca, *other_cas))
+    return any(has_issued(issuer, certificate) for issuer in issuers)
 
 
-def _officer(der: bytes, issuers: Sequence[x509.Certificate]) -> Officer:
-    certificate = _certificate(der, "officers")
-    if not any(has_issued(each, certificate) for each in issuers):
+def _read_officer(der: bytes, issuers: Sequence[x509.Certificate]) -> Officer:
+    """Return the officer that a certificate describes. Raises ValueError."""
+    certificate = _load_certificate(der, "officers")
+    if not any(has_issued(issuer, certificate) for issuer in issuers):
         raise ValueError("an officer's certificate is not from this CA")
     key = certificate.public_key()
     if not isinstance(key, EllipticCurvePublicKey) or not isinstance(key.curve, SECP256R1):
-        raise ValueError("an officer's key is not a P-256 key")  # noqa: TRY004 - of a document
+        raise ValueError("an officer's key is not a P-256 key")  # noqa: TRY004 - invalid data
+
     roles = frozenset(
         uri.removeprefix(ROLE_URI_PREFIX)
         for uri in certificate_uris(certificate)
@@ -110,6 +121,7 @@ def _officer(der: bytes, issuers: Sequence[x509.Certificate]) -> Officer:
     )
     if not roles:
         raise ValueError("an officer's certificate names no role")
+
     names = certificate.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
     name = str(names[0].value) if names else "without a name"
     return Officer(name, roles, key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint))
@@ -124,8 +136,8 @@ def certificate_uris(certificate: x509.Certificate) -> list[str]:
     return names.get_values_for_type(x509.UniformResourceIdentifier)
 
 
-def _certificate(der: bytes, member: str) -> x509.Certificate:
+def _load_certificate(der: bytes, field_name: str) -> x509.Certificate:
     try:
         return x509.load_der_x509_certificate(der)
     except (ValueError, *_UNREADABLE):
-        raise ValueError(f"certificates.{member}: is not a certificate in DER") from None
+        raise ValueError(f"certificates.{field_name}: is not a certificate in DER") from None

@@ -19,7 +19,8 @@ from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Outcome
 
 DAY_US = 24 * 3600 * SECOND_US
-_MAX_CHOICES_SHOWN = 10  # choices in a sentence
+_MAX_CHOICES_SHOWN = 10
+"""A result's sentence lists the votes of each choice only if there are at most this many."""
 
 
 def audit_outcome(
@@ -43,13 +44,14 @@ def audit_outcome(
             archive.OUTCOME, "is present before all layers were opened", coverage.outcome
         )
         return
+
     _recount(record, outcome, steps[-1], history, coverage, report)
     if history.outcome and history.outcome != outcome.hash:
         report.add_finding(archive.ACTIONS, "the officers' action names a different outcome")
-    signed = record.outcome_signed
-    if signed is not None:
-        rows = {row.written for row in record.actions if row.is_about(record.definition.e)}
-        if signed.act.what != "outcome" or signed.act.written not in rows:
+    attestation = record.outcome_signed
+    if attestation is not None:
+        election_rows = {row.written for row in record.actions if row.is_about(record.definition.e)}
+        if attestation.act.what != "outcome" or attestation.act.written not in election_rows:
             report.add_finding(archive.OUTCOME_SIGNED, "its action is not in the audit log")
 
 
@@ -63,17 +65,18 @@ def _audit_final_action(
         )
     if history.final_action is None:
         return
-    rows = record.actions.index(history.final_action) + 1
-    if record.final is not None and len(record.actions) > rows:
-        report.add_finding(archive.ACTIONS, f"continues after the final action, row {rows}")
+    final_length = record.actions.index(history.final_action) + 1
+    if record.final is not None and len(record.actions) > final_length:
+        report.add_finding(archive.ACTIONS, f"continues after the final action, row {final_length}")
+
+    # After an annulment, nodes may sign nothing but the final attestation.
     if history.final_action.what == "annul":
         board = record.board
         outcome = record.outcome
-        if board is not None and board.actions.count >= rows:
-            report.add_finding(
-                archive.BOARD, "was signed after the election was annulled", coverage.board
-            )
-        if outcome is not None and outcome.actions.count >= rows:
+        if board is not None and board.actions.count >= final_length:
+            what = "was signed after the election was annulled"
+            report.add_finding(archive.BOARD, what, coverage.board)
+        if outcome is not None and outcome.actions.count >= final_length:
             what = "was counted after the election was annulled"
             report.add_finding(archive.OUTCOME, what, coverage.outcome)
 
@@ -82,10 +85,11 @@ def report_progress(
     record: Record, history: ElectionHistory, steps: Sequence[bytes], report: Report
 ) -> None:
     """Report how far the election has progressed, and any irregularities."""
-    report.reached = _progress(record, history, len(steps) - 1)
-    is_waiting = history.final_action is None and len(steps) <= len(record.definition.trustees)
-    if record.board is not None and is_waiting:
+    report.reached = _describe_progress(record, history, len(steps) - 1)
+    awaits_trustees = history.final_action is None and len(steps) <= len(record.definition.trustees)
+    if record.board is not None and awaits_trustees:
         report.due_us = history.closed_us + history.opening_days * DAY_US
+
     if history.differs:
         missing = f"Ballots with a receipt that are missing from the board: {len(history.differs)}."
         report.add_note(missing, first=True)
@@ -111,66 +115,87 @@ def report_progress(
 
 def describe_closest_margin(record: Record) -> str:
     """Return a space and a sentence with the smallest winning margin, or "" if there is none."""
-    margins = list(_margins(record))
+    margins = list(_find_margins(record))
     if not margins:
         return ""
     margin, is_weight = min(margins)
-    by = record.definition.format_weight(margin) if is_weight else f"{margin:,}"
-    return f" The closest decision was by {by}."
+    amount = record.definition.format_weight(margin) if is_weight else f"{margin:,}"
+    return f" The closest decision was by {amount}."
 
 
-def _margins(record: Record) -> Iterator[tuple[int, bool]]:
+def _find_margins(record: Record) -> Iterator[tuple[int, bool]]:
     """Yield each winning margin, and whether it is a weight."""
     try:
         results = tally.results(record.definition, record.outcome) if record.outcome else []
     except ValueError:
         return
     for question, result in zip(record.definition.questions, results, strict=False):
-        lost = [votes for at, votes in enumerate(result.counts) if at not in result.elected]
         is_weight = tally.is_weighted(question)
         if question.counting_method.is_motion:
-            for each in missed_majorities(result) or (result, result.heads):
-                if each and each.needed:
-                    surplus = each.counts[YES] - each.needed
-                    yield max(surplus + 1, -surplus), is_weight and each is result
-        elif question.counting_method.most_votes_win and result.elected and lost:
-            yield min(result.counts[at] for at in result.elected) - max(lost), is_weight
+            yield from _find_motion_margins(result, is_weight=is_weight)
+        elif question.counting_method.most_votes_win and result.elected:
+            losers_votes = [
+                votes for choice, votes in enumerate(result.counts) if choice not in result.elected
+            ]
+            if losers_votes:
+                last_winners_votes = min(result.counts[choice] for choice in result.elected)
+                yield last_winners_votes - max(losers_votes), is_weight
 
 
-def _progress(record: Record, history: ElectionHistory, layers_off: int) -> str:
+def _find_motion_margins(result: Result, *, is_weight: bool) -> Iterator[tuple[int, bool]]:
+    """Yield by how many yes votes a motion passed or failed, and whether that is a weight.
+
+    A double majority has two counts. If the motion failed, only those that it missed matter.
+    """
+    for count in missed_majorities(result) or (result, result.heads):
+        if count is None or not count.needed:
+            continue
+        surplus = count.counts[YES] - count.needed
+        # A motion with exactly the votes that it needs would fail with one fewer.
+        margin = surplus + 1 if surplus >= 0 else -surplus
+        is_by_heads = count is not result
+        yield margin, is_weight and not is_by_heads
+
+
+def _describe_progress(record: Record, history: ElectionHistory, opened_layers: int) -> str:
+    """Return the last stage that the record shows, as `Report.reached` has it."""
     if history.final_action is not None:
         is_annulled = history.final_action.what == "annul"
         if record.final is not None:
             return "annulled" if is_annulled else "final"
         # An officer could have replaced an annulment with a confirmation in this copy.
-        done = "annulled" if is_annulled else "confirmed"
-        return f"{done} by an officer, and the nodes have not signed that yet: provisional"
+        decision = "annulled" if is_annulled else "confirmed"
+        return f"{decision} by an officer, and the nodes have not signed that yet: provisional"
     if record.outcome is not None:
         if history.outcome:
             return "provisional: counted, and complaints may still come"
         return "counted, and not published by the officers yet"
     if record.board is not None:
-        return f"closed; {layers_off} of {len(record.definition.trustees)} layers are opened"
+        return f"closed; {opened_layers} of {len(record.definition.trustees)} layers are opened"
     if record.announcement is None:
         if not history.announced:
             return "defined, and not announced yet: nobody may vote"
         # Nodes publish it like this until most of them have signed, so nothing need be wrong.
-        lacks = "most nodes have yet to sign that, or this copy lacks it"
-        return f"an officer has announced it, and {lacks}: nobody may vote"
+        doubt = "most nodes have yet to sign that, or this copy lacks it"
+        return f"an officer has announced it, and {doubt}: nobody may vote"
     return "closed; no board yet" if history.closed_us else "announced; not closed yet"
 
 
 def count_record(record: Record, history: ElectionHistory, actions: Head, step: bytes) -> Outcome:
     """Count the opened ballots. `actions` and `step` are the outcome's fields of these names."""
-    given = tally.Circumstances(
-        record.electorate(), record.voted(), history.withdrawn, record.withheld()
+    circumstances = tally.Circumstances(
+        electorate=record.electorate(),
+        voted=record.voted(),
+        withdrawn=history.withdrawn,
+        withheld=record.withheld(),
     )
-    return tally.tally(record.definition, _last_lists(record), given, (actions, step))
+    return tally.tally(record.definition, _last_lists(record), circumstances, (actions, step))
 
 
 def _last_lists(record: Record) -> dict[int, Sequence[bytes]]:
-    last = len(record.definition.trustees)
-    return {weight: record.lists.get((last, weight), ()) for weight in record.weights()}
+    """Return the decrypted ballots by weight."""
+    last_layer = len(record.definition.trustees)
+    return {weight: record.lists.get((last_layer, weight), ()) for weight in record.weights()}
 
 
 def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of it
@@ -181,59 +206,71 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
     coverage: Coverage,
     report: Report,
 ) -> None:
-    last = len(record.definition.trustees)
+    """Count the ballots again. Report the results, or how the published outcome differs."""
+    last_layer = len(record.definition.trustees)
     lists = _last_lists(record)
-    counted = count_record(record, history, outcome.actions, step)
-    if counted.written == record.files[archive.OUTCOME]:
-        _report_results(record, history, _decided(record, counted, history, report), report)
-        report.add_check(
-            "votes", sum(map(len, lists.values())), "counted again, with the same outcome"
-        )
-        for note in _notes(record, outcome):
+    recount = count_record(record, history, outcome.actions, step)
+    if recount.written == record.files[archive.OUTCOME]:
+        results = _apply_casting_votes(record, recount, history, report)
+        _report_results(record, history, results, report)
+        vote_count = sum(map(len, lists.values()))
+        report.add_check("votes", vote_count, "counted again, with the same outcome")
+        for note in _outcome_notes(record, outcome):
             report.add_note(note)
     elif outcome.step == step:  # otherwise the mismatch is already reported
-        whole = all(record.has_intact_list(last, weight) for weight in lists)
-        wrong = ", ".join(_differences(counted, outcome)) or "its encoding is not canonical"
-        at_fault = coverage.outcome if whole else ()
-        report.add_finding(archive.OUTCOME, f"was counted wrongly: {wrong}", at_fault)
+        are_lists_intact = all(record.has_intact_list(last_layer, weight) for weight in lists)
+        differences = (
+            ", ".join(_differing_fields(recount, outcome)) or "its encoding is not canonical"
+        )
+        at_fault = coverage.outcome if are_lists_intact else ()
+        report.add_finding(archive.OUTCOME, f"was counted wrongly: {differences}", at_fault)
 
 
-def _decided(
+def _apply_casting_votes(
     record: Record, outcome: Outcome, history: ElectionHistory, report: Report
 ) -> Iterator[Result]:
     """Yield the results after the casting votes, and report those that had no tie to decide."""
     results = tally.results(record.definition, outcome)
     for question, result in zip(record.definition.questions, results, strict=True):
         yes = history.casting_votes.get(question.id)
-        if yes is not None and awaits_casting_vote(question, result):
+        if yes is None:
+            yield result
+        elif awaits_casting_vote(question, result):
             yield with_casting_vote(question, result, yes=yes)
-            continue
-        if yes is not None:
+        else:
             what = f"has a casting vote on the question {question.id!r}, which is not tied"
             report.add_finding(archive.ACTIONS, what)
-        yield result
+            yield result
 
 
 def withheld_ballots(record: Record) -> Headcount:
     """Return the number of ballots on the board that stay sealed, and their weight."""
-    weights = [weight for weight in record.withheld() for _ in record.cast[weight]]
+    withheld = set(record.withheld())
+    weights = [row.weight for row in record.rows if row.weight in withheld]
     return Headcount(len(weights), sum(weights))
 
 
 def doubts_of(record: Record, history: ElectionHistory) -> Doubts:
-    """Return the doubts about the count of a record that has a board."""
-    disputed = set(history.disputed)
-    cast = {row.number: row.weight for row in record.rows}
-    absent = {
+    """Return the votes that a count may lack or have wrongly: withheld, on paper or disputed.
+
+    The record must have a board.
+    """
+    cast_weights = {row.number: row.weight for row in record.rows}
+    marked_numbers = record.marks.keys() & record.people.keys()
+    missing_weights = {
         number: record.definition.ballot_weight(number, record.people[number].weight)
-        for number in (record.marks.keys() & record.people.keys()) - cast.keys()
+        for number in marked_numbers - cast_weights.keys()
     }
-    weights = cast | absent  # a false mark takes a vote even without a paper
+
+    # A false mark takes a member's vote even if no paper is entered, so its weight counts too.
+    weights = cast_weights | missing_weights
+    disputed = set(history.disputed)
+    disputed_weight = sum(weights.get(number, 0) for number in disputed)
     return Doubts(
         withheld=withheld_ballots(record),
-        papers=Headcount(len(absent), sum(absent.values())),
+        papers=Headcount(len(missing_weights), sum(missing_weights.values())),
         is_paper_done=history.papers is not None,
-        disputed=Headcount(len(disputed), sum(weights.get(each, 0) for each in disputed)),
+        disputed=Headcount(len(disputed), disputed_weight),
         disputed_marks=len(disputed & record.marks.keys()),
     )
 
@@ -241,53 +278,59 @@ def doubts_of(record: Record, history: ElectionHistory) -> Doubts:
 def _report_results(
     record: Record, history: ElectionHistory, results: Iterable[Result], report: Report
 ) -> None:
+    """Report each question's result, and whether the doubts could change it."""
     doubts = doubts_of(record, history)
     for question, result in zip(record.definition.questions, results, strict=True):
-        assessed = assess(question, result, doubts, weighted=tally.is_weighted(question))
-        report.results.append(_sentence(record, question, assessed, doubts))
-        report.outcomes.append(outcome_json(question, assessed.result))
+        assessment = assess(question, result, doubts, weighted=tally.is_weighted(question))
+        report.results.append(_describe_result(record, question, assessment, doubts))
+        report.outcomes.append(outcome_json(question, assessment.result))
         if doubts.disputed.voters:
-            report.disputed_could_change[question.id] = assessed.disputes.could_change
-        if assessed.result.papers and doubts.is_paper_done:
-            report.missing_could_change[question.id] = assessed.result.papers.could_change
-        if result.casting_vote and assessed.result.decision == "undecided":
+            report.disputed_could_change[question.id] = assessment.disputes.could_change
+        if assessment.result.papers and doubts.is_paper_done:
+            report.missing_could_change[question.id] = assessment.result.papers.could_change
+        if result.casting_vote and assessment.result.decision == "undecided":
             report.add_note(f"The casting vote on the question {question.id!r} decides nothing.")
 
 
-def _notes(record: Record, outcome: Outcome) -> Iterator[str]:
+def _outcome_notes(record: Record, outcome: Outcome) -> Iterator[str]:
     if outcome.electorate is not None and outcome.voted is not None:
         entitled = outcome.electorate.voters
         voted = outcome.voted.voters
         yield f"By the signed roll, {entitled:,} were entitled to vote, and {voted:,} voted."
-    reasons = Counter(str(ballots.read(record.definition, each)) for each in outcome.invalid)
+    reasons = Counter(str(ballots.read(record.definition, ballot)) for ballot in outcome.invalid)
     for reason, times in reasons.items():
         yield f"{times} of the opened ballots are invalid, and not counted: {reason}."
     if outcome.duplicates:
         yield f"{len(outcome.duplicates)} trackers came more than once; each of their votes counts."
 
 
-def _differences(counted: Outcome, outcome: Outcome) -> list[str]:
-    parts = ("duplicates", "electorate", "invalid", "questions", "voted", "withheld")
-    return [part for part in parts if getattr(counted, part) != getattr(outcome, part)]
+def _differing_fields(recount: Outcome, outcome: Outcome) -> list[str]:
+    names = ("duplicates", "electorate", "invalid", "questions", "voted", "withheld")
+    return [name for name in names if getattr(recount, name) != getattr(outcome, name)]
 
 
-def _sentence(record: Record, question: Question, assessed: Assessment, doubts: Doubts) -> str:
-    """Return the outcome with its rules, and the votes."""
-    result = assessed.result
+def _describe_result(
+    record: Record, question: Question, assessment: Assessment, doubts: Doubts
+) -> str:
+    """Return a question's result as a sentence: the decision with its rules, and the votes."""
+    result = assessment.result
     unit = record.definition.weight_unit if tally.is_weighted(question) else ""
-    words = sentences.CountWording(
+    wording = sentences.CountWording(
         question, result, question.choices, weighted=bool(unit), weight_unit=unit
     )
-    figure = record.definition.format_weight if unit else "{:,}".format
-    said = brief_verdict(words).removesuffix(".")
+    format_count = record.definition.format_weight if unit else "{:,}".format
+
+    verdict = brief_verdict(wording).removesuffix(".")
     if doubts.disputed.voters:
-        said += ". " + describe_effect(words, assessed.disputes, of_marks=doubts.disputed_marks > 0)
-    parts = [f"{question.text or question.id} {said.removesuffix('.')}"]
+        effect = describe_effect(wording, assessment.disputes, of_marks=doubts.disputed_marks > 0)
+        verdict += f". {effect}"
+
+    parts = [f"{question.text or question.id} {verdict.removesuffix('.')}"]
     if result.counts and len(result.counts) <= _MAX_CHOICES_SHOWN:
         counts = zip(question.choices, result.counts, strict=True)
-        listed = ", ".join(f"{choice} {figure(count)}" for choice, count in counts)
-        parts.append(f"{words.measured(sentences.counts_label(question))}: {listed}")
-    parts.append(f"{figure(result.blank)} blank")
+        votes_by_choice = ", ".join(f"{choice} {format_count(count)}" for choice, count in counts)
+        parts.append(f"{wording.measured(sentences.counts_label(question))}: {votes_by_choice}")
+    parts.append(f"{format_count(result.blank)} blank")
     if result.void and record.definition.paper_s:
-        parts.append(f"{figure(result.void)} spoilt or void")
+        parts.append(f"{format_count(result.void)} spoilt or void")
     return "; ".join(parts)

@@ -1,4 +1,6 @@
-"""Checking paper marks against the electorate and the board. `actions` has their order in the log.
+"""Checking paper marks against the electorate and the board.
+
+`audit.actions` checks the order of the marks in the audit log.
 
 Rule 1: a mark names a number that may vote here, and whose member has no keys of their own.
 Rule 2: its key is none that the electorate has or had. Only that key casts for the number.
@@ -30,20 +32,25 @@ def paper_problems(
             yield f"marks number {number} for paper, whose member has keys of their own"
         if key in keys:
             yield f"marks number {number} for paper with a key of the electorate"
-    papers = sum(row.number in record.marks for row in record.rows)
-    if history.papers not in (None, papers):
-        yield f"states {history.papers} paper ballots, and the board has {papers}"
+    paper_count = len([row for row in record.rows if row.number in record.marks])
+    if history.papers is not None and history.papers != paper_count:
+        yield f"states {history.papers} paper ballots, and the board has {paper_count}"
 
 
 def paper_report(record: Record, history: ElectionHistory) -> PaperReport:
     """Return the numbers of marks and paper ballots."""
-    papers = Counter(row.weight for row in record.rows if row.number in record.marks)
-    online = (len(record.cast[each]) - papers[each] for each in record.weights() if papers[each])
-    enough = enough_online(record.definition)
+    papers_by_weight = Counter(row.weight for row in record.rows if row.number in record.marks)
+    exposed = 0
+    for weight in record.weights():
+        online = len(record.cast[weight]) - papers_by_weight[weight]
+        if papers_by_weight[weight] and online < enough_online(record.definition):
+            exposed += online
+
+    late_marks = [mark for mark in history.marks.values() if mark.late]
     return PaperReport(
         marks=len(history.marks),
-        late_marks=sum(each.late for each in history.marks.values()),
-        ballots=papers.total(),
-        missing=len(record.marks) - papers.total() if record.board else 0,
-        exposed=sum(each for each in online if each < enough),
+        late_marks=len(late_marks),
+        ballots=papers_by_weight.total(),
+        missing=len(record.marks) - papers_by_weight.total() if record.board else 0,
+        exposed=exposed,
     )

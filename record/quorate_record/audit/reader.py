@@ -6,7 +6,7 @@ Merkle roots are cached, because the audit often compares them with signed ones.
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, partial
 from hashlib import sha256
 from typing import TypeVar
 
@@ -28,7 +28,7 @@ from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Attestation, Opening, Outcome, split_entries
 from quorate_record.meetings import is_card_group
 
-Read = TypeVar("Read")
+Parsed = TypeVar("Parsed")
 _EMPTY_HEAD = Head.of(())
 
 
@@ -36,8 +36,17 @@ _EMPTY_HEAD = Head.of(())
 class Record:
     """A parsed record. A part that is missing or unreadable is None or empty.
 
-    `ballots` is the head of this copy's board rows. `people` is the roll by voter number, and is
-    set by the audit.
+    Attributes:
+        files: the content of every file, by name.
+        roll: the rows of the roll or the electorate, unparsed.
+        actions: the rows of the audit log.
+        rows: the ballots on the board.
+        ballots: the head computed from this copy's board rows.
+        openings: the trustees' accounts, by layer and weight.
+        lists: the trustees' output lists, by layer and weight.
+        outcome_signed: the nodes' signatures on the outcome.
+        final: the nodes' signatures on the action that confirms or annuls the election.
+        people: the entries of the roll by voter number. The audit sets them.
     """
 
     files: Mapping[str, bytes]
@@ -62,14 +71,15 @@ class Record:
 
     @property
     def roll_name(self) -> str:
-        """The file that `roll` is from."""
+        """The name of the file that `roll` is from."""
         return archive.roll_name(has_electorate=bool(self.definition.codes))
 
     @property
     def has_intact_board(self) -> bool:
         """Whether this copy's rows match the head in `board.json`."""
-        whole = self.board is not None and self.board.ballots == self.ballots
-        return whole and len(self.rows) == self.ballots.count
+        if self.board is None or self.board.ballots != self.ballots:
+            return False
+        return len(self.rows) == self.ballots.count  # `rows` ends before an unreadable row
 
     def has_intact_list(self, layer: int, weight: int) -> bool:
         """Return whether a trustee's output list matches the root in their account."""
@@ -83,7 +93,10 @@ class Record:
         return self.lists[layer - 1, weight] if self.has_intact_list(layer - 1, weight) else None
 
     def previous(self, layer: int, weight: int) -> bytes | None:
-        """Return the predecessor that an opening's signature covers, if it is there."""
+        """Return the board's message or the previous account, which an opening's signature covers.
+
+        Returns None if this copy lacks it.
+        """
         if layer == 1:
             return None if self.board is None else self.board.message(self.definition.e)
         return self.files.get(archive.account_name(layer - 1, weight))
@@ -103,61 +116,70 @@ class Record:
     @cached_property
     def cast(self) -> Mapping[int, Sequence[bytes]]:
         """The board's ballots by weight."""
-        cast: dict[int, list[bytes]] = {}
+        by_weight: dict[int, list[bytes]] = {}
         for row in self.rows:
-            cast.setdefault(row.weight, []).append(row.ballot)
-        return cast
+            by_weight.setdefault(row.weight, []).append(row.ballot)
+        return by_weight
 
     @cached_property
     def marks(self) -> Mapping[int, bytes]:
         """The key of each number that is marked for paper, in the log that the board covers."""
+        if not self.definition.paper_s:
+            return {}
+        rows = self.actions[: self.board.actions.count] if self.board else self.actions
         marks: dict[int, bytes] = {}
-        for row in self.actions[: self.board.actions.count if self.board else None]:
-            if self.definition.paper_s and row.what == "paper" and row.is_about(self.definition.e):
+        for row in rows:
+            if row.what == "paper" and row.is_about(self.definition.e):
                 with suppress(ValueError):  # the audit of the log reports it
-                    marks.setdefault(*read_mark(FieldReader(row.payload)))
+                    number, key = read_mark(FieldReader(row.payload))
+                    marks.setdefault(number, key)
         return marks
 
     @cached_property
     def _roots(self) -> Mapping[tuple[int, int], bytes]:
-        return {place: merkle.root(entries) for place, entries in self.lists.items()}
+        """The Merkle root of each output list, by layer and weight."""
+        return {key: merkle.root(entries) for key, entries in self.lists.items()}
 
     def persons(self) -> dict[int, RollEntry]:
         """Return the roll without meetings' guests and voting cards, unless they may vote here."""
-        return {
-            number: entry
-            for number, entry in self.people.items()
-            if entry.group in self.definition.voter_groups
-            or not (is_card_group(entry.group) or (self.definition.codes and entry.group == GUEST))
-        }
+        return {number: entry for number, entry in self.people.items() if self._is_person(entry)}
+
+    def _is_person(self, entry: RollEntry) -> bool:
+        if entry.group in self.definition.voter_groups:
+            return True
+        is_guest = bool(self.definition.codes) and entry.group == GUEST
+        return not is_guest and not is_card_group(entry.group)
 
     def voters_by_key(self) -> dict[bytes, RollEntry]:
         """Return the voters by ballot key. In an electorate, replaced and marks' keys count too."""
-        marked = {key: self.people[n] for n, key in self.marks.items() if n in self.people}
-        return marked | {
-            key: entry
-            for entry in self.people.values()
-            for key in (entry.ballot_key, *(entry.former_keys if self.definition.codes else ()))
+        voters = {
+            key: self.people[number] for number, key in self.marks.items() if number in self.people
         }
+        for entry in self.people.values():
+            voters[entry.ballot_key] = entry
+            if self.definition.codes:
+                voters.update(dict.fromkeys(entry.former_keys, entry))
+        return voters
 
     def voted(self) -> Headcount:
         """Return the number of ballots on the board, and their weight."""
         return Headcount(len(self.rows), sum(row.weight for row in self.rows))
 
     def electorate(self) -> Headcount:
-        """Return who could vote: the definition's voters, and late ones if it admits them."""
-        d = self.definition
-        if d.meeting:
-            return d.meeting.entitled.presence.voting
-        allowed = {each.weight for each in d.classes}
-        weights = [
-            d.class_of(person.weight)
-            for person in self.people.values()
-            if not person.is_removed
-            and person.group in d.voter_groups
-            and d.class_of(person.weight) in allowed
-            and (d.late_roll or d.codes or person.since < d.roll.count)
-        ]
+        """Return the number and weight of the definition's voters, and of late ones it admits."""
+        definition = self.definition
+        if definition.meeting:
+            return definition.meeting.entitled.presence.voting
+        allowed_weights = {weight_class.weight for weight_class in definition.classes}
+        admits_late_voters = definition.late_roll or definition.codes
+        weights: list[int] = []
+        for person in self.people.values():
+            if person.is_removed or person.group not in definition.voter_groups:
+                continue
+            weight = definition.class_of(person.weight)
+            was_added_late = person.since >= definition.roll.count
+            if weight in allowed_weights and (admits_late_voters or not was_added_late):
+                weights.append(weight)
         return Headcount(len(weights), sum(weights))
 
     def weights(self) -> list[int]:
@@ -166,7 +188,8 @@ class Record:
 
     def withheld(self) -> list[int]:
         """Return the weights with so few ballots that they stay sealed."""
-        return self.definition.withheld({weight: len(of) for weight, of in self.cast.items()})
+        ballot_counts = {weight: len(ballots) for weight, ballots in self.cast.items()}
+        return self.definition.withheld(ballot_counts)
 
 
 def split_lines(data: bytes) -> list[bytes]:
@@ -182,36 +205,27 @@ def read_record(files: Mapping[str, bytes], report: Report) -> Record | None:
     """Parse a record's files. Return None if the definition or the certificates are unreadable."""
     reader = _Reader(files, report)
     definition = reader.read(archive.DEFINITION, Definition.read)
-    others = () if definition is None else definition.other_cas
-    officers = reader.read(archive.CERTIFICATES, lambda data: certificates.read(data, others))
+    other_cas = () if definition is None else definition.other_cas
+    officers = reader.read(archive.CERTIFICATES, lambda data: certificates.read(data, other_cas))
     if definition is None or officers is None:
         return None
     _check_contents(files, definition, report)
-    written = reader.read(archive.ACTIONS, split_lines) or []
-    cast = reader.read(archive.BOARD_ROWS, split_lines, optional=True) or []
-    openings = {
-        place: account
-        for place in archive.layers_in(files)
-        if place[0] <= len(definition.trustees)
-        and (account := reader.read(archive.account_name(*place), Opening.read)) is not None
-    }
-    lists = {
-        place: entries
-        for place in openings
-        if (entries := reader.entries(archive.list_name(*place), definition.entry_bytes(place[0])))
-        is not None
-    }
+
+    action_lines = reader.read(archive.ACTIONS, split_lines) or []
+    board_lines = reader.read(archive.BOARD_ROWS, split_lines, optional=True) or []
+    openings = reader.read_openings(definition)
+    lists = reader.read_lists(definition, openings)
+    roll_name = archive.roll_name(has_electorate=bool(definition.codes))
     return Record(
         files=files,
         definition=definition,
         officers=officers,
-        roll=reader.read(archive.roll_name(has_electorate=bool(definition.codes)), split_lines)
-        or [],
-        actions=reader.rows(archive.ACTIONS, written, audit_log.read),
+        roll=reader.read(roll_name, split_lines) or [],
+        actions=reader.parse_rows(archive.ACTIONS, action_lines, audit_log.read),
         announcement=reader.read(archive.ANNOUNCEMENT, Announcement.read, optional=True),
         board=reader.read(archive.BOARD, Board.read, optional=True),
-        rows=reader.rows(archive.BOARD_ROWS, cast, BoardRow.read),
-        ballots=Head.of(cast),
+        rows=reader.parse_rows(archive.BOARD_ROWS, board_lines, BoardRow.read),
+        ballots=Head.of(board_lines),
         openings=openings,
         lists=lists,
         outcome=reader.read(archive.OUTCOME, Outcome.read, optional=True),
@@ -221,59 +235,85 @@ def read_record(files: Mapping[str, bytes], report: Report) -> Record | None:
 
 
 class _Reader:
+    """Parses a record's files, and turns each error into a finding of the report."""
+
     def __init__(self, files: Mapping[str, bytes], report: Report) -> None:
         self._files = files
         self._report = report
 
     def read(
-        self, name: str, read: Callable[[bytes], Read], *, optional: bool = False
-    ) -> Read | None:
+        self, name: str, parse: Callable[[bytes], Parsed], *, optional: bool = False
+    ) -> Parsed | None:
         """Parse a file, and report it if it is missing or invalid."""
         if name not in self._files:
             if not optional:
                 self._report.add_finding(name, "is missing")
             return None
         try:
-            return read(self._files[name])
+            return parse(self._files[name])
         except ValueError as error:
             self._report.add_finding(name, str(error))
             return None
 
-    def rows(
-        self, name: str, written: Sequence[bytes], read: Callable[[bytes], Read]
-    ) -> list[Read]:
-        """Parse rows up to the first invalid one, so that indexes do not shift."""
-        found: list[Read] = []
-        for place, row in enumerate(written, 1):
+    def parse_rows(
+        self, name: str, lines: Sequence[bytes], parse: Callable[[bytes], Parsed]
+    ) -> list[Parsed]:
+        """Parse the lines of a file up to the first invalid one, so that indexes do not shift."""
+        rows: list[Parsed] = []
+        for line_number, line in enumerate(lines, 1):
             try:
-                found.append(read(row))
+                rows.append(parse(line))
             except ValueError as error:
-                self._report.add_finding(f"{name}, row {place}", str(error))
+                self._report.add_finding(f"{name}, row {line_number}", str(error))
                 break
-        return found
+        return rows
 
-    def entries(self, name: str, length: int) -> Sequence[bytes] | None:
-        """Read a list."""
-        return self.read(name, lambda data: split_entries(data, length), optional=True)
+    def read_openings(self, definition: Definition) -> dict[tuple[int, int], Opening]:
+        """Return the readable accounts of the definition's layers, by layer and weight."""
+        openings: dict[tuple[int, int], Opening] = {}
+        for layer, weight in archive.layers_in(self._files):
+            if layer > len(definition.trustees):
+                continue  # `_check_contents` reports it
+            opening = self.read(archive.account_name(layer, weight), Opening.read)
+            if opening is not None:
+                openings[layer, weight] = opening
+        return openings
+
+    def read_lists(
+        self, definition: Definition, openings: Mapping[tuple[int, int], Opening]
+    ) -> dict[tuple[int, int], Sequence[bytes]]:
+        """Return the readable output lists that belong to these accounts, by layer and weight."""
+        lists: dict[tuple[int, int], Sequence[bytes]] = {}
+        for layer, weight in openings:
+            split = partial(split_entries, length=definition.entry_bytes(layer))
+            entries = self.read(archive.list_name(layer, weight), split, optional=True)
+            if entries is not None:
+                lists[layer, weight] = entries
+        return lists
 
 
 def _check_contents(files: Mapping[str, bytes], definition: Definition, report: Report) -> None:
-    listed = [(name, len(data), sha256(data).digest()) for name, data in files.items()]
-    expected = archive.table_of_contents(definition.e, listed[1:])
-    if next(iter(files), "") != archive.CONTENTS or files[archive.CONTENTS] != expected:
+    """Check the table of contents, and report the files that are missing or do not belong."""
+    entries = [(name, len(data), sha256(data).digest()) for name, data in files.items()]
+    expected = archive.table_of_contents(definition.e, entries[1:])  # it does not list itself
+    first_name = next(iter(files), "")
+    if first_name != archive.CONTENTS or files[archive.CONTENTS] != expected:
         report.add_finding(archive.CONTENTS, "does not list the files that are here")
+
     for layer, weight in archive.layers_in(files):
         if layer > len(definition.trustees):
             report.add_finding(
                 archive.account_name(layer, weight), "belongs to a layer that does not exist"
             )
-    is_used = {
-        archive.ROLL: not definition.codes,
-        archive.ELECTORATE: definition.codes,
-        archive.TERMS: definition.codes and definition.meeting,
+    has_electorate = bool(definition.codes)
+    belongs = {
+        archive.ROLL: not has_electorate,
+        archive.ELECTORATE: has_electorate,
+        archive.TERMS: has_electorate and definition.meeting is not None,
     }
-    for name in (name for name, used in is_used.items() if name in files and not used):
-        report.add_finding(name, "does not belong in the record of this election")
+    for name, is_expected in belongs.items():
+        if name in files and not is_expected:
+            report.add_finding(name, "does not belong in the record of this election")
     for name in archive.missing_files(files):
         report.add_finding(name, "is missing, although later files are present")
     report.add_check("files", len(files), "the archive is complete, and in canonical form")

@@ -21,7 +21,7 @@ from quorate_record.formats.definition import format_fingerprint
 
 
 class Finding(NamedTuple):
-    """A problem. `where` is the file and the row; `parties` are at fault."""
+    """A problem. `where` is the file and the row, `what` describes it, `parties` are at fault."""
 
     where: str
     what: str
@@ -30,7 +30,7 @@ class Finding(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """A check of `count` items. `proves` is what follows if all of them pass."""
+    """A check of `count` items of the kind `what`. `proves` is what follows if all of them pass."""
 
     what: str
     count: int
@@ -39,7 +39,7 @@ class Check:
 
 @dataclass(frozen=True, slots=True)
 class Corrections:
-    """What officers have changed in an election with an electorate, since its announcement.
+    """The changes that officers have made since announcing an election with an electorate.
 
     Before the board, a record shows no added or rekeyed entries, and no weights of ballots.
     """
@@ -107,7 +107,9 @@ class Report:
     """The result of an audit.
 
     Attributes:
+        e: the election hash.
         reached: how far the election has progressed.
+        anchor: a sentence on whether the record is of the requested election.
         is_anchored: the record is of the requested election.
         is_other: the record is certainly of another election.
         due_us: the deadline for decryption, while it is incomplete.
@@ -147,7 +149,10 @@ class Report:
     @property
     def parties(self) -> list[str]:
         """The parties at fault, without repetitions."""
-        return list(dict.fromkeys(party for found in self.findings for party in found.parties))
+        parties: list[str] = []
+        for finding in self.findings:
+            parties += finding.parties
+        return list(dict.fromkeys(parties))
 
     def add_finding(self, where: str, what: str, parties: Iterable[str] = ()) -> None:
         """Record a problem."""
@@ -155,7 +160,7 @@ class Report:
 
     def clear_blame(self) -> None:
         """Remove the parties from all findings so far."""
-        self.findings = [found._replace(parties=()) for found in self.findings]
+        self.findings = [finding._replace(parties=()) for finding in self.findings]
 
     def add_check(self, what: str, count: int, proves: str) -> None:
         """Record a check."""
@@ -163,11 +168,16 @@ class Report:
 
     def add_note(self, what: str, *, first: bool = False) -> None:
         """Record a note for the reader, once. With `first` it goes to the top."""
-        if what not in self.notes:
-            self.notes.insert(0 if first else len(self.notes), what)
+        if what in self.notes:
+            return
+        if first:
+            self.notes.insert(0, what)
+        else:
+            self.notes.append(what)
 
 
 COLUMNS = 80
+"""The width of the report as text."""
 _MAX_FINDINGS_SHOWN = 30  # one error can invalidate every row
 EXIT_OK = 0
 EXIT_FINDINGS = 1
@@ -179,7 +189,7 @@ UNKNOWABLE = (
     "that the waiting periods were kept, and that voters checked in time",
     "what a voter's device did with the vote before it was sealed",
 )
-"""What no record can prove."""
+"""The statements that no record can prove."""
 _MAY_BE_REPLACED = (
     "A key holder could have replaced votes while opening them. Only their voters can notice "
     "that, by checking their own ballots."
@@ -193,7 +203,7 @@ def exit_status(report: Report) -> int:
 
 def as_text(report: Report, now_us: int = 0) -> str:
     """Return the report as text. `now_us` is in microseconds since 1970, or 0 if unknown."""
-    return "\n".join(_lines(report, now_us)) + "\n"
+    return "\n".join(_render_lines(report, now_us)) + "\n"
 
 
 def verdict(report: Report) -> str:
@@ -203,14 +213,14 @@ def verdict(report: Report) -> str:
             return "Nothing is wrong."
         return "Nothing is wrong in it, but no fingerprint was compared: use --fingerprint."
     count = len(report.findings)
-    wrong = "1 problem was found" if count == 1 else f"{count} problems were found"
+    summary = "1 problem was found" if count == 1 else f"{count} problems were found"
     if not report.parties:
-        return f"{wrong}. Nobody can be blamed: somebody may have altered this copy."
+        return f"{summary}. Nobody can be blamed: somebody may have altered this copy."
     at_fault = ", ".join(report.parties)
     if report.is_anchored:
-        return f"{wrong}. At fault: {at_fault}."
+        return f"{summary}. At fault: {at_fault}."
     doubt = "No fingerprint was compared, and anybody can make up a record with these names"
-    return f"{wrong}. At fault, if it is your election: {at_fault}. {doubt}: use --fingerprint."
+    return f"{summary}. At fault, if it is your election: {at_fault}. {doubt}: use --fingerprint."
 
 
 def overdue(report: Report, now_us: int) -> str:
@@ -227,29 +237,30 @@ def format_utc(time_us: int) -> str:
 
 def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
     """Return the report as JSON values."""
+    undecided = [outcome["id"] for outcome in report.outcomes if outcome["decision"] == "undecided"]
     return {
         "anchor": report.anchor,
         "anchored": report.is_anchored,
         "checks": [
-            {"count": each.count, "proves": each.proves, "what": each.what}
-            for each in report.checks
+            {"count": check.count, "proves": check.proves, "what": check.what}
+            for check in report.checks
         ],
-        "corrections": report.corrections and report.corrections.as_json(),
+        "corrections": report.corrections.as_json() if report.corrections else None,
         "election": to_base64(report.e),
         "findings": [
-            {"parties": list(found.parties), "what": found.what, "where": found.where}
-            for found in report.findings
+            {"parties": list(finding.parties), "what": finding.what, "where": finding.where}
+            for finding in report.findings
         ],
         "good": report.is_good,
-        "notes": _notes(report, now_us),
+        "notes": _all_notes(report, now_us),
         "outcomes": report.outcomes,
-        "paper": report.paper and report.paper.as_json(),
+        "paper": report.paper.as_json() if report.paper else None,
         "parties": report.parties,
         "printed": format_fingerprint(report.e) if report.e else "",
         "reached": report.reached,
         "results": report.results,
         "title": report.title,
-        "undecided": [each["id"] for each in report.outcomes if each["decision"] == "undecided"],
+        "undecided": undecided,
         "uncounted": report.uncounted.voters,
         "uncounted_weight": report.uncounted.weight,
         "missing_could_change": report.missing_could_change,
@@ -268,50 +279,51 @@ def sanitize(text: str) -> str:
     return visible(text, replacement="\N{REPLACEMENT CHARACTER}")
 
 
-def _lines(report: Report, now_us: int) -> Iterator[str]:
+def _render_lines(report: Report, now_us: int) -> Iterator[str]:
     if report.e:
         yield from wrapped(report.title)
         yield f"Fingerprint: {format_fingerprint(report.e)}"
-        yield from wrapped(_sentence(report.anchor))
-        yield from wrapped(_sentence(f"stage: {report.reached}"))
-    yield from _section("Result", report.results)
-    yield from _section("Notes", _notes(report, now_us))
+        yield from wrapped(_as_sentence(report.anchor))
+        yield from wrapped(_as_sentence(f"stage: {report.reached}"))
+    yield from _render_section("Result", report.results)
+    yield from _render_section("Notes", _all_notes(report, now_us))
     if report.checks:
-        yield from (
-            "",
-            "Checked" if report.is_good else "Checked, apart from the problems below",
-        )
+        yield ""
+        yield "Checked" if report.is_good else "Checked, apart from the problems below"
         for check in report.checks:
             what = _CHECK_LABELS.get(check.what, check.what)
-            yield from wrapped(f"{check.count:>9,} {what}: {check.proves}", 10)
+            yield from wrapped(f"{check.count:>9,} {what}: {check.proves}", indent=10)
     if report.findings:
-        yield from ("", "Problems")
-        for found in report.findings[:_MAX_FINDINGS_SHOWN]:
-            yield from wrapped(f"- {_describe_finding(found)}", 2)
-        if (more := len(report.findings) - _MAX_FINDINGS_SHOWN) > 0:
-            yield f"- and {more:,} more: --json has all of them"
-    yield from _section("What no record can show", UNKNOWABLE)
+        yield ""
+        yield "Problems"
+        for finding in report.findings[:_MAX_FINDINGS_SHOWN]:
+            yield from wrapped(f"- {_describe_finding(finding)}", indent=2)
+        omitted = len(report.findings) - _MAX_FINDINGS_SHOWN
+        if omitted > 0:
+            yield f"- and {omitted:,} more: --json has all of them"
+    yield from _render_section("What no record can show", UNKNOWABLE)
     yield ""
     if report.is_good and report.results:
         yield from wrapped(_MAY_BE_REPLACED)
     yield from wrapped(verdict(report))
 
 
-def _notes(report: Report, now_us: int) -> list[str]:
-    late = overdue(report, now_us)
-    return [late, *report.notes] if late else list(report.notes)
+def _all_notes(report: Report, now_us: int) -> list[str]:
+    overdue_note = overdue(report, now_us)
+    return [overdue_note, *report.notes] if overdue_note else list(report.notes)
 
 
-def _section(title: str, entries: Sequence[str]) -> Iterator[str]:
+def _render_section(title: str, entries: Sequence[str]) -> Iterator[str]:
     if entries:
-        yield from ("", title)
+        yield ""
+        yield title
         for entry in entries:
-            yield from wrapped(f"- {entry}", 2)
+            yield from wrapped(f"- {entry}", indent=2)
 
 
-def _describe_finding(found: Finding) -> str:
-    fault = f" At fault: {', '.join(found.parties)}." if found.parties else ""
-    return f"{found.where}: {found.what}.{fault}"
+def _describe_finding(finding: Finding) -> str:
+    fault = f" At fault: {', '.join(finding.parties)}." if finding.parties else ""
+    return f"{finding.where}: {finding.what}.{fault}"
 
 
 def wrapped(text: str, indent: int = 0) -> list[str]:
@@ -319,5 +331,5 @@ def wrapped(text: str, indent: int = 0) -> list[str]:
     return wrap(sanitize(text), COLUMNS, subsequent_indent=" " * indent, break_on_hyphens=False)
 
 
-def _sentence(text: str) -> str:
+def _as_sentence(text: str) -> str:
     return f"{text[:1].upper()}{text[1:]}."

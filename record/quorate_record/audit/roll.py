@@ -9,7 +9,7 @@ Replacements are limited in number, and never replace keys that a voter generate
 An electorate has only batches, whose signatures cover its id. Its `group` is an entry's kind.
 
 Rule 4: an entry keeps its kind, and keys of the kind `own-keys` are never replaced. Other keys may
-be replaced any number of times. In a meeting, a change brings back a struck entry that is no card.
+be replaced any number of times. In a meeting, a change brings back a removed entry that is no card.
 Rule 5: outside a meeting, the batches up to the definition's head only add entries, in ascending
 order of their numbers. At most `latecomers` follow, each with a weight of the definition's classes.
 
@@ -27,7 +27,13 @@ from typing import NamedTuple
 from quorate_common.files.reading import MIB
 from quorate_proto.signing.ed25519 import is_of_small_order, is_signed
 from quorate_proto.signing.electorate import GUEST, OWN_KEYS, electorate_message
-from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_json
+from quorate_proto.signing.encoding import (
+    FieldReader,
+    decode_entries,
+    digest,
+    from_json,
+    to_json,
+)
 from quorate_proto.signing.roll import (
     EMPTY_HASH,
     SIGNER_BYTES,
@@ -45,12 +51,19 @@ from quorate_record.audit.officers import REGISTRAR, Officers
 from quorate_record.formats.definition import PUBLIC_KEY_BYTES, Definition
 from quorate_record.meetings import card_group, is_card_group
 
-_SIGNERS = 3  # of new keys
+_NEW_KEYS_SIGNATURES = 3
+"""A voter's new keys are signed by the old ballot key, the new login key and the new ballot key."""
 
 
 @dataclass(slots=True)
 class RollEntry:
-    """A voter on the roll. `since` is the index of the row that added the voter."""
+    """A voter on the roll.
+
+    Attributes:
+        name: the salted hash of the name.
+        since: the index of the row that added the voter.
+        own_keys: whether the voter made their keys, so that no registrar may replace them.
+    """
 
     group: str
     weight: int
@@ -65,6 +78,8 @@ class RollEntry:
 
 
 class _Batch(NamedTuple):
+    """A registrar's batch: the encoded changes, the certificate's id and the sequence number."""
+
     acts: Sequence[bytes]
     by: bytes
     seq: int
@@ -74,195 +89,210 @@ class _Batch(NamedTuple):
 class RollAuditor:
     """Checks the roll of one record.
 
-    `people` are the voters by number. `reissued` and `added_late` count since the definition's
-    head. In a meeting's electorate they leave out cards, and added members, who cannot vote here.
-    `unknown` has the indexes of batches whose signer's certificate is missing. `keys` are all login
-    and ballot keys so far.
+    Attributes:
+        people: the voters by number.
+        keys: all login and ballot keys so far.
+        reissued: the number of keys replaced since the definition's head. In a meeting's
+            electorate it leaves out voting cards.
+        added_late: the number of voters added since that head. In a meeting's electorate it stays
+            0, because members who are added later cannot take part in this vote.
+        unknown_signers: the indexes of the batches whose signer's certificate is missing.
     """
 
     def __init__(self, definition: Definition, officers: Officers) -> None:
         self._definition = definition
         self._officers = officers
         self.keys: set[bytes] = set()
-        self._before = EMPTY_HASH
-        self._seq = 0
+        self._previous_hash = EMPTY_HASH
+        self._previous_seq = 0
         self.people: dict[int, RollEntry] = {}
-        self.reissued = self.added_late = 0
-        self.unknown: set[int] = set()
+        self.reissued = 0
+        self.added_late = 0
+        self.unknown_signers: set[int] = set()
         self._last_added = 0
-        self._weights = {each.weight for each in definition.classes}
-        self._kinds = set(definition.voter_groups)
+        self._allowed_weights = {weight_class.weight for weight_class in definition.classes}
+        self._allowed_kinds = set(definition.voter_groups)
         if definition.meeting:
-            self._kinds |= {GUEST, card_group(definition.meeting.entitled.meeting_id)}
+            self._allowed_kinds |= {GUEST, card_group(definition.meeting.entitled.meeting_id)}
 
     def problems(self, rows: Sequence[bytes], first: int = 0) -> Iterator[tuple[int, str]]:
         """Apply more rows, and yield the index and the reason for each invalid one.
 
         `first` is the index of the first row.
         """
-        for place, row in enumerate(rows, first):
+        for index, row in enumerate(rows, first):
             try:
-                for problem in self._check_row(place, row):
-                    yield place, problem
+                for problem in self._check_row(index, row):
+                    yield index, problem
             except ValueError as error:
-                yield place, str(error)
+                yield index, str(error)
 
     def classes(self) -> dict[int, int]:
         """Return the number of eligible voters with each weight."""
-        held: dict[int, int] = {}
+        holders: dict[int, int] = {}
         for person in self.people.values():
             if not person.is_removed and person.group in self._definition.voter_groups:
                 weight = self._definition.class_of(person.weight)
-                held[weight] = held.get(weight, 0) + 1
-        return held
+                holders[weight] = holders.get(weight, 0) + 1
+        return holders
 
-    def _check_row(self, place: int, row: bytes) -> Iterator[str]:
-        frozen = place >= self._definition.roll.count
+    def _check_row(self, index: int, row: bytes) -> Iterator[str]:
+        is_late = index >= self._definition.roll.count  # after the definition's head
         if row.startswith(b'{"acts"'):
-            batch = self._read_batch(row)
-            yield from self._check_batch(batch, place)
-            for act in map(parse_change, batch.acts):
+            batch = FieldReader.read(from_json(row), _read_batch, "batch")
+            yield from self._check_batch(batch, index)
+            for change in map(parse_change, batch.acts):
                 if self._definition.codes:
-                    yield from self._check_in_electorate(act, is_late=frozen)
-                elif frozen:
-                    yield from self._check_after_freeze(act)
-                yield from self._apply(act, place)
+                    yield from self._check_in_electorate(change, is_late=is_late)
+                elif is_late:
+                    yield from self._check_after_freeze(change)
+                yield from self._apply_change(change, index)
         elif self._definition.codes:
             yield "is not a batch"
-        elif frozen:
+        elif is_late:
             yield "a voter's new keys, after the freeze"
         else:
-            yield from self._new_keys(row)
+            yield from self._apply_new_keys(row)
 
-    def _read_batch(self, row: bytes) -> _Batch:
-        def parts(members: FieldReader) -> _Batch:
-            return _Batch(
-                [to_json(each) for each in members.array("acts", 1)],
-                members.data("by", SIGNER_BYTES),
-                members.integer("seq", 1),
-                members.data("signature"),
-            )
-
-        return FieldReader.read(from_json(row), parts, "batch")
-
-    def _check_batch(self, batch: _Batch, place: int) -> Iterator[str]:
+    def _check_batch(self, batch: _Batch, index: int) -> Iterator[str]:
         """Check a batch as a whole. The next batch must hash it even if it is invalid."""
-        d = self._definition
-        chained = (batch.seq, self._before, batch.acts)
-        message = (
-            electorate_message(d.cluster, d.electorate_id, *chained)
-            if d.codes
-            else batch_message(d.cluster, *chained)
-        )
-        if batch.seq != self._seq + 1:
-            yield f"is batch {batch.seq}, where {self._seq + 1} must be"
+        definition = self._definition
+        if definition.codes:
+            message = electorate_message(
+                definition.cluster,
+                definition.electorate_id,
+                batch.seq,
+                self._previous_hash,
+                batch.acts,
+            )
+        else:
+            message = batch_message(definition.cluster, batch.seq, self._previous_hash, batch.acts)
+
+        if batch.seq != self._previous_seq + 1:
+            yield f"is batch {batch.seq}, where {self._previous_seq + 1} must be"
         if batch.by not in self._officers.known:
-            self.unknown.add(place)
+            self.unknown_signers.add(index)
             yield "is signed by somebody whose certificate is not here"
         elif not self._officers.signed(batch.by, message, batch.signature, REGISTRAR):
             yield "is not signed by a registrar of this cluster"
-        self._seq, self._before = batch.seq, digest(message)
+        self._previous_seq = batch.seq
+        self._previous_hash = digest(message)
 
-    def _check_after_freeze(self, act: Act) -> Iterator[str]:
-        if isinstance(act, Reissue):
+    def _check_after_freeze(self, change: Act) -> Iterator[str]:
+        """Check a change of a frozen roll (rule 3)."""
+        if isinstance(change, Reissue):
             self.reissued += 1
-            if self.reissued == self._definition.reissues + 1:
+            if self.reissued == self._definition.reissues + 1:  # reported once
                 yield f"more than {self._definition.reissues} letters replaced since the freeze"
-        elif isinstance(act, Add):
+        elif isinstance(change, Add):
             self.added_late += 1
         else:
-            yield f"a {type(act).__name__.lower()} of voter {act.number}, after the freeze"
+            yield f"a {type(change).__name__.lower()} of voter {change.number}, after the freeze"
 
-    def _check_in_electorate(self, act: Act, *, is_late: bool) -> Iterator[str]:
-        person = self.people.get(act.number)
-        is_meeting = self._definition.meeting is not None
-        if isinstance(act, Add):
-            if act.group not in self._kinds:
-                yield f"number {act.number} is of an unknown kind"
-            if not is_meeting:
-                yield from self._check_latecomer(act) if is_late else self._check_order(act)
-        elif isinstance(act, Reissue) and is_late:
-            self.reissued += person is not None and not is_card_group(person.group)
+    def _check_in_electorate(self, change: Act, *, is_late: bool) -> Iterator[str]:
+        """Check a change of an electorate (rules 4 and 5)."""
+        if isinstance(change, Add):
+            yield from self._check_addition(change, is_late=is_late)
+            return
+        person = self.people.get(change.number)
+        if isinstance(change, Reissue) and is_late:
+            if person is not None and not is_card_group(person.group):
+                self.reissued += 1
         elif is_late:
-            yield f"number {act.number} is changed or removed after the announcement"
-        elif not is_meeting:
-            yield f"number {act.number} is changed before the announcement, and not just added"
-        elif isinstance(act, Change) and person is not None and act.group != person.group:
-            yield f"number {act.number} changes its kind"
+            yield f"number {change.number} is changed or removed after the announcement"
+        elif self._definition.meeting is None:
+            yield f"number {change.number} is changed before the announcement, and not just added"
+        elif isinstance(change, Change) and person is not None and change.group != person.group:
+            yield f"number {change.number} changes its kind"
 
-    def _check_order(self, act: Add) -> Iterator[str]:
-        if act.number <= self._last_added:
-            yield f"number {act.number} is not in ascending order"
-        self._last_added = act.number
+    def _check_addition(self, change: Add, *, is_late: bool) -> Iterator[str]:
+        if change.group not in self._allowed_kinds:
+            yield f"number {change.number} is of an unknown kind"
+        if self._definition.meeting is not None:
+            return
+        if is_late:
+            yield from self._check_latecomer(change)
+        else:
+            yield from self._check_order(change)
 
-    def _check_latecomer(self, act: Add) -> Iterator[str]:
+    def _check_order(self, change: Add) -> Iterator[str]:
+        # Numbers are random, so a list in their order reveals nothing about who an entry is.
+        if change.number <= self._last_added:
+            yield f"number {change.number} is not in ascending order"
+        self._last_added = change.number
+
+    def _check_latecomer(self, change: Add) -> Iterator[str]:
         self.added_late += 1
-        if self.added_late == self._definition.latecomers + 1:
+        if self.added_late == self._definition.latecomers + 1:  # reported once
             yield f"more than {self._definition.latecomers} voters added since the announcement"
-        if act.weight not in self._weights:
-            yield f"number {act.number} is added with weight {act.weight}, which nobody else has"
+        weight = change.weight
+        if weight not in self._allowed_weights:
+            yield f"number {change.number} is added with weight {weight}, which nobody else has"
 
-    def _apply(self, act: Act, place: int) -> Iterator[str]:
-        person = self.people.get(act.number)
-        if isinstance(act, Add):
+    def _apply_change(self, change: Act, index: int) -> Iterator[str]:
+        """Apply a change to `people`, and yield the violations of rule 2."""
+        person = self.people.get(change.number)
+        if isinstance(change, Add):
             if person is not None:
-                yield f"number {act.number} is assigned twice"
+                yield f"number {change.number} is assigned twice"
                 return
-            yield from self._register_keys(act.login_key, act.ballot_key)
-            own_keys = bool(self._definition.codes) and act.group == OWN_KEYS
-            self.people[act.number] = RollEntry(
-                act.group, act.weight, act.ballot_key, act.name, place, own_keys=own_keys
+            yield from self._register_keys(change.login_key, change.ballot_key)
+            own_keys = bool(self._definition.codes) and change.group == OWN_KEYS
+            self.people[change.number] = RollEntry(
+                change.group,
+                change.weight,
+                change.ballot_key,
+                change.name,
+                since=index,
+                own_keys=own_keys,
             )
             return
-        if person is None or (person.is_removed and not self._brings_back(act, person)):
-            yield f"number {act.number} is not on the roll"
+
+        if person is None or (person.is_removed and not self._brings_back(change, person)):
+            yield f"number {change.number} is not on the roll"
             return
-        match act:
+        match change:
             case Change():
-                person.group = act.group
-                person.weight = act.weight
+                person.group = change.group
+                person.weight = change.weight
                 person.is_removed = False
             case Remove():
                 person.is_removed = True
             case Reissue():
                 if person.own_keys:
-                    yield f"voter {act.number} had made their own keys: nobody may replace them"
-                if act.version != (expected := person.key_version + 1):
-                    yield f"the keys of voter {act.number} must have version {expected}"
-                yield from self._register_keys(act.login_key, act.ballot_key)
+                    yield f"voter {change.number} had made their own keys: nobody may replace them"
+                next_version = person.key_version + 1
+                if change.version != next_version:
+                    yield f"the keys of voter {change.number} must have version {next_version}"
+                yield from self._register_keys(change.login_key, change.ballot_key)
                 person.former_keys += (person.ballot_key,)
-                person.ballot_key, person.key_version = act.ballot_key, person.key_version + 1
+                person.ballot_key = change.ballot_key
+                person.key_version = next_version
 
-    def _brings_back(self, act: Act, struck: RollEntry) -> bool:
-        is_entry = bool(self._definition.codes) and not is_card_group(struck.group)
-        return is_entry and isinstance(act, Change)
+    def _brings_back(self, change: Act, removed: RollEntry) -> bool:
+        """Return whether a change may restore a removed entry (rule 4)."""
+        is_restorable = bool(self._definition.codes) and not is_card_group(removed.group)
+        return is_restorable and isinstance(change, Change)
 
-    def _new_keys(self, row: bytes) -> Iterator[str]:
-        def parts(members: FieldReader) -> tuple[NewKeys, list[bytes]]:
-            if members.text("act") != "replace-key":
-                raise members.error("act", "is not a change of the roll")
-            ballot = members.data("ballot_key", PUBLIC_KEY_BYTES)
-            login = members.data("login_key")
-            keys = NewKeys(
-                members.integer("number", 1), members.integer("version", 1), login, ballot
-            )
-            given = [FieldReader({"s": each}) for each in members.array("signatures", 0, _SIGNERS)]
-            return keys, [each.data("s") for each in given]
-
-        keys, signatures = FieldReader.read(from_json(row), parts, "new keys")
+    def _apply_new_keys(self, row: bytes) -> Iterator[str]:
+        """Check and apply a row in which a voter replaces their own keys."""
+        keys, signatures = FieldReader.read(from_json(row), _read_new_keys, "new keys")
         person = self.people.get(keys.number)
         if person is None or person.is_removed:
             yield f"number {keys.number} is not on the roll"
             return
         if keys.version != person.key_version + 1:
             yield f"the keys of voter {keys.number} must have version {person.key_version + 1}"
+
         signers = (person.ballot_key, keys.login_key, keys.ballot_key)
         message = keys.message(self._definition.cluster)
-        if len(signatures) != _SIGNERS or not all(
+        is_signed_by_all = len(signatures) == _NEW_KEYS_SIGNATURES and all(
             is_signed(key, message, signature)
             for key, signature in zip(signers, signatures, strict=True)
-        ):
+        )
+        if not is_signed_by_all:
             yield f"voter {keys.number} has not signed their new keys"
+
         yield from self._register_keys(keys.login_key, keys.ballot_key)
         person.ballot_key = keys.ballot_key
         person.key_version = keys.version
@@ -277,14 +307,37 @@ class RollAuditor:
             self.keys.add(key)
 
 
+def _read_batch(fields: FieldReader) -> _Batch:
+    return _Batch(
+        acts=[to_json(change) for change in fields.array("acts", 1)],
+        by=fields.data("by", SIGNER_BYTES),
+        seq=fields.integer("seq", 1),
+        signature=fields.data("signature"),
+    )
+
+
+def _read_new_keys(fields: FieldReader) -> tuple[NewKeys, tuple[bytes, ...]]:
+    """Return the keys and the signatures in a `replace-key` row."""
+    if fields.text("act") != "replace-key":
+        raise fields.error("act", "is not a change of the roll")
+    keys = NewKeys(
+        ballot_key=fields.data("ballot_key", PUBLIC_KEY_BYTES),
+        login_key=fields.data("login_key"),
+        number=fields.integer("number", 1),
+        version=fields.integer("version", 1),
+    )
+    return keys, decode_entries(fields.array("signatures", 0, _NEW_KEYS_SIGNATURES), "s")
+
+
 MAX_LIST_BYTES = 256 * MIB
 
 _REQUIRED_COLUMNS = ("number", "name", "salt")
-_FORMULA = ("'=", "'+", "'-", "'@")  # escaped against CSV injection
+_ESCAPED_FORMULA_STARTS = ("'=", "'+", "'-", "'@")
+"""A list has an apostrophe before a cell that a spreadsheet would run as a formula."""
 
 
 class ListedVoter(NamedTuple):
-    """A row of the list. `salt` and `weight` are empty if the list lacks them."""
+    """A row of the registrar's list. `salt` and `weight` are empty if the list lacks them."""
 
     name: str
     salt: bytes
@@ -299,37 +352,37 @@ class ListedVoter(NamedTuple):
 def read_voter_list(text: str) -> dict[int, ListedVoter]:
     """Parse the list, which is CSV with a header, by voter number. Raises ValueError."""
     reader = csv.DictReader(StringIO(text.removeprefix("\ufeff"), newline=""), strict=True)
-    listed: dict[int, ListedVoter] = {}
+    voter_list: dict[int, ListedVoter] = {}
     try:
         if not set(_REQUIRED_COLUMNS) <= set(reader.fieldnames or ()):
             raise ValueError(f"the list must have the columns {', '.join(_REQUIRED_COLUMNS)}")
         for row in reader:
             number, person = _read_list_row(row, reader.line_num)
-            if number in listed:
+            if number in voter_list:
                 raise ValueError(f"line {reader.line_num} of the list: {number} is there twice")
-            listed[number] = person
+            voter_list[number] = person
     except csv.Error:
         raise ValueError(f"line {reader.line_num + 1} of the list can't be read") from None
-    return listed
+    return voter_list
 
 
 def list_differences(
-    people: Mapping[int, RollEntry], listed: Mapping[int, ListedVoter]
+    people: Mapping[int, RollEntry], voter_list: Mapping[int, ListedVoter]
 ) -> Iterator[str]:
-    """Yield what differs between the roll and the list, both by number."""
+    """Yield the differences between the roll and the registrar's list, both by voter number."""
     for number, person in sorted(people.items()):
         if person.is_removed:
             continue
-        if number not in listed:
+        if number not in voter_list:
             yield f"number {number} is on the roll, and not on the list"
             continue
-        name, salt, weight = listed[number]
+        name, salt, weight = voter_list[number]
         if salt and hash_name(name, number, salt) != person.name:
             yield f"number {number} is somebody else on the roll than on the list"
         if weight and weight != str(person.weight):
             yield f"number {number} has weight {person.weight}, and {weight} on the list"
-    for number in sorted(listed.keys() - people.keys()):
-        if not listed[number].is_erased:
+    for number in sorted(voter_list.keys() - people.keys()):
+        if not voter_list[number].is_erased:
             yield f"number {number} is on the list, and not on the roll"
 
 
@@ -344,4 +397,4 @@ def _read_list_row(row: Mapping[str, object], line: int) -> tuple[int, ListedVot
 
 
 def _unescape_cell(cell: str) -> str:
-    return cell[1:] if cell.startswith(_FORMULA) else cell
+    return cell[1:] if cell.startswith(_ESCAPED_FORMULA_STARTS) else cell

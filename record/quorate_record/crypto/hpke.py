@@ -24,7 +24,9 @@ from quorate_record.formats.x25519 import BOX_OVERHEAD_BYTES, KEY_BYTES, is_low_
 _SUITE = Suite(KEM.X25519, KDF.HKDF_SHA256, AEAD.AES_128_GCM)
 _KEM_ID = b"KEM\x00\x20"  # RFC 9180, section 7.1
 _SUITE_ID = b"HPKE\x00\x20\x00\x01\x00\x01"  # section 5.1
-_MODE_BASE = b"\0"  # the mode
+_MODE_BASE = b"\0"  # section 5: no pre-shared key, and no authentication of the sender
+_AES_KEY_BYTES = 16
+_NONCE_BYTES = 12
 
 
 def seal(public_key: bytes, info: bytes, plain: bytes, ephemeral: bytes) -> bytes:
@@ -33,21 +35,29 @@ def seal(public_key: bytes, info: bytes, plain: bytes, ephemeral: bytes) -> byte
     `info` is from one of the `*_info` functions. `ephemeral` is 32 secret bytes that are used for
     this box only.
     """
-    enc, key, nonce = key_schedule(public_key, info, ephemeral)
-    return enc + AESGCM(key).encrypt(nonce, plain, None)
+    ephemeral_public_key, key, nonce = key_schedule(public_key, info, ephemeral)
+    return ephemeral_public_key + AESGCM(key).encrypt(nonce, plain, None)
 
 
 def key_schedule(public_key: bytes, info: bytes, ephemeral: bytes) -> tuple[bytes, bytes, bytes]:
-    """Return the ephemeral public key, and the AES-GCM key and nonce (sections 4.1 and 5.1)."""
-    own = X25519PrivateKey.from_private_bytes(ephemeral)
-    enc = own.public_key().public_bytes_raw()
-    shared = own.exchange(_public(public_key))
-    extracted = _extract(_KEM_ID, b"", b"eae_prk", shared)
-    secret = _expand(_KEM_ID, extracted, b"shared_secret", enc + public_key, KEY_BYTES)
-    context = _MODE_BASE + _empty_psk_id_hash() + _extract(_SUITE_ID, b"", b"info_hash", info)
-    scheduled = _extract(_SUITE_ID, secret, b"secret", b"")
-    key = _expand(_SUITE_ID, scheduled, b"key", context, 16)
-    return enc, key, _expand(_SUITE_ID, scheduled, b"base_nonce", context, 12)
+    """Return the ephemeral public key, and the AES-GCM key and nonce.
+
+    The variables have the names that RFC 9180 gives them.
+    """
+    # Encap, section 4.1.
+    ephemeral_key = X25519PrivateKey.from_private_bytes(ephemeral)
+    enc = ephemeral_key.public_key().public_bytes_raw()
+    dh = ephemeral_key.exchange(_load_public_key(public_key))
+    eae_prk = _extract(_KEM_ID, b"", b"eae_prk", dh)
+    shared_secret = _expand(_KEM_ID, eae_prk, b"shared_secret", enc + public_key, KEY_BYTES)
+
+    # KeySchedule, section 5.1.
+    info_hash = _extract(_SUITE_ID, b"", b"info_hash", info)
+    context = _MODE_BASE + _empty_psk_id_hash() + info_hash
+    secret = _extract(_SUITE_ID, shared_secret, b"secret", b"")
+    key = _expand(_SUITE_ID, secret, b"key", context, _AES_KEY_BYTES)
+    base_nonce = _expand(_SUITE_ID, secret, b"base_nonce", context, _NONCE_BYTES)
+    return enc, key, base_nonce
 
 
 def unseal(private_key: X25519PrivateKey, info: bytes, box: bytes) -> bytes | None:
@@ -71,7 +81,7 @@ def _extract(suite: bytes, salt: bytes, label: bytes, ikm: bytes) -> bytes:
 
 
 def _expand(suite: bytes, prk: bytes, label: bytes, info: bytes, length: int) -> bytes:
-    """LabeledExpand of the same section."""
+    """LabeledExpand of RFC 9180, section 4."""
     labelled = length.to_bytes(2) + b"HPKE-v1" + suite + label + info
     return HKDFExpand(SHA256(), length, labelled).derive(prk)
 
@@ -83,26 +93,29 @@ def _empty_psk_id_hash() -> bytes:
 
 
 @lru_cache(64)
-def _public(key: bytes) -> X25519PublicKey:
+def _load_public_key(key: bytes) -> X25519PublicKey:
     return X25519PublicKey.from_public_bytes(key)
 
 
-def ballot_info(e: bytes, weight: int, layer: int, ballot_key: bytes) -> bytes:
-    """A layer of a ballot. The first is bound to the voter's key, so a copy does not decrypt."""
+def ballot_info(election_hash: bytes, weight: int, layer: int, ballot_key: bytes) -> bytes:
+    """Return the `info` for a layer of a ballot.
+
+    The first layer is bound to the voter's key, so a copy cast by another voter does not decrypt.
+    """
     voter_key = ballot_key if layer == 1 else b""
-    return tag("sealed-ballot") + e + u64(weight) + u8(layer) + voter_key
+    return tag("sealed-ballot") + election_hash + u64(weight) + u8(layer) + voter_key
 
 
-def deposit_info(e: bytes, owner: int, holder: int) -> bytes:
-    """Shares of a trustee's key, deposited with another trustee."""
-    return tag("deposit") + e + u8(owner) + u8(holder)
+def deposit_info(election_hash: bytes, owner: int, holder: int) -> bytes:
+    """Return the `info` for the shares of a trustee's key that another trustee holds."""
+    return tag("deposit") + election_hash + u8(owner) + u8(holder)
 
 
-def recovery_info(e: bytes, owner: int, helper: int, by: int) -> bytes:
-    """The same shares, released to the trustee who decrypts for their owner."""
-    return tag("help") + e + u8(owner) + u8(helper) + u8(by)
+def recovery_info(election_hash: bytes, owner: int, helper: int, substitute: int) -> bytes:
+    """Return the `info` for key shares that a helper releases to the owner's substitute."""
+    return tag("help") + election_hash + u8(owner) + u8(helper) + u8(substitute)
 
 
-def key_test_info(e: bytes, trustee: int) -> bytes:
-    """A test message, for checking a key."""
-    return tag("trustee-check") + e + u8(trustee)
+def key_test_info(election_hash: bytes, trustee: int) -> bytes:
+    """Return the `info` for the test message with which a trustee checks their key."""
+    return tag("trustee-check") + election_hash + u8(trustee)

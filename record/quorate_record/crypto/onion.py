@@ -27,6 +27,7 @@ from quorate_record.formats import ballots
 from quorate_record.formats.definition import Definition
 
 SEED_BYTES = 32
+_TRACKER_BYTES = 20  # 32 characters of base32
 
 
 class SealedBallot(NamedTuple):
@@ -57,19 +58,26 @@ def seal_ballot(
     tracker = tracker_of(definition.e, ballot_key, seed)
     layers = [ballots.write(tracker, answers, definition.padded)]
     ephemerals: list[bytes] = []
+    # Encrypt from the inside out, so `layers[0]` is always the outermost layer so far.
     for layer in range(len(definition.trustees), 0, -1):
-        ephemeral = derive(seed, definition.e, tag("ephemeral") + u8(layer) + digest(layers[0]))
+        content = layers[0]
+        # The key depends on the content, so one seed never encrypts two contents with one key.
+        ephemeral = derive(seed, definition.e, tag("ephemeral") + u8(layer) + digest(content))
         info = hpke.ballot_info(definition.e, weight, layer, ballot_key)
-        key = definition.trustees[layer - 1].opening_key
-        layers.insert(0, hpke.seal(key, info, layers[0], ephemeral))
+        opening_key = definition.trustees[layer - 1].opening_key
+        layers.insert(0, hpke.seal(opening_key, info, content, ephemeral))
         ephemerals.insert(0, ephemeral)
     return SealedBallot(tracker, tuple(layers), tuple(ephemerals))
 
 
 def tracker_of(e: bytes, ballot_key: bytes, seed: bytes) -> str:
-    """Return the tracker, by which a voter finds their vote in the last list."""
+    """Return the tracker, by which a voter finds their vote in the last list.
+
+    `e` is the election hash.
+    """
     secret = derive(seed, e, tag("tracker-secret"))
-    return b32encode(digest(tag("tracker") + e + ballot_key + secret)[:20]).decode()
+    tracker_hash = digest(tag("tracker") + e + ballot_key + secret)
+    return b32encode(tracker_hash[:_TRACKER_BYTES]).decode()
 
 
 def derive(seed: bytes, salt: bytes, label: bytes) -> bytes:
@@ -106,19 +114,24 @@ def open_layer(  # noqa: PLR0913 - a layer depends on all of these
     *,
     progress: Callable[[], object] = lambda: None,
 ) -> LayerOutput:
-    """Decrypt a layer, from 1, of the ballots of one weight. `progress` is called after each."""
+    """Decrypt one layer of the ballots of one weight (rules 1 to 3).
+
+    Layers are numbered from 1. `progress` is called after each ballot.
+    """
     outputs: Counter[bytes] = Counter()
     unopened: list[bytes] = []
     length = definition.entry_bytes(layer)
-    info = b"" if layer == 1 else hpke.ballot_info(definition.e, weight, layer, b"")
+    # Only the first layer is bound to each voter's key. In the others all ballots share one `info`.
+    shared_info = None if layer == 1 else hpke.ballot_info(definition.e, weight, layer, b"")
     for box, ballot_key in inputs:
-        purpose = info or hpke.ballot_info(definition.e, weight, layer, ballot_key)
-        inner = hpke.unseal(key, purpose, box)
+        info = shared_info or hpke.ballot_info(definition.e, weight, layer, ballot_key)
+        inner = hpke.unseal(key, info, box)
         if inner is None or len(inner) != length:
             unopened.append(box)
         else:
             outputs[inner] += 1
         progress()
+
     entries = tuple(sorted(outputs))
     copies = tuple((entry, outputs[entry]) for entry in entries if outputs[entry] > 1)
     return LayerOutput(entries, tuple(sorted(unopened)), copies)

@@ -33,7 +33,7 @@ OUTCOME_SIGNED = "outcome-signatures.json"
 FINAL = "final.json"
 ACTIONS = "actions.jsonl"
 
-_BEFORE = (
+_BEFORE_LAYERS = (
     CONTENTS,
     DEFINITION,
     CERTIFICATES,
@@ -44,12 +44,17 @@ _BEFORE = (
     BOARD_ROWS,
     BOARD,
 )
-_AFTER = (OUTCOME, OUTCOME_SIGNED, FINAL, ACTIONS)
-_LAYER = re.compile(r"layer-([1-7])/weight-([1-9]\d{0,15})\.(list|json)")
+_AFTER_LAYERS = (OUTCOME, OUTCOME_SIGNED, FINAL, ACTIONS)
+_LAYER_FILE = re.compile(
+    r"layer-(?P<layer>[1-7])/weight-(?P<weight>[1-9]\d{0,15})\.(?P<suffix>list|json)"
+)
 
 
 class Document(ABC):
-    """A file that is one object in canonical JSON. `NAME` begins the path of a field in errors."""
+    """A file that holds one object in canonical JSON.
+
+    `NAME` is the document's name in errors, where it begins the path of the invalid field.
+    """
 
     __slots__ = ()
     NAME: ClassVar[str]
@@ -69,7 +74,7 @@ class Document(ABC):
 
     @classmethod
     @abstractmethod
-    def _parse(cls, members: FieldReader) -> Self: ...
+    def _parse(cls, fields: FieldReader) -> Self: ...
 
 
 def roll_name(*, has_electorate: bool) -> str:
@@ -89,7 +94,9 @@ def account_name(layer: int, weight: int) -> str:
 
 def is_valid_name(name: str) -> bool:
     """Return whether a record may have a file of this name."""
-    return name in _BEFORE or name in _AFTER or _LAYER.fullmatch(name) is not None
+    if name in _BEFORE_LAYERS or name in _AFTER_LAYERS:
+        return True
+    return _LAYER_FILE.fullmatch(name) is not None
 
 
 def sort_names(names: Iterable[str]) -> list[str]:
@@ -99,8 +106,8 @@ def sort_names(names: Iterable[str]) -> list[str]:
 
 def layers_in(names: Iterable[str]) -> list[tuple[int, int]]:
     """Return the layer and weight of every account, ascending."""
-    found = filter(None, map(_LAYER.fullmatch, names))
-    return sorted((int(of[1]), int(of[2])) for of in found if of[3] == "json")
+    layer_files = filter(None, map(_parse_layer_name, names))
+    return sorted((file.layer, file.weight) for file in layer_files if file.is_account)
 
 
 def missing_files(names: Collection[str]) -> list[str]:
@@ -108,30 +115,50 @@ def missing_files(names: Collection[str]) -> list[str]:
 
     An election may be annulled at any time, so `final.json` requires no other file.
     """
-    opened = {(int(of[1]), int(of[2])) for of in filter(None, map(_LAYER.fullmatch, names))}
-    needed = [name for place in opened for name in (list_name(*place), account_name(*place))]
-    needed += [account_name(layer - 1, weight) for layer, weight in opened if layer > 1]
-    if opened or any(name in names for name in (BOARD, BOARD_ROWS, OUTCOME, OUTCOME_SIGNED)):
-        needed += [ANNOUNCEMENT, BOARD, BOARD_ROWS]
+    layer_files = list(filter(None, map(_parse_layer_name, names)))
+    required: set[str] = set()
+    for layer, weight, _ in layer_files:
+        required.add(list_name(layer, weight))
+        required.add(account_name(layer, weight))
+        if layer > 1:
+            required.add(account_name(layer - 1, weight))
+    if layer_files or any(name in names for name in (BOARD, BOARD_ROWS, OUTCOME, OUTCOME_SIGNED)):
+        required.update((ANNOUNCEMENT, BOARD, BOARD_ROWS))
     if OUTCOME_SIGNED in names:
-        needed.append(OUTCOME)
-    return sort_names(set(needed) - set(names))
+        required.add(OUTCOME)
+    return sort_names(required - set(names))
 
 
-def _sort_key(name: str) -> tuple[int, int, int, bool]:
-    if name in _BEFORE:
-        return _BEFORE.index(name) - len(_BEFORE), 0, 0, False
-    if name in _AFTER:
-        return 1 + _AFTER.index(name), 0, 0, False
-    found = _LAYER.fullmatch(name)
-    if found is None:
+class _LayerFile(NamedTuple):
+    """The parts of the name of a trustee's list or account. A list sorts before its account."""
+
+    layer: int
+    weight: int
+    is_account: bool
+
+
+def _parse_layer_name(name: str) -> _LayerFile | None:
+    match = _LAYER_FILE.fullmatch(name)
+    if match is None:
+        return None
+    return _LayerFile(int(match["layer"]), int(match["weight"]), match["suffix"] == "json")
+
+
+def _sort_key(name: str) -> tuple[int, ...]:
+    """Return a file's section of the archive (before, in or after the layers), and its position."""
+    if name in _BEFORE_LAYERS:
+        return 0, _BEFORE_LAYERS.index(name)
+    if name in _AFTER_LAYERS:
+        return 2, _AFTER_LAYERS.index(name)
+    file = _parse_layer_name(name)
+    if file is None:
         raise ValueError(f"no file of a record is called {name!a:.100}")
-    return 0, int(found[1]), int(found[2]), found[3] == "json"
+    return 1, file.layer, file.weight, file.is_account
 
 
 SUFFIX = ".qrecord"
-_BLOCK = tarfile.BLOCKSIZE
-_RECORD = tarfile.RECORDSIZE
+_BLOCK_BYTES = tarfile.BLOCKSIZE
+"""A header is one block, and a file's content is padded to whole blocks."""
 MAX_FILES = 20_000
 MAX_BYTES = 8 << 30
 
@@ -159,32 +186,50 @@ class ArchiveFile(NamedTuple):
         return cls(name, size, sha.digest(), chunks)
 
 
-def table_of_contents(e: bytes, files: Iterable[tuple[str, int, bytes]]) -> bytes:
+def table_of_contents(election_hash: bytes, files: Iterable[tuple[str, int, bytes]]) -> bytes:
     """Return `record.json`, from the name, size and SHA-256 of every other file."""
-    listed = [
+    entries = [
         {"name": name, "sha256": to_base64(digest), "size": size} for name, size, digest in files
     ]
-    return to_json({"election": to_base64(e), "files": listed, "version": 1})
+    return to_json({"election": to_base64(election_hash), "files": entries, "version": 1})
 
 
-def write(e: bytes, files: Mapping[str, bytes]) -> Iterator[bytes]:
+def write(election_hash: bytes, files: Mapping[str, bytes]) -> Iterator[bytes]:
     """Yield an archive in chunks. `files` are all except the table of contents."""
-    return write_files(e, [_in_memory(name, content) for name, content in files.items()])
+    return write_files(
+        election_hash, [_in_memory(name, content) for name, content in files.items()]
+    )
 
 
-def write_files(e: bytes, members: Iterable[ArchiveFile]) -> Iterator[bytes]:
+def write_files(election_hash: bytes, files: Iterable[ArchiveFile]) -> Iterator[bytes]:
     """Like `write`, for files that need not be in memory."""
-    by_name = {member.name: member for member in members}
+    by_name = {file.name: file for file in files}
     ordered = [by_name[name] for name in sort_names(by_name)]
-    contents = table_of_contents(e, (member[:3] for member in ordered))
-    written = 0
-    for member in (_in_memory(CONTENTS, contents), *ordered):
-        yield header(member.name, member.size)
-        yield from member.chunks()
-        yield bytes(-member.size % _BLOCK)
-        written += _BLOCK + member.size + -member.size % _BLOCK
-    written += 2 * _BLOCK
-    yield bytes(2 * _BLOCK + -written % _RECORD)
+    entries = [(file.name, file.size, file.sha256) for file in ordered]
+    contents = _in_memory(CONTENTS, table_of_contents(election_hash, entries))
+
+    offset = 0
+    for file in (contents, *ordered):
+        padding = _padding_bytes(file.size)
+        yield header(file.name, file.size)
+        yield from file.chunks()
+        yield bytes(padding)
+        offset += _BLOCK_BYTES + file.size + padding
+    yield bytes(_trailer_bytes(offset))
+
+
+def _padding_bytes(size: int) -> int:
+    """Return the number of zeros that fill the last block of a file."""
+    return -size % _BLOCK_BYTES
+
+
+def _trailer_bytes(offset: int) -> int:
+    """Return the number of zeros that end an archive whose last file ends at `offset`.
+
+    They are two empty blocks, and then padding up to a multiple of 10,240 bytes.
+    """
+    end_marker = 2 * _BLOCK_BYTES
+    return end_marker + -(offset + end_marker) % tarfile.RECORDSIZE
 
 
 def _in_memory(name: str, content: bytes) -> ArchiveFile:
@@ -193,43 +238,49 @@ def _in_memory(name: str, content: bytes) -> ArchiveFile:
 
 def header(name: str, size: int) -> bytes:
     """Return a file's tar header."""
-    member = tarfile.TarInfo(name)
-    member.size = size
-    return member.tobuf(tarfile.USTAR_FORMAT, "ascii")
+    info = tarfile.TarInfo(name)
+    info.size = size
+    return info.tobuf(tarfile.USTAR_FORMAT, "ascii")
 
 
 def read(archive: bytes | memoryview) -> dict[str, bytes]:
     """Return the files of an archive, `record.json` too. Raises ArchiveError."""
     files: dict[str, bytes] = {}
-    at = 0
-    whole = memoryview(archive)
-    while at + _BLOCK <= len(whole) and any(whole[at : at + _BLOCK]):
-        name, size = _read_header(bytes(whole[at : at + _BLOCK]), at)
-        at += _BLOCK
-        end = at + size + -size % _BLOCK
-        if end > len(whole):
+    offset = 0
+    view = memoryview(archive)
+    while offset + _BLOCK_BYTES <= len(view):
+        block = bytes(view[offset : offset + _BLOCK_BYTES])
+        if not any(block):
+            break  # the trailer begins
+        name, size = _read_header(block, offset)
+        content_start = offset + _BLOCK_BYTES
+        content_end = content_start + size
+        padding_end = content_end + _padding_bytes(size)
+        if padding_end > len(view):
             raise ArchiveError(f"{name} is cut off")
         if name in files or len(files) >= MAX_FILES:
             raise ArchiveError(f"{name} is there twice")
-        if any(whole[at + size : end]):
+        if any(view[content_end:padding_end]):
             raise ArchiveError(f"there is data after the end of {name}")
-        files[name] = bytes(whole[at : at + size])
-        at = end
-    if len(whole) != at + 2 * _BLOCK + -(at + 2 * _BLOCK) % _RECORD or any(whole[at:]):
+        files[name] = bytes(view[content_start:content_end])
+        offset = padding_end
+
+    trailer = view[offset:]
+    if len(trailer) != _trailer_bytes(offset) or any(trailer):
         raise ArchiveError("it is cut off, or is not a record")
     if list(files) != sort_names(files):
         raise ArchiveError("its files are not in their order")
     return files
 
 
-def _read_header(written: bytes, at: int) -> tuple[str, int]:
+def _read_header(written: bytes, offset: int) -> tuple[str, int]:
     """Return a file's name and size. Only the exact header that `header` writes is accepted."""
     try:
-        found = tarfile.TarInfo.frombuf(written, "ascii", "strict")
+        info = tarfile.TarInfo.frombuf(written, "ascii", "strict")
     except (tarfile.HeaderError, UnicodeError):
-        raise ArchiveError(f"there is no file at byte {at}") from None
-    if not is_valid_name(found.name):
-        raise ArchiveError(f"no file of a record is called {found.name!a:.100}")
-    if not 0 <= found.size <= MAX_BYTES or header(found.name, found.size) != written:
-        raise ArchiveError(f"{found.name} has a header that is not in canonical form")
-    return found.name, found.size
+        raise ArchiveError(f"there is no file at byte {offset}") from None
+    if not is_valid_name(info.name):
+        raise ArchiveError(f"no file of a record is called {info.name!a:.100}")
+    if not 0 <= info.size <= MAX_BYTES or header(info.name, info.size) != written:
+        raise ArchiveError(f"{info.name} has a header that is not in canonical form")
+    return info.name, info.size

@@ -22,7 +22,17 @@ UNSIGNED_ACTIONS = frozenset({"annul", "creators", "register", "roll", "unregist
 
 
 class Action(NamedTuple):
-    """A row. `at_us` is the cluster's clock, and `by` identifies the signer's certificate."""
+    """A row of the audit log.
+
+    Attributes:
+        at_us: the time by the cluster's clock.
+        by: the id of the signer's certificate.
+        id: the action's idempotency key.
+        payload: the action's fields, which the stored row calls `object`.
+        what: the action's name; see `quorate_record.action_types`.
+        written: the row's bytes.
+        officer: the person for whom a shared certificate acted, if any.
+    """
 
     at_us: int
     by: bytes
@@ -34,7 +44,7 @@ class Action(NamedTuple):
     officer: str = ""
 
     def message(self, cluster: bytes) -> bytes:
-        """Return what its officer signed."""
+        """Return the bytes that the row's officer signed."""
         return action_message(cluster, self.id, self.what, to_json(self.payload), self.officer)
 
     @property
@@ -42,30 +52,33 @@ class Action(NamedTuple):
         """Whether the row has a signer, an id and a signature, or needs none (rule 3)."""
         if self.signature:
             return bool(self.by and self.id)
-        return not self.by or (bool(self.id) and self.what in UNSIGNED_ACTIONS)
+        if not self.by:
+            return True  # the cluster's own row, or a row in a lab
+        return bool(self.id) and self.what in UNSIGNED_ACTIONS
 
     def is_about(self, e: bytes) -> bool:
-        """Return whether the row names this election."""
+        """Return whether the row names the election with the hash `e`."""
         return self.payload.get("election") == to_base64(e)
 
 
 def read(written: bytes) -> Action:
     """Read a row. Raises ValueError."""
 
-    def row(members: FieldReader) -> Action:
-        at_us = members.integer("at")
-        by = members.data("by")
-        action_id = members.data("id")
+    def read_fields(fields: FieldReader) -> Action:
+        at_us = fields.integer("at")
+        by = fields.data("by")
+        action_id = fields.data("id")
         if len(by) not in (0, SIGNER_BYTES) or len(action_id) not in (0, ID_BYTES):
-            raise members.error("by", f"and id must have {ID_BYTES} bytes or none")
-        payload = members.mapping("object")
-        signature = members.data("signature")
-        names_officer = bool(action_id) and members.has("officer")
-        officer = members.text("officer", MAX_OFFICER_BYTES, least=1) if names_officer else ""
-        what = members.text("what")
+            raise fields.error("by", f"and id must have {ID_BYTES} bytes or none")
+        payload = fields.mapping("object")
+        signature = fields.data("signature")
+        officer = ""
+        if action_id and fields.has("officer"):  # rule 4
+            officer = fields.text("officer", MAX_OFFICER_BYTES, least=1)
+        what = fields.text("what")
         return Action(at_us, by, action_id, payload, signature, what, written, officer)
 
-    return FieldReader.read(from_json(written), row, "row")
+    return FieldReader.read(from_json(written), read_fields, "row")
 
 
 def read_embedded(value: object) -> Action:

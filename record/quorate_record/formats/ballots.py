@@ -30,7 +30,14 @@ from quorate_counting import Answer, Question, check, pack
 from quorate_counting.answers import SPOILT, SPOILT_PACKED
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES, is_signed
-from quorate_proto.signing.encoding import MAX_JSON_INT, FieldReader, from_json, to_base64, to_json
+from quorate_proto.signing.encoding import (
+    MAX_JSON_INT,
+    FieldReader,
+    decode_entries,
+    from_json,
+    to_base64,
+    to_json,
+)
 from quorate_record.formats import signed_messages
 from quorate_record.formats.archive import Document
 from quorate_record.formats.definition import HASH_BYTES, PUBLIC_KEY_BYTES, Definition, read_head
@@ -43,11 +50,12 @@ from quorate_record.formats.signed_messages import (
 )
 
 _TRACKER = re.compile("[A-Z2-7]{32}")
-_ITEM = r"(?:-?\d{1,3}|\[\d{1,3}(?:,\d{1,3})*\])"
+_ITEM = r"(?:-?\d{1,3}|\[\d{1,3}(?:,\d{1,3})*\])"  # a choice, a score, or the choices of one rank
 _ANSWER = rf"\[(?:{_ITEM}(?:,{_ITEM})*)?\]"
 _COMMON_BALLOT = re.compile(
     rf'{{"tracker":"([A-Z2-7]{{32}})","vote":(\[{_ANSWER}(?:,{_ANSWER})*\])}} *'.encode()
 )
+"""The plaintext of an ordinary ballot. Its groups are the tracker and the vote."""
 
 
 class Vote(NamedTuple):
@@ -57,7 +65,7 @@ class Vote(NamedTuple):
     answers: tuple[Answer | int, ...]
 
     def packed(self, questions: Sequence[Question]) -> list[bytes]:
-        """Return each answer as a profile has it."""
+        """Return each answer in the packed form that the counting package takes."""
         return [
             SPOILT_PACKED if isinstance(answer, int) else pack(question, answer)
             for question, answer in zip(questions, self.answers, strict=True)
@@ -78,39 +86,46 @@ def read(definition: Definition, plain: bytes) -> Vote | str:
         payload = _parse_common_case(plain) or from_json(plain.rstrip(b" "))
     except ValueError:
         return "it is not canonical JSON"
-    members = cast("dict[str, object]", payload) if isinstance(payload, dict) else {}
-    tracker = members.get("tracker")
-    vote = members.get("vote")
-    if len(members) != len(("tracker", "vote")) or not isinstance(vote, list):
+
+    fields = cast("dict[str, object]", payload) if isinstance(payload, dict) else {}
+    tracker = fields.get("tracker")
+    vote = fields.get("vote")
+    has_two_fields = len(fields) == len(("tracker", "vote"))
+    if not has_two_fields or not isinstance(vote, list):
         return "it is not a ballot"
     if not isinstance(tracker, str) or not _TRACKER.fullmatch(tracker):
         return "its tracker is malformed"
+
     answers = cast("list[object]", vote)
     if len(answers) != len(definition.questions):
         return f"it answers {len(answers)} questions, not {len(definition.questions)}"
     for question, answer in zip(definition.questions, answers, strict=True):
-        is_spoilt = definition.paper_s and type(answer) is int and answer == SPOILT
-        if not is_spoilt and (problem := check(question, answer)):
+        if definition.paper_s and type(answer) is int and answer == SPOILT:
+            continue  # rule 3
+        if problem := check(question, answer):
             return f"question {question.id}: {problem}"
-    return Vote(tracker, tuple(_as_answer(answer) for answer in answers))
+    return Vote(tracker, tuple(_freeze_answer(answer) for answer in answers))
 
 
 def _parse_common_case(plain: bytes) -> object:
     """Parse an ordinary ballot quickly. Return None if it needs the general parser."""
-    found = _COMMON_BALLOT.fullmatch(plain)
-    if found is None:
+    match = _COMMON_BALLOT.fullmatch(plain)
+    if match is None:
         return None
-    vote = json.loads(found[2])
-    if json.dumps(vote, separators=(",", ":")).encode() != found[2]:
+    tracker, vote_json = match.groups()
+    vote = json.loads(vote_json)
+    # The pattern also matches numbers that are not canonical, such as -0.
+    if json.dumps(vote, separators=(",", ":")).encode() != vote_json:
         return None
-    return {"tracker": found[1].decode(), "vote": vote}
+    return {"tracker": tracker.decode(), "vote": vote}
 
 
-def _as_answer(answer: object) -> Answer | int:
+def _freeze_answer(answer: object) -> Answer | int:
+    """Return a checked answer with tuples in place of JSON's lists."""
     if isinstance(answer, int):
         return answer
-    ranks = cast("list[int] | list[list[int]]", answer)
-    return tuple(tuple(each) if isinstance(each, list) else each for each in ranks)  # type: ignore[return-value]
+    items = cast("list[int] | list[list[int]]", answer)
+    return cast("Answer", tuple(tuple(item) if isinstance(item, list) else item for item in items))
 
 
 _ROW = re.compile(
@@ -120,7 +135,10 @@ _ROW = re.compile(
 
 
 class BoardRow(NamedTuple):
-    """A ballot on the bulletin board. `key` is the voter's current ballot key, or their mark's."""
+    """A ballot on the bulletin board.
+
+    `key` is the voter's current ballot key, or the key of their paper mark. It signed the ballot.
+    """
 
     number: int
     key: bytes
@@ -131,7 +149,9 @@ class BoardRow(NamedTuple):
     @property
     def written(self) -> bytes:
         """The canonical JSON, which is a leaf of the board's Merkle tree."""
-        ballot, key, signature = map(to_base64, (self.ballot, self.key, self.signature))
+        ballot = to_base64(self.ballot)
+        key = to_base64(self.key)
+        signature = to_base64(self.signature)
         return (
             f'{{"ballot":"{ballot}","key":"{key}","number":{self.number},'
             f'"signature":"{signature}","weight":{self.weight}}}'
@@ -144,14 +164,14 @@ class BoardRow(NamedTuple):
         There is a row for each voter, so this uses a regular expression. It accepts exactly the
         canonical encoding.
         """
-        found = _ROW.fullmatch(written)
-        if found is None:
+        match = _ROW.fullmatch(written)
+        if match is None:
             raise ValueError("no row of a board")
-        ballot, key, number, signature, weight = found.groups()
-        row = cls(int(number), _bytes(key), _bytes(ballot), _bytes(signature), int(weight))
-        sane = 0 < row.number <= MAX_JSON_INT and 0 < row.weight <= MAX_JSON_INT
-        right = len(row.key) == PUBLIC_KEY_BYTES and len(row.signature) == SIGNATURE_BYTES
-        if not sane or not right or row.written != written:
+        ballot, key, number, signature, weight = match.groups()
+        row = cls(int(number), _decode(key), _decode(ballot), _decode(signature), int(weight))
+        numbers_fit = 0 < row.number <= MAX_JSON_INT and 0 < row.weight <= MAX_JSON_INT
+        lengths_fit = len(row.key) == PUBLIC_KEY_BYTES and len(row.signature) == SIGNATURE_BYTES
+        if not numbers_fit or not lengths_fit or row.written != written:
             raise ValueError("a row of a board that is not in canonical form")
         return row
 
@@ -167,21 +187,24 @@ class Board(Document):
     signatures: tuple[Signed, ...] = ()
 
     def message(self, e: bytes) -> bytes:
-        """Return what is signed."""
+        """Return the bytes that nodes sign. `e` is the election hash."""
         return signed_messages.board(e, self.ballots, self.roll, self.actions)
 
     def _as_json(self) -> Mapping[str, object]:
-        heads = {"actions": self.actions, "ballots": self.ballots, "roll": self.roll}
-        members: dict[str, object] = {name: head_json(each) for name, each in heads.items()}
-        return members | {"signatures": signatures_json(self.signatures, "node")}
+        return {
+            "actions": head_json(self.actions),
+            "ballots": head_json(self.ballots),
+            "roll": head_json(self.roll),
+            "signatures": signatures_json(self.signatures, "node"),
+        }
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
+    def _parse(cls, fields: FieldReader) -> Self:
         return cls(
-            actions=members.inner("actions", read_head),
-            ballots=members.inner("ballots", read_head),
-            roll=members.inner("roll", read_head),
-            signatures=read_signatures(members, "signatures", "node"),
+            actions=fields.inner("actions", read_head),
+            ballots=fields.inner("ballots", read_head),
+            roll=fields.inner("roll", read_head),
+            signatures=read_signatures(fields, "signatures", "node"),
         )
 
 
@@ -190,20 +213,26 @@ def head_json(of: Head) -> dict[str, object]:
     return {"count": of.count, "root": to_base64(of.root)}
 
 
-def _bytes(written: bytes) -> bytes:
+def _decode(written: bytes) -> bytes:
     """Decode base64url. The caller checks that the encoding is canonical."""
     return urlsafe_b64decode(written + b"=" * (-len(written) % 4))
 
 
 MAX_PROOFS = 25
-_MAX_DEPTH = 64
+_MAX_PATH_LENGTH = 64
 _root_signers = lru_cache(256)(valid_signers)
-"""The ballots of a tree share its signatures. The key has the signatures, the keys and the root."""
+"""`valid_signers` with a cache, because all ballots of a tree have the same signatures.
+
+The cache's key holds the signatures, the nodes' keys and the root, so a hit is always right.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """A Merkle inclusion proof for a signed root. `path` runs from the leaf up."""
+    """A Merkle inclusion proof for a signed root.
+
+    `index` is the leaf's position in a tree of `size` leaves. `path` runs from the leaf up.
+    """
 
     index: int
     path: tuple[bytes, ...]
@@ -214,7 +243,7 @@ class Proof:
         """Return the proof as JSON values."""
         return {
             "index": self.index,
-            "path": [to_base64(each) for each in self.path],
+            "path": [to_base64(sibling) for sibling in self.path],
             "signatures": signatures_json(self.signatures, "node"),
             "size": self.size,
         }
@@ -222,10 +251,10 @@ class Proof:
     @classmethod
     def read(cls, members: FieldReader) -> "Proof":
         """Parse a proof of a receipt."""
-        path = (FieldReader({"hash": each}) for each in members.array("path", 0, _MAX_DEPTH))
+        path = members.array("path", 0, _MAX_PATH_LENGTH)
         return cls(
             index=members.integer("index"),
-            path=tuple(each.data("hash", HASH_BYTES) for each in path),
+            path=decode_entries(path, "hash", HASH_BYTES),
             signatures=read_signatures(members, "signatures", "node"),
             size=members.integer("size", 1),
         )
@@ -233,7 +262,10 @@ class Proof:
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """The receipt for one ballot. `ballot` is its hash, and `signature` is the voter's."""
+    """The receipt for one ballot.
+
+    `ballot` and `election` are hashes. `key` and `signature` are the voter's.
+    """
 
     ballot: bytes
     election: bytes
@@ -247,16 +279,16 @@ class Receipt:
         return signed_messages.receipt_leaf(self.election, self.key, self.ballot, self.signature)
 
     def signers(self, definition: Definition) -> frozenset[int]:
-        """Return the nodes that signed for it, by their numbers in the definition."""
-        found: set[int] = set()
+        """Return the nodes that signed for the ballot, by their numbers in the definition."""
         if self.election != definition.e:
             return frozenset()
+        node_numbers: set[int] = set()
         for proof in self.proofs:
             root = merkle.root_by_path(self.leaf, proof.index, proof.size, proof.path)
             if root is not None:
                 message = signed_messages.receipts(definition.cluster, Head(proof.size, root))
-                found |= _root_signers(proof.signatures, definition.nodes, message)
-        return frozenset(found)
+                node_numbers |= _root_signers(proof.signatures, definition.nodes, message)
+        return frozenset(node_numbers)
 
     def has_voter_signature(self) -> bool:
         """Return whether the voter's signature is valid. If not, the receipt proves nothing."""

@@ -1,4 +1,4 @@
-"""The booth's manifest: the list of its files, and the page hash.
+"""The manifest of the booth, the voting page of a secret ballot: its files, and the page hash.
 
 Every web server serves the same folder at `/booth/`. `/booth/files.json` lists all other files in
 canonical JSON, ascending by name: `{"files": [{"name", "sha256", "size"}], "version": 1}`. The
@@ -21,12 +21,12 @@ from quorate_record.formats.booth_page import with_includes
 from quorate_record.formats.module_bundle import with_bundles
 
 PATH = "booth/"
-"""Relative to the address of the voting site."""
+"""The booth's folder, relative to the address of the voting site."""
 MANIFEST = "files.json"
 INDEX = "index.html"
 MAX_FILES = 200
 MAX_BYTES = 16 << 20
-"""For all files together."""
+"""The size limit of all files together."""
 MAX_MANIFEST_BYTES = 64 << 10
 _HASH_BYTES = 32
 _MAX_NAME_BYTES = 200
@@ -42,18 +42,18 @@ class PageFile(NamedTuple):
 
     @classmethod
     def of(cls, name: str, content: bytes) -> "PageFile":
-        """Return a file by its content."""
+        """Hash and measure a file's content."""
         return cls(name, digest(content), len(content))
 
 
 def write_manifest(contents: Mapping[str, bytes]) -> bytes:
     """Return `files.json` for file contents by name. Raises ValueError if they are no booth."""
     files = [PageFile.of(name, contents[name]) for name in sorted(contents)]
-    listed = [
+    entries = [
         {"name": file.name, "sha256": to_base64(file.sha256), "size": file.size} for file in files
     ]
-    written = to_json({"files": listed, "version": 1})
-    read_manifest(written)
+    written = to_json({"files": entries, "version": 1})
+    read_manifest(written)  # never write a manifest that readers would refuse
     return written
 
 
@@ -61,7 +61,7 @@ def read_manifest(written: bytes) -> tuple[PageFile, ...]:
     """Parse `files.json`. Raises ValueError, which names the invalid field."""
     if len(written) > MAX_MANIFEST_BYTES:
         raise ValueError(f"the list of files has more than {MAX_MANIFEST_BYTES >> 10} KiB")
-    return FieldReader.read(from_json(written), _files, "page")
+    return FieldReader.read(from_json(written), _read_files, "page")
 
 
 def hash_of(written: bytes) -> bytes:
@@ -81,33 +81,36 @@ def read_folder(folder: Path) -> dict[str, bytes]:
     return with_bundles(sources)
 
 
-def differences(wanted: Iterable[PageFile], found: Iterable[PageFile]) -> Iterator[tuple[str, str]]:
+def differences(
+    expected: Iterable[PageFile], actual: Iterable[PageFile]
+) -> Iterator[tuple[str, str]]:
     """Yield the name of each file that differs, and how."""
-    one, other = ({file.name: file for file in files} for files in (wanted, found))
-    for name in sorted(one | other):
-        if name not in other:
+    expected_files = {file.name: file for file in expected}
+    actual_files = {file.name: file for file in actual}
+    for name in sorted(expected_files | actual_files):
+        if name not in actual_files:
             yield name, "is missing"
-        elif name not in one:
+        elif name not in expected_files:
             yield name, "is not a part of the page"
-        elif one[name] != other[name]:
+        elif expected_files[name] != actual_files[name]:
             yield name, "has other bytes"
 
 
-def _files(members: FieldReader) -> tuple[PageFile, ...]:
-    members.integer("version", 1, 1)
-    files = members.each("files", _file, 1, MAX_FILES)
+def _read_files(fields: FieldReader) -> tuple[PageFile, ...]:
+    fields.integer("version", 1, 1)
+    files = fields.each("files", _read_file, 1, MAX_FILES)
     names = [file.name for file in files]
     if names != sorted(set(names)):
-        raise members.error("files", "must ascend by name, none of them twice")
+        raise fields.error("files", "must ascend by name, none of them twice")
     if INDEX not in names:
-        raise members.error("files", f"have no {INDEX}")
+        raise fields.error("files", f"have no {INDEX}")
     if sum(file.size for file in files) > MAX_BYTES:
-        raise members.error("files", f"have more than {MAX_BYTES >> 20} MiB")
+        raise fields.error("files", f"have more than {MAX_BYTES >> 20} MiB")
     return files
 
 
-def _file(members: FieldReader) -> PageFile:
-    name = members.text("name", _MAX_NAME_BYTES)
+def _read_file(fields: FieldReader) -> PageFile:
+    name = fields.text("name", _MAX_NAME_BYTES)
     if not _NAME.fullmatch(name) or name == MANIFEST:
-        raise members.error("name", f"can't be that of a file of the page: {name!a}")
-    return PageFile(name, members.data("sha256", _HASH_BYTES), members.integer("size"))
+        raise fields.error("name", f"can't be that of a file of the page: {name!a}")
+    return PageFile(name, fields.data("sha256", _HASH_BYTES), fields.integer("size"))

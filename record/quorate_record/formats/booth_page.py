@@ -14,34 +14,35 @@ from quorate_record.formats.module_bundle import classic_scripts
 _INCLUDE = re.compile(rb"<!-- include ([\w./-]+) -->")
 _ENDS_ELEMENT = re.compile(r"</script|</style|<!--", re.IGNORECASE)
 _LAYOUT = re.compile(r"^[ \n]*(?:/\*(?s:.*?)\*/\s*|//.*\s*)*", re.MULTILINE)
+"""Indentation, empty lines, and the comments that begin a line."""
 
 
 def with_includes(page: bytes, files: Mapping[str, bytes]) -> bytes:
     """Return a page with the files that it includes. Raises ValueError."""
-    return _INCLUDE.sub(lambda found: _included(found[1].decode(), files).encode(), page)
+    return _INCLUDE.sub(lambda match: _render_include(match[1].decode(), files).encode(), page)
 
 
-def _included(name: str, files: Mapping[str, bytes]) -> str:
-    if name.endswith("/"):  # of a folder, only the hashes
+def _render_include(name: str, files: Mapping[str, bytes]) -> str:
+    """Return the HTML that replaces an include. For a folder, that is its files' hashes."""
+    if name.endswith("/"):
+        paths = [path for path in sorted(files) if path.startswith(name)]
         return "".join(
-            f'<meta name="{each}" content="{to_base64(digest(files[each]))}">'
-            for each in sorted(files)
-            if each.startswith(name)
+            f'<meta name="{path}" content="{to_base64(digest(files[path]))}">' for path in paths
         )
     if name not in files:
         raise ValueError(f"{name}: is included, but is not there")
     if name.endswith(".svg"):
-        return (
-            f'<link rel="icon" href="data:image/svg+xml;base64,{b64encode(files[name]).decode()}">'
-        )
+        icon = b64encode(files[name]).decode()
+        return f'<link rel="icon" href="data:image/svg+xml;base64,{icon}">'
     if name.endswith(".css"):
-        return _element("style", files[name].decode())
-    return "".join(_element("script", each) for each in classic_scripts(name, files))
+        return _render_element("style", files[name].decode())
+    return "".join(_render_element("script", script) for script in classic_scripts(name, files))
 
 
-def _element(tag: str, text: str) -> str:
-    if found := _ENDS_ELEMENT.search(text):
-        raise ValueError(f"a source contains {found[0]}, which cannot stand inside the page")
+def _render_element(tag: str, text: str) -> str:
+    """Return an inline script or style. Raises ValueError if its text would end it early."""
+    if match := _ENDS_ELEMENT.search(text):
+        raise ValueError(f"a source contains {match[0]}, which cannot stand inside the page")
     return f"<{tag}>{compact(text)}</{tag}>"
 
 

@@ -39,7 +39,7 @@ VERSION = 1
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Charter(Document):
-    """The fields are those of a `Definition`. `chair` is an Ed25519 key."""
+    """A meeting's charter. `chair` is an Ed25519 key; the other fields are as in `Definition`."""
 
     NAME = "charter"
     ca: bytes
@@ -76,7 +76,7 @@ class Charter(Document):
     @property
     def has_tellers(self) -> bool:
         """Whether the trustees are tellers. Otherwise the chair's key is the only trustee's."""
-        return [each.signing_key for each in self.trustees] != [self.chair]
+        return [trustee.signing_key for trustee in self.trustees] != [self.chair]
 
     def _as_json(self) -> Mapping[str, object]:
         return {
@@ -84,21 +84,21 @@ class Charter(Document):
             "chair": to_base64(self.chair),
             "cluster": to_base64(self.cluster),
             "meeting": to_base64(self.meeting_id),
-            "nodes": [node_json(each) for each in self.nodes],
-            "trustees": [trustee_json(each) for each in self.trustees],
+            "nodes": [node_json(node) for node in self.nodes],
+            "trustees": [trustee_json(trustee) for trustee in self.trustees],
             "version": VERSION,
         }
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        members.integer("version", VERSION, VERSION)
+    def _parse(cls, fields: FieldReader) -> Self:
+        fields.integer("version", VERSION, VERSION)
         return cls(
-            ca=members.data("ca", HASH_BYTES),
-            chair=members.data("chair", PUBLIC_KEY_BYTES),
-            cluster=members.data("cluster", ID_BYTES),
-            meeting_id=members.data("meeting", ID_BYTES),
-            nodes=members.each("nodes", read_node, 1, MAX_NODES),
-            trustees=members.each("trustees", read_trustee, 1, MAX_TELLERS),
+            ca=fields.data("ca", HASH_BYTES),
+            chair=fields.data("chair", PUBLIC_KEY_BYTES),
+            cluster=fields.data("cluster", ID_BYTES),
+            meeting_id=fields.data("meeting", ID_BYTES),
+            nodes=fields.each("nodes", read_node, 1, MAX_NODES),
+            trustees=fields.each("trustees", read_trustee, 1, MAX_TELLERS),
         )
 
 
@@ -110,12 +110,15 @@ def sign_as_chair(definition: Definition, key: Ed25519PrivateKey) -> Definition:
 
 def is_signed_by_chair(definition: Definition) -> bool:
     """Return whether the definition is a meeting's vote that its chair's key has signed."""
-    if (meeting := definition.meeting) is None:
+    meeting = definition.meeting
+    if meeting is None:
         return False
-    message = signed_messages.meeting_vote(_with_signature(definition, b"").e)
-    return is_signed(meeting.chair, message, meeting.signature)
+    unsigned = _with_signature(definition, b"")
+    return is_signed(meeting.chair, signed_messages.meeting_vote(unsigned.e), meeting.signature)
 
 
 def _with_signature(definition: Definition, signature: bytes) -> Definition:
-    meeting = definition.meeting and replace(definition.meeting, signature=signature)
-    return replace(definition, meeting=meeting)
+    """Return a meeting's vote with another signature of the chair, and so with another hash."""
+    if definition.meeting is None:
+        return definition
+    return replace(definition, meeting=replace(definition.meeting, signature=signature))

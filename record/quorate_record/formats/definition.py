@@ -4,10 +4,12 @@ Rule 1: it never changes. Only the end may move, before it has passed, by an act
 log: to a later time, or to the present if the definition has `close_by_hand`.
 Rule 2: it names every party that the election depends on, with their keys: trustees, nodes and
 auditors.
-Rule 3: its hash E is on every letter, as a fingerprint. A client encrypts a ballot for no other E.
+Rule 3: its hash, the election hash, is on every letter as a fingerprint. A client encrypts a ballot
+for no other hash.
 Rule 4: all ballots are padded to one length, so that the length reveals nothing.
-Rule 5: in a meeting's vote, the entitled set says who may cast, and `groups` who is a member.
-Rule 6: with `codes`, it has its own electorate, or its meeting's. `roll` is then the head of that.
+Rule 5: in a meeting's vote, the entitled set says who may cast, and `groups` says who is a member.
+Rule 6: with `codes`, the election has its own electorate, or its meeting's. `roll` is then the head
+of that electorate.
 """
 
 from base64 import b32decode, b32encode
@@ -24,10 +26,17 @@ from quorate_counting.questions import MAX_TEXT_BYTES
 from quorate_counting.shares import WeightUnit
 from quorate_proto.signing.ed25519 import is_of_small_order
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
-from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_base64, to_json
+from quorate_proto.signing.encoding import (
+    FieldReader,
+    MemberError,
+    decode_entries,
+    from_json,
+    to_base64,
+    to_json,
+)
 from quorate_record.formats.meeting_vote import MAX_TELLERS, MIN_BALLOTS, MeetingVote
 from quorate_record.formats.signed_messages import Head, Signer, election_hash
-from quorate_record.formats.x25519 import is_public_key
+from quorate_record.formats.x25519 import BOX_OVERHEAD_BYTES, is_public_key
 from quorate_record.meetings import read_weight_unit
 
 _SAMPLE_TRACKER = "A" * 32
@@ -35,25 +44,26 @@ _SAMPLE_TRACKER = "A" * 32
 
 def max_ballot_bytes(questions: Sequence[Question]) -> int:
     """Return the length of the longest ballot for these questions."""
-    return len(
-        to_json({"tracker": _SAMPLE_TRACKER, "vote": [_longest_answer(each) for each in questions]})
-    )
+    longest_vote = [_longest_answer(question) for question in questions]
+    return len(to_json({"tracker": _SAMPLE_TRACKER, "vote": longest_vote}))
 
 
 def _longest_answer(question: Question) -> object:
     """Return an answer with the longest possible encoding."""
     count = len(question.choices)
-    last = range(count - question.max, count)  # the highest numbers are the longest
+    last_choices = range(count - question.max, count)  # the highest numbers are the longest
     if question.kind == "choosing":
-        return list(last)
+        return list(last_choices)
     if question.kind == "ranking":
-        return [[choice] for choice in last]
-    few = len(str(question.best)) < len("-1")  # then a missing score is the longer one
-    scored = question.min if few else question.max
+        return [[choice] for choice in last_choices]
+    # A choice without a score is written as -1, which is longer than a score of one digit.
+    is_unscored_longer = len(str(question.best)) < len("-1")
+    scored = question.min if is_unscored_longer else question.max
     return [question.best] * scored + [-1] * (count - scored)
 
 
-HASH_BYTES = PUBLIC_KEY_BYTES = 32
+HASH_BYTES = 32
+PUBLIC_KEY_BYTES = 32
 ID_BYTES = 16
 SUITE = [32, 1, 1]  # of RFC 9180: X25519, HKDF-SHA256, AES-128-GCM
 MAX_TRUSTEES = 7
@@ -75,11 +85,14 @@ OFFICER = "officer"
 MAX_TITLE_BYTES = 1000
 MAX_NAME_BYTES = 256
 PADDED_STEP = 64
+"""The length of a ballot's plaintext is a multiple of this."""
 MAX_PADDED = 4096
 SMALL_CLASS_POLICIES = ("accept", "withhold")
+"""The values of `small`: whether the ballots of a weight that few have cast are opened."""
 FINGERPRINT_BYTES = 20
 FINGERPRINT_LENGTH = 32
-"""In characters, without the dashes."""
+"""The number of characters in a fingerprint, without the dashes."""
+_MIN_TRUSTEES_FOR_SHARING = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,27 +121,59 @@ def data_format_of(version: int) -> DataFormat:
 
 def weight_classes(weights: Iterable[int]) -> tuple[WeightClass, ...]:
     """Return the classes of voters with these weights."""
-    return tuple(WeightClass(*each) for each in sorted(Counter(weights).items()))
+    holders_by_weight = sorted(Counter(weights).items())
+    return tuple(WeightClass(weight, holders) for weight, holders in holders_by_weight)
 
 
 def needs_weights(questions: Sequence[Question]) -> bool:
     """Return whether a count, or a quorum of ballots, depends on the ballots' weights."""
-    return any(
-        each.weighted is not False
-        or (each.quorum and each.quorum.counts == "ballots" and each.quorum.by != "heads")
-        for each in questions
-    )
+    for question in questions:
+        if question.weighted is not False:  # in a sealed election, None means weighted
+            return True
+        quorum = question.quorum
+        if quorum and quorum.counts == "ballots" and quorum.by != "heads":
+            return True
+    return False
 
 
 def small_in_meeting(asked: PlainDefinition, *, count_every_ballot: bool) -> str:
-    """Return `small` for a meeting's vote. Its draft's choice holds only if it uses weights."""
-    stated = [replace(each, weighted=asked.is_weighted(each)) for each in asked.questions]
-    return "accept" if count_every_ballot and needs_weights(stated) else "withhold"
+    """Return the field `small` for a meeting's secret vote, whose plain definition is `asked`.
+
+    The draft's `count_every_ballot` applies only if the vote uses weights.
+    """
+    questions = [
+        replace(question, weighted=asked.is_weighted(question)) for question in asked.questions
+    ]
+    return "accept" if count_every_ballot and needs_weights(questions) else "withhold"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Definition:
-    """A sealed election. Times are microseconds since 1970 UTC; waits are seconds."""
+    """A sealed election. Times are microseconds since 1970 UTC; waits are seconds.
+
+    Attributes:
+        auditors: the people who may sign that they saw a published step.
+        ca: the hash of the key of the cluster's certificate authority.
+        classes: the number of voters with each weight.
+        cluster: the id that the cluster had when its signed roll began.
+        complaints_s: the wait between publishing and confirming the outcome.
+        groups: the groups on the roll that may vote.
+        late_roll: whether voters who are added after the freeze may vote.
+        min_cast: a weight with fewer ballots than this is *small*.
+        min_class: the fewest voters who may share a weight.
+        nodes: the nodes with their receipt keys.
+        opening_days: the days from the close until the decryption is overdue.
+        opens_us: the start of voting, or 0 if it starts with the announcement.
+        padded: the length of every ballot's plaintext, in bytes.
+        page: the hash of the booth's files, or empty.
+        reissues: the most lost letters that may be replaced after the freeze.
+        roll: the head of the roll at the freeze.
+        salt: random bytes.
+        small: "accept" if the ballots of small weights are opened, or "withhold".
+        trustees: in the order of their layers.
+        wait_board_s: how long the board must be public before the first layer is opened.
+        wait_last_s: how long the last layer's input must be public before it is opened.
+    """
 
     auditors: tuple[Signer, ...]
     ca: bytes
@@ -171,14 +216,14 @@ class Definition:
     latecomers: int = 0
     """How many entries may be added to the electorate."""
     audience: bytes = b""
-    """The hash of the read token if it is for members only, or else empty."""
+    """The hash of the read token if the election is for members only, or else empty."""
     officers_see_voters: bool = False
     paper_s: int = 0
-    """Allows paper ballots, until this long after the end. It needs an electorate."""
+    """How long after the end paper ballots are taken; 0 allows none. Paper needs an electorate."""
     weight_unit: str = ""
     """How weights are shown; see `quorate_counting.shares`."""
     version: int = field(init=False, compare=False)
-    """The oldest version that can express it."""
+    """The oldest version of the format that can express this definition."""
     written: bytes = field(init=False, repr=False, compare=False)
     """Its canonical JSON."""
     e: bytes = field(init=False, repr=False, compare=False)
@@ -186,21 +231,26 @@ class Definition:
 
     def __post_init__(self) -> None:
         """Compute the version, the encoding and the hash once."""
-        version = 2 if self.other_cas else 1
-        has_new_field = self.description or self.close_by_hand or self.key_holder or self.meeting
-        if has_new_field or any(question.version > 1 for question in self.questions):
-            version = RULES_VERSION
-        has_shares = self.weight_unit or any(each.heads_majority for each in self.questions)
-        if self.codes or self.by_heads or has_shares or (self.meeting and self.small == "accept"):
-            version = WEIGHTS_VERSION
-        object.__setattr__(self, "version", version)
+        # The class is frozen, so plain assignments would fail.
+        object.__setattr__(self, "version", self._find_oldest_version())
         object.__setattr__(self, "written", to_json(self._as_json()))
         object.__setattr__(self, "e", election_hash(self.written))
+
+    def _find_oldest_version(self) -> int:
+        has_double_majority = any(question.heads_majority for question in self.questions)
+        has_weight_rules = self.by_heads or self.weight_unit or has_double_majority
+        meeting_counts_every_ballot = self.meeting and self.small == "accept"
+        if self.codes or has_weight_rules or meeting_counts_every_ballot:
+            return WEIGHTS_VERSION
+        has_rules_field = self.description or self.close_by_hand or self.key_holder or self.meeting
+        if has_rules_field or any(question.version > 1 for question in self.questions):
+            return RULES_VERSION
+        return 2 if self.other_cas else 1
 
     @classmethod
     def read(cls, written: bytes) -> "Definition":
         """Parse canonical JSON. Raises ValueError, which names the invalid field."""
-        definition = FieldReader.read(from_json(written), _read, "definition")
+        definition = FieldReader.read(from_json(written), _read_definition, "definition")
         if definition.written != written:
             raise MemberError("definition.questions", "are not in canonical form")
         return definition
@@ -225,12 +275,17 @@ class Definition:
     @property
     def helpers(self) -> int:
         """The number of trustees needed to recover a lost key; 0 if recovery is impossible."""
-        count = 0 if self.meeting else len(self.trustees)  # tellers deposit no shares
-        return count // 2 + 1 if count > 2 else 0  # noqa: PLR2004 - sharing needs three
+        if self.meeting:
+            return 0  # a meeting's tellers deposit no key shares
+        if len(self.trustees) < _MIN_TRUSTEES_FOR_SHARING:
+            return 0
+        return len(self.trustees) // 2 + 1
 
     def ballot_weight(self, number: int, on_roll: int) -> int:
         """Return the weight of an entitled voter's ballot, given their weight on the roll."""
-        return (self.meeting.weight_of(number) if self.meeting else 0) or self.class_of(on_roll)
+        if self.meeting and (weight := self.meeting.weight_of(number)):
+            return weight
+        return self.class_of(on_roll)
 
     def class_of(self, on_roll: int) -> int:
         """Return the weight of a ballot outside a meeting, given its voter's weight on the roll."""
@@ -238,8 +293,9 @@ class Definition:
 
     def format_weight(self, weight: int) -> str:
         """Return a ballot's weight, or a sum of them, as people read it."""
-        has_shares = self.weight_unit and needs_weights(self.questions)
-        return WeightUnit(self.weight_unit).format(weight) if has_shares else f"{weight:,}"
+        if self.weight_unit and needs_weights(self.questions):
+            return WeightUnit(self.weight_unit).format(weight)
+        return f"{weight:,}"
 
     def withheld(self, cast: Mapping[int, int]) -> list[int]:
         """Return the weights that stay sealed, given the number of ballots of each."""
@@ -248,13 +304,14 @@ class Definition:
 
     def entry_bytes(self, layer: int) -> int:
         """Return the length of a ballot after `layer` layers are decrypted."""
-        return self.padded + 48 * (len(self.trustees) - layer)
+        remaining_layers = len(self.trustees) - layer
+        return self.padded + BOX_OVERHEAD_BYTES * remaining_layers
 
     def _as_json(self) -> dict[str, object]:
-        members: dict[str, object] = {
-            "auditors": [{"key": to_base64(each.key), "name": each.name} for each in self.auditors],
+        fields: dict[str, object] = {
+            "auditors": [_auditor_json(auditor) for auditor in self.auditors],
             "ca": to_base64(self.ca),
-            "classes": [{"holders": of.holders, "weight": of.weight} for of in self.classes],
+            "classes": [_class_json(weight_class) for weight_class in self.classes],
             "cluster": to_base64(self.cluster),
             "complaints": self.complaints_s,
             "election": to_base64(self.election_id),
@@ -262,7 +319,7 @@ class Definition:
             "groups": list(self.groups),
             "min_cast": self.min_cast,
             "min_class": self.min_class,
-            "nodes": [node_json(each) for each in self.nodes],
+            "nodes": [node_json(node) for node in self.nodes],
             "opening_days": self.opening_days,
             "opens": self.opens_us,
             "padded": self.padded,
@@ -271,56 +328,68 @@ class Definition:
             "small": self.small,
             "suite": SUITE,
             "title": self.title,
-            "trustees": [trustee_json(each) for each in self.trustees],
+            "trustees": [trustee_json(trustee) for trustee in self.trustees],
             "version": self.version,
             "wait_board": self.wait_board_s,
             "wait_last": self.wait_last_s,
             **self._voters_json(),
         }
+        # Optional fields are left out when unused, so older definitions keep their hash.
         if self.other_cas:
-            members["other_cas"] = list(map(to_base64, self.other_cas))
+            fields["other_cas"] = list(map(to_base64, self.other_cas))
         if self.description:
-            members["description"] = self.description
+            fields["description"] = self.description
         if self.close_by_hand:
-            members["close_by_hand"] = True
+            fields["close_by_hand"] = True
         if self.by_heads:
-            members["by_heads"] = True
+            fields["by_heads"] = True
         if self.weight_unit:
-            members["weight_unit"] = self.weight_unit
+            fields["weight_unit"] = self.weight_unit
         if self.key_holder:
-            members["key_holder"] = self.key_holder
+            fields["key_holder"] = self.key_holder
         if self.meeting:
-            members["meeting"] = self.meeting.as_json()
-        return members | ({"page": to_base64(self.page)} if self.page else {})
+            fields["meeting"] = self.meeting.as_json()
+        if self.page:
+            fields["page"] = to_base64(self.page)
+        return fields
 
     def _voters_json(self) -> dict[str, object]:
+        """Return the fields that say who may vote: by the cluster's roll, or by an electorate."""
         head = {"count": self.roll.count, "root": to_base64(self.roll.root)}
         if not self.codes:
             return {"late_roll": self.late_roll, "reissues": self.reissues, "roll": head}
-        fields: dict[str, object] = {"codes": self.codes, "electorate": head}
-        fields["latecomers"] = self.latecomers
+        fields: dict[str, object] = {
+            "codes": self.codes,
+            "electorate": head,
+            "latecomers": self.latecomers,
+        }
         if self.paper_s:
             fields["paper"] = self.paper_s
         if self.audience:
             fields["audience"] = to_base64(self.audience)
-        return fields | ({"officers_see_voters": True} if self.officers_see_voters else {})
+        if self.officers_see_voters:
+            fields["officers_see_voters"] = True
+        return fields
 
 
 def format_fingerprint(e: bytes) -> str:
-    """Return the election fingerprint: 32 characters in groups of four, never shortened."""
-    letters = b32encode(e[:FINGERPRINT_BYTES]).decode()
-    return "-".join(letters[at : at + 4] for at in range(0, len(letters), 4))
+    """Return the fingerprint of the election hash `e`: 32 characters in groups of four.
+
+    A fingerprint is never shortened.
+    """
+    characters = b32encode(e[:FINGERPRINT_BYTES]).decode()
+    return "-".join(characters[start : start + 4] for start in range(0, len(characters), 4))
 
 
 def parse_fingerprint(typed: str) -> bytes:
-    """Return the first 20 bytes of E from a typed fingerprint. Raises ValueError."""
-    letters = "".join(typed.replace("-", " ").split()).upper()
-    if len(letters) != FINGERPRINT_LENGTH or not letters.isascii():
+    """Return the first 20 bytes of an election hash from its fingerprint. Raises ValueError."""
+    characters = "".join(typed.replace("-", " ").split()).upper()
+    if len(characters) != FINGERPRINT_LENGTH or not characters.isascii():
         raise ValueError(
-            f"an election fingerprint has {FINGERPRINT_LENGTH} characters, not {len(letters)}"
+            f"an election fingerprint has {FINGERPRINT_LENGTH} characters, not {len(characters)}"
         )
     try:
-        return b32decode(letters)
+        return b32decode(characters)
     except ValueError:
         raise ValueError("an election fingerprint has only letters and the digits 2 to 7") from None
 
@@ -333,6 +402,14 @@ def read_head(members: FieldReader) -> Head:
     return Head(members.integer("count"), members.data("root", HASH_BYTES))
 
 
+def _auditor_json(auditor: Signer) -> dict[str, str]:
+    return {"key": to_base64(auditor.key), "name": auditor.name}
+
+
+def _class_json(weight_class: WeightClass) -> dict[str, int]:
+    return {"holders": weight_class.holders, "weight": weight_class.weight}
+
+
 def node_json(node: Signer) -> dict[str, str]:
     """Return a node as JSON values."""
     return {"name": node.name, "receipt_key": to_base64(node.key)}
@@ -340,7 +417,7 @@ def node_json(node: Signer) -> dict[str, str]:
 
 def read_node(members: FieldReader) -> Signer:
     """Parse a node's name and receipt key."""
-    return _signer(members, "receipt_key")
+    return _read_signer(members, "receipt_key")
 
 
 def trustee_json(trustee: Trustee) -> dict[str, str]:
@@ -353,190 +430,220 @@ def trustee_json(trustee: Trustee) -> dict[str, str]:
     }
 
 
-def _read(members: FieldReader) -> Definition:
-    version = members.integer("version", 1, WEIGHTS_VERSION)
-    others = members.array("other_cas", 1, MAX_OTHER_CAS) if members.has("other_cas") else []
-    has_description = members.has("description")
-    if members.array("suite") != SUITE:
-        raise members.error("suite", f"must be {SUITE}: this program knows no other")
-    has_key_holder = members.has("key_holder")
-    if has_key_holder and members.text("key_holder") != OFFICER:
-        raise members.error("key_holder", f'must be "{OFFICER}", or missing')
-    codes = members.text("codes") if members.has("codes") else ""
+def _read_definition(fields: FieldReader) -> Definition:
+    """Parse a definition's fields, and refuse fields that contradict each other."""
+    version = fields.integer("version", 1, WEIGHTS_VERSION)
+    other_cas = fields.array("other_cas", 1, MAX_OTHER_CAS) if fields.has("other_cas") else []
+    has_description = fields.has("description")
+    if fields.array("suite") != SUITE:
+        raise fields.error("suite", f"must be {SUITE}: this program knows no other")
+    has_key_holder = fields.has("key_holder")
+    if has_key_holder and fields.text("key_holder") != OFFICER:
+        raise fields.error("key_holder", f'must be "{OFFICER}", or missing')
+    codes = fields.text("codes") if fields.has("codes") else ""
     if codes not in ("", ELECTION_CODES, LASTING_CODES):
-        raise members.error("codes", f'must be "{ELECTION_CODES}" or "{LASTING_CODES}"')
+        raise fields.error("codes", f'must be "{ELECTION_CODES}" or "{LASTING_CODES}"')
+
+    # A field that does not apply with or without `codes` stays unread, and is refused as unknown.
     definition = Definition(
-        audience=members.data("audience", HASH_BYTES) if codes and members.has("audience") else b"",
-        auditors=members.each("auditors", lambda each: _signer(each, "key"), 0, MAX_AUDITORS),
-        by_heads=_is_set(members, "by_heads"),
-        ca=members.data("ca", HASH_BYTES),
-        classes=members.each("classes", _class, 1, MAX_CLASSES),
-        close_by_hand=_is_set(members, "close_by_hand"),
-        cluster=members.data("cluster", ID_BYTES),
+        audience=fields.data("audience", HASH_BYTES) if codes and fields.has("audience") else b"",
+        auditors=fields.each("auditors", _read_auditor, 0, MAX_AUDITORS),
+        by_heads=_read_optional_flag(fields, "by_heads"),
+        ca=fields.data("ca", HASH_BYTES),
+        classes=fields.each("classes", _read_class, 1, MAX_CLASSES),
+        close_by_hand=_read_optional_flag(fields, "close_by_hand"),
+        cluster=fields.data("cluster", ID_BYTES),
         codes=codes,
-        complaints_s=members.integer("complaints"),
-        description=members.text("description", MAX_TEXT_BYTES, least=1) if has_description else "",
-        election_id=members.data("election", ID_BYTES),
-        ends_us=members.integer("ends", 1),
-        groups=tuple(_text(each, members) for each in members.array("groups", 1, MAX_GROUPS)),
+        complaints_s=fields.integer("complaints"),
+        description=fields.text("description", MAX_TEXT_BYTES, least=1) if has_description else "",
+        election_id=fields.data("election", ID_BYTES),
+        ends_us=fields.integer("ends", 1),
+        groups=_read_groups(fields),
         key_holder=OFFICER if has_key_holder else "",
-        late_roll=not codes and members.flag("late_roll"),
-        latecomers=members.integer("latecomers", 0, MAX_LATECOMERS) if codes else 0,
-        meeting=members.inner("meeting", MeetingVote.read) if members.has("meeting") else None,
-        min_cast=members.integer("min_cast", 1),
-        min_class=members.integer("min_class", 1),
-        nodes=members.each("nodes", read_node, 1, MAX_NODES),
-        officers_see_voters=bool(codes) and _is_set(members, "officers_see_voters"),
-        opening_days=members.integer("opening_days"),
-        opens_us=members.integer("opens"),
-        other_cas=tuple(FieldReader({"other_cas": each}).data("other_cas") for each in others),
-        padded=members.integer("padded", PADDED_STEP, MAX_PADDED),
-        page=members.data("page", HASH_BYTES) if members.has("page") else b"",
-        paper_s=members.integer("paper", 1, MAX_PAPER_S) if codes and members.has("paper") else 0,
-        questions=_questions(members),
-        reissues=0 if codes else members.integer("reissues"),
-        roll=members.inner("electorate" if codes else "roll", read_head),
-        salt=members.data("salt", ID_BYTES),
-        small=members.text("small"),
-        title=members.text("title", MAX_TITLE_BYTES, least=1),
-        trustees=members.each("trustees", read_trustee, 1, MAX_TRUSTEES),
-        wait_board_s=members.integer("wait_board"),
-        wait_last_s=members.integer("wait_last"),
-        weight_unit=read_weight_unit(members),
+        late_roll=False if codes else fields.flag("late_roll"),
+        latecomers=fields.integer("latecomers", 0, MAX_LATECOMERS) if codes else 0,
+        meeting=fields.inner("meeting", MeetingVote.read) if fields.has("meeting") else None,
+        min_cast=fields.integer("min_cast", 1),
+        min_class=fields.integer("min_class", 1),
+        nodes=fields.each("nodes", read_node, 1, MAX_NODES),
+        officers_see_voters=_read_optional_flag(fields, "officers_see_voters") if codes else False,
+        opening_days=fields.integer("opening_days"),
+        opens_us=fields.integer("opens"),
+        other_cas=decode_entries(other_cas, "other_cas"),
+        padded=fields.integer("padded", PADDED_STEP, MAX_PADDED),
+        page=fields.data("page", HASH_BYTES) if fields.has("page") else b"",
+        paper_s=fields.integer("paper", 1, MAX_PAPER_S) if codes and fields.has("paper") else 0,
+        questions=_read_questions(fields),
+        reissues=0 if codes else fields.integer("reissues"),
+        roll=fields.inner("electorate" if codes else "roll", read_head),
+        salt=fields.data("salt", ID_BYTES),
+        small=fields.text("small"),
+        title=fields.text("title", MAX_TITLE_BYTES, least=1),
+        trustees=fields.each("trustees", read_trustee, 1, MAX_TRUSTEES),
+        wait_board_s=fields.integer("wait_board"),
+        wait_last_s=fields.integer("wait_last"),
+        weight_unit=read_weight_unit(fields),
     )
+
     if version != definition.version:
-        raise members.error("version", f"must be {definition.version} for what it uses")
-    for member, reason in _inconsistencies(definition):
-        raise members.error(member, reason)
+        raise fields.error("version", f"must be {definition.version} for what it uses")
+    for name, reason in _find_inconsistencies(definition):
+        raise fields.error(name, reason)  # only the first is reported
     return definition
 
 
-def _is_set(members: FieldReader, flag: str) -> bool:
-    is_present = members.has(flag)
-    if is_present and not members.flag(flag):
-        raise members.error(flag, "must be true, or missing")
+def _read_optional_flag(fields: FieldReader, flag: str) -> bool:
+    """Read a flag that is either true or absent, so that each definition has one encoding."""
+    is_present = fields.has(flag)
+    if is_present and not fields.flag(flag):
+        raise fields.error(flag, "must be true, or missing")
     return is_present
 
 
-def _signer(members: FieldReader, key: str) -> Signer:
-    return Signer(members.text("name", MAX_NAME_BYTES, least=1), _signing_key(members, key))
+def _read_auditor(fields: FieldReader) -> Signer:
+    return _read_signer(fields, "key")
+
+
+def _read_signer(fields: FieldReader, key_field: str) -> Signer:
+    name = fields.text("name", MAX_NAME_BYTES, least=1)
+    return Signer(name, _read_signing_key(fields, key_field))
 
 
 def read_trustee(members: FieldReader) -> Trustee:
     """Parse a trustee's name and keys."""
     return Trustee(
         members.text("name", MAX_NAME_BYTES, least=1),
-        _encryption_key(members, "opening_key"),
-        _encryption_key(members, "deposit_key"),
-        _signing_key(members, "signing_key"),
+        _read_encryption_key(members, "opening_key"),
+        _read_encryption_key(members, "deposit_key"),
+        _read_signing_key(members, "signing_key"),
     )
 
 
-def _class(members: FieldReader) -> WeightClass:
-    return WeightClass(members.integer("weight", 1), members.integer("holders", 1))
+def _read_class(fields: FieldReader) -> WeightClass:
+    return WeightClass(fields.integer("weight", 1), fields.integer("holders", 1))
 
 
-def _signing_key(members: FieldReader, member: str) -> bytes:
-    key = members.data(member, PUBLIC_KEY_BYTES)
+def _read_signing_key(fields: FieldReader, name: str) -> bytes:
+    key = fields.data(name, PUBLIC_KEY_BYTES)
     if is_of_small_order(key):
-        raise members.error(member, "is a key that anybody can sign for")
+        raise fields.error(name, "is a key that anybody can sign for")
     return key
 
 
-def _encryption_key(members: FieldReader, member: str) -> bytes:
-    key = members.data(member, PUBLIC_KEY_BYTES)
+def _read_encryption_key(fields: FieldReader, name: str) -> bytes:
+    key = fields.data(name, PUBLIC_KEY_BYTES)
     if not is_public_key(key):
-        raise members.error(member, "is not a usable X25519 key")
+        raise fields.error(name, "is not a usable X25519 key")
     return key
 
 
-def _text(value: object, members: FieldReader) -> str:
-    if not isinstance(value, str) or not 0 < len(value.encode()) <= MAX_NAME_BYTES:
-        raise members.error("groups", f"must be names of 1 to {MAX_NAME_BYTES} bytes")
-    return value
+def _read_groups(fields: FieldReader) -> tuple[str, ...]:
+    groups: list[str] = []
+    for group in fields.array("groups", 1, MAX_GROUPS):
+        if not isinstance(group, str) or not 0 < len(group.encode()) <= MAX_NAME_BYTES:
+            raise fields.error("groups", f"must be names of 1 to {MAX_NAME_BYTES} bytes")
+        groups.append(group)
+    return tuple(groups)
 
 
-def _questions(members: FieldReader) -> tuple[Question, ...]:
+def _read_questions(fields: FieldReader) -> tuple[Question, ...]:
     try:
-        asked = members.array("questions", 1, MAX_QUESTIONS)
-        return tuple(Question.from_json(each) for each in asked)
+        entries = fields.array("questions", 1, MAX_QUESTIONS)
+        return tuple(Question.from_json(entry) for entry in entries)
     except QuestionError as error:
-        raise members.error("questions", str(error)) from None
+        raise fields.error("questions", str(error)) from None
 
 
-def _inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
+def _find_inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
     """Yield the fields that contradict others, with the reason."""
-    d = definition
-    weights = [each.weight for each in d.classes]
+    weights = [weight_class.weight for weight_class in definition.classes]
     if weights != sorted(set(weights)):
         yield "classes", "must ascend by weight, none of them twice"
-    if min(each.holders for each in d.classes) < d.min_class:
-        yield "classes", f"a weight has fewer than {d.min_class} holders (min_class)"
-    if d.by_heads and (d.meeting or weights != [1] or needs_weights(d.questions)):
-        yield "by_heads", "is only for an election that uses no weights, outside a meeting"
-    yield from _electorate_inconsistencies(d)
-    if list(d.groups) != sorted(set(d.groups)):
+    if min(weight_class.holders for weight_class in definition.classes) < definition.min_class:
+        yield "classes", f"a weight has fewer than {definition.min_class} holders (min_class)"
+    if definition.by_heads:
+        uses_weights = weights != [1] or needs_weights(definition.questions)
+        if definition.meeting or uses_weights:
+            yield "by_heads", "is only for an election that uses no weights, outside a meeting"
+    yield from _find_electorate_inconsistencies(definition)
+
+    if list(definition.groups) != sorted(set(definition.groups)):
         yield "groups", "must ascend, none of them twice"
-    if d.opens_us >= d.ends_us:
+    if definition.opens_us >= definition.ends_us:
         yield "opens", "must be before the end"
-    if d.key_holder and len(d.trustees) != 1:
+    if definition.key_holder and len(definition.trustees) != 1:
         yield "key_holder", "must be the only trustee"
-    if d.small not in SMALL_CLASS_POLICIES:
+    if definition.small not in SMALL_CLASS_POLICIES:
         yield "small", f"must be {' or '.join(SMALL_CLASS_POLICIES)}"
-    if d.padded % PADDED_STEP:
+
+    yield from _find_padding_inconsistencies(definition)
+    yield from _find_duplicates(definition)
+    yield from _find_meeting_inconsistencies(definition)
+
+
+def _find_padding_inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
+    if definition.padded % PADDED_STEP:
         yield "padded", f"must be a multiple of {PADDED_STEP}"
-    if d.padded < max_ballot_bytes(d.questions):
-        yield "padded", f"a ballot may have {max_ballot_bytes(d.questions)} bytes"
-    yield from _duplicates(d)
-    yield from _meeting_inconsistencies(d)
+    longest_ballot = max_ballot_bytes(definition.questions)
+    if definition.padded < longest_ballot:
+        yield "padded", f"a ballot may have {longest_ballot} bytes"
 
 
-def _electorate_inconsistencies(d: Definition) -> Iterator[tuple[str, str]]:
-    if not d.codes:
-        if d.meeting and d.meeting.entitled.guests:
+def _find_electorate_inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
+    if not definition.codes:
+        if definition.meeting and definition.meeting.entitled.guests:
             yield "meeting", "has guests, and no electorate"
         return
-    if d.by_heads:
+    if definition.by_heads:
         yield "by_heads", "is not for an election with an electorate, whose weights are 1 instead"
-    if d.meeting and d.latecomers:
+    if definition.meeting and definition.latecomers:
         yield "latecomers", "must be 0 in a meeting"
-    if not (d.meeting or needs_weights(d.questions)) and any(of.weight != 1 for of in d.classes):
+    may_have_weights = definition.meeting or needs_weights(definition.questions)
+    has_weights = any(weight_class.weight != 1 for weight_class in definition.classes)
+    if has_weights and not may_have_weights:
         yield "classes", "must have only the weight 1: no question uses weights"
 
 
-def _meeting_inconsistencies(d: Definition) -> Iterator[tuple[str, str]]:
-    if (meeting := d.meeting) is None:
-        if any(map(needs_meeting, d.questions)):
+def _find_meeting_inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
+    meeting = definition.meeting
+    if meeting is None:
+        if any(map(needs_meeting, definition.questions)):
             yield "questions", "only a meeting's vote can have a rule about those present"
         return
-    if d.classes != weight_classes(map(meeting.weight_of, meeting.entitled.voters)):
+
+    if definition.classes != weight_classes(map(meeting.weight_of, meeting.entitled.voters)):
         yield "classes", "must be those of the entitled set"
-    if meeting.by_heads and needs_weights(d.questions):
+    if meeting.by_heads and needs_weights(definition.questions):
         yield "meeting", "cannot be by heads: a question needs the weights"
-    if d.late_roll:
+    if definition.late_roll:
         yield "late_roll", "must be false in a meeting"
-    if d.min_cast < MIN_BALLOTS or (d.small != "withhold" and not needs_weights(d.questions)):
+    # Only a vote that uses weights may count every ballot.
+    opens_small_weights = definition.small != "withhold"
+    opens_without_need = opens_small_weights and not needs_weights(definition.questions)
+    if definition.min_cast < MIN_BALLOTS or opens_without_need:
         yield "min_cast", f"fewer than {MIN_BALLOTS} ballots must stay sealed in a meeting"
-    if len(d.trustees) > MAX_TELLERS:
+    if len(definition.trustees) > MAX_TELLERS:
         yield "trustees", f"must be at most {MAX_TELLERS} in a meeting"
-    if bool(d.key_holder) != ([each.signing_key for each in d.trustees] == [meeting.chair]):
+    signing_keys = [trustee.signing_key for trustee in definition.trustees]
+    is_chair_the_only_trustee = signing_keys == [meeting.chair]
+    if bool(definition.key_holder) != is_chair_the_only_trustee:
         yield "key_holder", "must be there exactly if the chair is the only trustee"
 
 
-def _duplicates(d: Definition) -> Iterator[tuple[str, str]]:
+def _find_duplicates(definition: Definition) -> Iterator[tuple[str, str]]:
     """Yield the fields that repeat a name, an id or a key, with the reason."""
-    named: dict[str, Sequence[Signer | Trustee]] = {
-        "auditors": d.auditors,
-        "nodes": d.nodes,
-        "trustees": d.trustees,
+    parties_by_field: dict[str, Sequence[Signer | Trustee]] = {
+        "auditors": definition.auditors,
+        "nodes": definition.nodes,
+        "trustees": definition.trustees,
     }
-    for member, people in named.items():
-        if _has_duplicates([each.name for each in people]):
-            yield member, "two have the same name"
-    if _has_duplicates([question.id for question in d.questions]):
+    for name, parties in parties_by_field.items():
+        if _has_duplicates([party.name for party in parties]):
+            yield name, "two have the same name"
+    if _has_duplicates([question.id for question in definition.questions]):
         yield "questions", "two have the same id"
-    keys = [each.key for each in (*d.auditors, *d.nodes)]
-    for trustee in d.trustees:
+    keys = [signer.key for signer in (*definition.auditors, *definition.nodes)]
+    for trustee in definition.trustees:
         keys += [trustee.opening_key, trustee.deposit_key, trustee.signing_key]
     if _has_duplicates(keys):
         yield "trustees", "a key appears twice in the definition"

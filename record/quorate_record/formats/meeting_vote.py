@@ -17,7 +17,7 @@ MIN_BALLOTS = 3
 
 @dataclass(frozen=True, slots=True)
 class MeetingVote:
-    """Who may cast, and the chair's public key and signature.
+    """The voters who are entitled to a meeting's vote, and the chair's public key and signature.
 
     With `by_heads`, every ballot has weight 1 and all are mixed together, whatever the roll says.
     """
@@ -34,10 +34,12 @@ class MeetingVote:
 
     def as_json(self) -> dict[str, object]:
         """Return it as JSON values. The chair signs the definition that has no `signature` yet."""
-        members = {"chair": to_base64(self.chair), "entitled": from_json(self.entitled.written)}
+        fields = {"chair": to_base64(self.chair), "entitled": from_json(self.entitled.written)}
         if self.by_heads:
-            members["by_heads"] = True
-        return members | ({"signature": to_base64(self.signature)} if self.signature else {})
+            fields["by_heads"] = True
+        if self.signature:
+            fields["signature"] = to_base64(self.signature)
+        return fields
 
     @classmethod
     def read(cls, members: FieldReader) -> "MeetingVote":
@@ -46,8 +48,8 @@ class MeetingVote:
         if by_heads and not members.flag("by_heads"):
             raise members.error("by_heads", "must be true, or missing")
         return cls(
-            members.data("chair", KEY_BYTES),
-            EntitledSet.read(to_json(members.mapping("entitled"))),
-            by_heads,
-            members.data("signature", SIGNATURE_BYTES),
+            chair=members.data("chair", KEY_BYTES),
+            entitled=EntitledSet.read(to_json(members.mapping("entitled"))),
+            by_heads=by_heads,
+            signature=members.data("signature", SIGNATURE_BYTES),
         )

@@ -19,12 +19,18 @@ from collections.abc import Mapping
 
 SUFFIX = ".bundle.js"
 _REFERENCE = re.compile(r'"(\.\.?/[\w./-]+)\.bundle\.js"')
+"""The relative address of a bundle in a script. The group is the address without `SUFFIX`."""
 _IMPORT = re.compile(
-    r'^import (?:(?:\{([\w$\s,]*)\}|\* as ([\w$]+)) from )?"([^"]+)";', re.MULTILINE
+    r"^import (?:(?:\{(?P<names>[\w$\s,]*)\}|\* as (?P<namespace>[\w$]+)) from )?"
+    r'"(?P<address>[^"]+)";',
+    re.MULTILINE,
 )
 _EXPORT = re.compile(r"^export (?=(?:const|class|function|async function) ([\w$]+))", re.MULTILINE)
+"""The keyword `export` before a declaration. The group is the declared name."""
 _UNSUPPORTED = re.compile(r"^(?:import[\s\"'{*]|export\b).*", re.MULTILINE)
-_DYNAMIC_IMPORT = re.compile(r'(?<=\bimport\(")\.\.?/[^"]+(?="\)(?!\.[A-Z]))')  # not a JSDoc type
+"""Any import or export. One that is left after the rewriting has an unsupported form."""
+_DYNAMIC_IMPORT = re.compile(r'(?<=\bimport\(")\.\.?/[^"]+(?="\)(?!\.[A-Z]))')
+"""The relative address in `import("./x.js")`, except in a JSDoc type: `import("./x.js").Name`."""
 _HEADING = f"\n// {'=' * 20} "
 _PREAMBLE = """\
 // {entry} and the modules that it imports, joined. Each has its name above it.
@@ -41,18 +47,21 @@ function $define(name, run) {{
 
 
 def with_bundles(files: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the files, and `X.bundle.js` for each script `X.js` that one names that way.
+    """Return the files, with a bundle `X.bundle.js` of `X.js` wherever a script refers to one.
 
     Raises ValueError, as `bundle` does.
     """
-    entries = {
-        _resolve(name, stem)
-        for name, content in files.items()
-        if name.endswith(".js")
-        for stem in _REFERENCE.findall(content.decode(errors="replace"))
-    }
-    missing = [stem for stem in sorted(entries) if stem + SUFFIX not in files]
-    return {**files, **{stem + SUFFIX: bundle(f"{stem}.js", files) for stem in missing}}
+    stems: set[str] = set()
+    for name, content in files.items():
+        if name.endswith(".js"):
+            addresses = _REFERENCE.findall(content.decode(errors="replace"))
+            stems.update(_resolve(name, address) for address in addresses)
+
+    all_files = dict(files)
+    for stem in sorted(stems):
+        if stem + SUFFIX not in files:
+            all_files[stem + SUFFIX] = bundle(f"{stem}.js", files)
+    return all_files
 
 
 def bundle(entry: str, files: Mapping[str, bytes]) -> bytes:
@@ -65,19 +74,23 @@ def bundle(entry: str, files: Mapping[str, bytes]) -> bytes:
     joiner.add(entry)
     if len(joiner.parts) == 1:
         return files[entry]
-    parts = (f"{_HEADING}{name}\n{text}" for name, text in joiner.parts.items())
-    return "".join((_PREAMBLE.format(entry=entry), *parts)).encode()
+    parts = [f"{_HEADING}{name}\n{text}" for name, text in joiner.parts.items()]
+    return (_PREAMBLE.format(entry=entry) + "".join(parts)).encode()
 
 
 def classic_scripts(entry: str, files: Mapping[str, bytes]) -> list[str]:
-    """Return the bundle as scripts to stand in a page of the same folder. Raises as `bundle`.
+    """Return the bundle as inline scripts for a page in the same folder. Raises as `bundle` does.
 
     The entry's first import runs as soon as it has arrived. The rest runs when `$run` is called.
     """
+    # Only modules have `import.meta`.
     text = bundle(entry, files).decode().replace("import.meta.url", "document.baseURI")
-    if (first := _IMPORT.search(files[entry].decode())) is None:
+    first_import = _IMPORT.search(files[entry].decode())
+    if first_import is None:
         return [text]
-    end = text.index(_HEADING, text.index(f'$define("{_resolve(entry, first[3])}"'))
+    first_module = _resolve(entry, first_import["address"])
+    start = text.index(f'$define("{first_module}"')
+    end = text.index(_HEADING, start)
     return [
         f'"use strict";\n{text[:end]}',
         f'"use strict";\nasync function $run() {{{text[end:]}}}',
@@ -92,54 +105,65 @@ class _Joiner:
         self._entry = entry
         self._files = files
         self._begun = set[str]()
+        """The modules in `parts`, and those that still wait for their imports to be added."""
 
     def add(self, name: str) -> None:
         """Add a module after those that it imports."""
         self._begun.add(name)
-        text = _IMPORT.sub(lambda found: self._import(name, found), self._source(name))
+        text = _IMPORT.sub(lambda match: self._rewrite_import(name, match), self._read_source(name))
         if name != self._entry:
             text = self._wrap(name, text)
-        if found := _UNSUPPORTED.search(_EXPORT.sub("", text)):
-            raise ValueError(f"{name}: this form can't be bundled: {found[0]:.80}")
+        if match := _UNSUPPORTED.search(_EXPORT.sub("", text)):
+            raise ValueError(f"{name}: this form can't be bundled: {match[0]:.80}")
         self.parts[name] = text
 
-    def _source(self, name: str) -> str:
+    def _read_source(self, name: str) -> str:
         if name not in self._files:
             raise ValueError(f"{name}: is imported, but is not there")
         return self._files[name].decode()
 
-    def _import(self, importer: str, found: re.Match[str]) -> str:
+    def _rewrite_import(self, importer: str, match: re.Match[str]) -> str:
         """Return the statement that replaces an import."""
-        name = _resolve(importer, found[3])
+        name = _resolve(importer, match["address"])
         if name == self._entry:
             raise ValueError(f"{importer}: must not import the entry module, {name}")
         if name not in self._begun:
             self.add(name)
-        if not (found[1] or found[2]):
-            return ""
-        imported = [each.split() for each in (found[1] or "").split(",") if each.strip()]
-        if unknown := {words[0] for words in imported} - {*_EXPORT.findall(self._source(name))}:
+        names = match["names"]
+        namespace = match["namespace"]
+        if not names and not namespace:
+            return ""  # the module is imported only to run it
+
+        # Each binding is `["a"]`, or `["b", "as", "c"]`.
+        bindings = [binding.split() for binding in (names or "").split(",") if binding.strip()]
+        exported = set(_EXPORT.findall(self._read_source(name)))
+        if unknown := {words[0] for words in bindings} - exported:
             raise ValueError(f"{importer}: {name} does not export {', '.join(sorted(unknown))}")
-        pattern = found[2] or f"{{ {', '.join(': '.join(words[::2]) for words in imported)} }}"
+
+        # `{ a, b as c }` becomes the destructuring pattern `{ a, b: c }`.
+        properties = ", ".join(": ".join(words[::2]) for words in bindings)
+        pattern = namespace or f"{{ {properties} }}"
         if name in self.parts:
             return f'const {pattern} = $exports["{name}"];'
-        variables = found[2] or ", ".join(words[-1] for words in imported)
+        # The module has not run yet, so this is an import cycle (rule 2).
+        variables = namespace or ", ".join(words[-1] for words in bindings)
         return f'let {variables}; $whenDefined("{name}", ($module) => ({pattern} = $module));'
 
     def _wrap(self, name: str, text: str) -> str:
         """Return a module as a function, whose relative addresses still start at its own path."""
 
-        def from_entry(path: str) -> str:
-            return f"./{posixpath.relpath(f'/{path}', f'/{posixpath.dirname(self._entry)}')}"
+        def address_from_entry(path: str) -> str:
+            entry_folder = posixpath.dirname(self._entry)
+            return "./" + posixpath.relpath(f"/{path}", f"/{entry_folder}")
 
         exported = ", ".join(_EXPORT.findall(text))
-        text = _DYNAMIC_IMPORT.sub(lambda found: from_entry(_resolve(name, found[0])), text)
-        text = text.replace("import.meta.url", f'new URL("{from_entry(name)}", import.meta.url)')
-        return (
-            f'$define("{name}", () => {{\n{_EXPORT.sub("", text)}\nreturn {{ {exported} }};\n}});\n'
-        )
+        text = _DYNAMIC_IMPORT.sub(lambda match: address_from_entry(_resolve(name, match[0])), text)
+        module_url = f'new URL("{address_from_entry(name)}", import.meta.url)'
+        body = _EXPORT.sub("", text.replace("import.meta.url", module_url))
+        return f'$define("{name}", () => {{\n{body}\nreturn {{ {exported} }};\n}});\n'
 
 
 def _resolve(importer: str, address: str) -> str:
-    """Return the path that an address means in a module."""
-    return posixpath.normpath(posixpath.join("/", posixpath.dirname(importer), address))[1:]
+    """Return the path of the file to which an address in the module `importer` refers."""
+    absolute = posixpath.join("/", posixpath.dirname(importer), address)
+    return posixpath.normpath(absolute)[1:]

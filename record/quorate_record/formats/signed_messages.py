@@ -3,8 +3,8 @@
 Each message begins with its own domain separation tag, so a signature is valid for one purpose
 only. Signatures are Ed25519 (RFC 8032). Officers' messages are in `quorate_proto.signing.actions`.
 
-Trustees, layers, nodes and auditors are numbered from 1. A list of signatures ascends by signer,
-without repetition.
+The parameter `e` is always the election hash, which the format calls E. Trustees, layers, nodes and
+auditors are numbered from 1. A list of signatures ascends by signer, without repetition.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -38,42 +38,45 @@ class Head:
 
 
 def election_hash(definition: bytes) -> bytes:
-    """Return E, which identifies an election."""
+    """Return the election hash of a definition's canonical JSON."""
     return digest(tag("election") + definition)
 
 
 def accepts(election_id: bytes, e: bytes, trustee: int, deposit: bytes) -> bytes:
-    """A trustee accepts the definition. `deposit` is JSON, or empty."""
+    """Return the message by which a trustee accepts the definition. `deposit` is JSON, or empty."""
     return tag("trustee-accepts") + election_id + e + u8(trustee) + digest(deposit)
 
 
 def checked(e: bytes, trustee: int, all_accepts: bytes) -> bytes:
-    """A trustee has checked all acceptances, and the key shares received."""
+    """Return a trustee's statement of having checked all acceptances and the shares received."""
     return tag("trustee-checked") + e + u8(trustee) + digest(all_accepts)
 
 
 def checked_by(e: bytes, all_accepts: bytes) -> Callable[[int], bytes]:
-    """Return what each trustee signs for the same acceptances."""
+    """Return a function from a trustee's number to their `checked` message."""
     return lambda trustee: checked(e, trustee, all_accepts)
 
 
 def meeting_vote(unsigned: bytes) -> bytes:
-    """A meeting's chair puts a vote. `unsigned` is E of its definition without this signature."""
+    """Return the message by which a meeting's chair puts a question to the vote.
+
+    `unsigned` is the election hash of the vote's definition without this signature.
+    """
     return tag("meeting-vote") + unsigned
 
 
 def announced(election_id: bytes, e: bytes) -> bytes:
-    """A node holds this election, and no other under its id."""
+    """Return a node's statement that it holds this election, and no other under its id."""
     return tag("announced") + election_id + e
 
 
 def ballot(e: bytes, ballot_key: bytes, c_0: bytes) -> bytes:
-    """A voter casts this sealed ballot."""
+    """Return the message by which a voter casts the ballot `c_0`, encrypted in all its layers."""
     return ballot_by_hash(e, ballot_key, digest(c_0))
 
 
 def ballot_by_hash(e: bytes, ballot_key: bytes, ballot_hash: bytes) -> bytes:
-    """The same, where only the ballot's hash is known."""
+    """Return the same message as `ballot`, from the hash of the encrypted ballot."""
     return tag("ballot") + e + ballot_key + ballot_hash
 
 
@@ -83,39 +86,50 @@ def receipt_leaf(e: bytes, ballot_key: bytes, ballot_hash: bytes, signature: byt
 
 
 def receipts(cluster: bytes, leaves: Head) -> bytes:
-    """A node holds these ballots. One signature covers a whole log entry."""
+    """Return a node's statement that it holds these ballots. It covers a whole log entry."""
     return tag("receipts") + cluster + leaves.written
 
 
 def board(e: bytes, ballots: Head, roll: Head, actions: Head) -> bytes:
-    """These are all ballots of the election. Its hash is the hash of step 0."""
+    """Return a node's statement that these are all ballots. Its hash is the hash of step 0."""
     return tag("board") + e + ballots.written + roll.written + actions.written
 
 
 def seen(e: bytes, step: bytes, time_us: int) -> bytes:
-    """An auditor saw the published step with this hash."""
+    """Return an auditor's statement that they saw the published step with this hash."""
     return tag("seen") + e + step + u64(time_us)
 
 
 def lost(e: bytes, layer: int, by: int, step: bytes, action_id: bytes) -> bytes:
-    """Trustee `by` will decrypt a layer whose key is lost."""
+    """Return the statement of trustee `by` that they will decrypt a layer whose key is lost."""
     return tag("lost") + e + u8(layer) + u8(by) + step + action_id
 
 
 def here(e: bytes, layer: int, action_id: bytes) -> bytes:
-    """The layer's trustee still has the key that was declared lost."""
+    """Return a trustee's statement that they still have the key that was declared lost."""
     return tag("here") + e + u8(layer) + action_id
 
 
 def helps(e: bytes, layer: int, by: int, lost_message: bytes) -> bytes:
-    """A trustee releases shares of a lost key. `lost_message` is what the officer signed."""
+    """Return the message by which a trustee releases shares of a lost key to trustee `by`.
+
+    `lost_message` is what the officer signed to declare the loss.
+    """
     return tag("helps") + e + u8(layer) + u8(by) + digest(lost_message)
 
 
 class OpeningSummary(NamedTuple):
     """The signed totals of one layer and weight: taken = kept + unopened + surplus.
 
-    The roots are of the input, the output, the undecryptable ballots and the duplicates (as JSON).
+    Attributes:
+        before: the Merkle root of the input.
+        after: the root of the output.
+        unopened_root: the root of the ballots that did not decrypt.
+        copies_root: the root of the duplicates, as JSON.
+        taken: the number of ballots in the input.
+        kept: the number of ballots in the output.
+        unopened: the number of ballots that did not decrypt.
+        surplus: the number of duplicates that were dropped.
     """
 
     before: bytes
@@ -129,7 +143,7 @@ class OpeningSummary(NamedTuple):
 
 
 def opening(e: bytes, layer: int, weight: int, opened: OpeningSummary, previous: bytes) -> bytes:
-    """A trustee decrypted a layer.
+    """Return a trustee's statement that they decrypted a layer of the ballots of one weight.
 
     `previous` is this weight's previous account, or the board's message for layer 1.
     """
@@ -139,30 +153,36 @@ def opening(e: bytes, layer: int, weight: int, opened: OpeningSummary, previous:
 
 
 def never_opened(e: bytes, trustee: int) -> bytes:
-    """A trustee states that no other copy of their key has decrypted anything. Kept locally."""
+    """Return a trustee's statement that no other copy of their key has decrypted anything.
+
+    Its signature stays in the trustee's signing log.
+    """
     return tag("never-opened") + e + u8(trustee)
 
 
 def next_step(step: bytes, openings: Iterable[bytes]) -> bytes:
-    """Return the hash of a step: that of the step before, and the layer's opening files.
+    """Return the hash of a step, from the previous step's hash and the layer's accounts.
 
-    The files ascend by weight.
+    The accounts in `openings` ascend by weight.
     """
     return digest(step + b"".join(openings))
 
 
 def outcome(e: bytes, outcome_hash: bytes) -> bytes:
-    """A node has counted the same."""
+    """Return a node's statement that its own count gave this outcome."""
     return tag("outcome") + e + outcome_hash
 
 
 def final(e: bytes, actions: Head) -> bytes:
-    """A node attests that the election is final. The last action confirms or annuls it."""
+    """Return a node's statement that the election is final.
+
+    The last of the `actions` confirms or annuls the election.
+    """
     return tag("final") + e + actions.written
 
 
 def commitment(e: bytes, trustee: int, place: int, share: bytes) -> bytes:
-    """Return the hash commitment to a key share."""
+    """Return the hash commitment to a key share. `place` is the share's number, from 1."""
     return digest(tag("commitment") + e + u8(trustee) + u8(place) + share)
 
 
@@ -185,24 +205,28 @@ class Signed(NamedTuple):
 
 
 def read_signatures(members: FieldReader, member: str, signer: str) -> tuple[Signed, ...]:
-    """Parse a list of signatures. `signer` is the number's field: "node" or "trustee"."""
+    """Parse the list of signatures in the field `member`.
 
-    def one(each: FieldReader) -> Signed:
-        return Signed(
-            each.integer(signer, 1, _MAX_SIGNERS), each.data("signature", SIGNATURE_BYTES)
-        )
+    `signer` names the field that has a signer's number: "node" or "trustee".
+    """
 
-    listed = members.each(member, one, 0, _MAX_SIGNERS)
-    signers = [each.by for each in listed]
-    if signers != sorted(set(signers)):
+    def read_signature(fields: FieldReader) -> Signed:
+        number = fields.integer(signer, 1, _MAX_SIGNERS)
+        return Signed(number, fields.data("signature", SIGNATURE_BYTES))
+
+    signatures = members.each(member, read_signature, 0, _MAX_SIGNERS)
+    numbers = [signed.by for signed in signatures]
+    if numbers != sorted(set(numbers)):
         raise members.error(member, f"must ascend by {signer}, nobody twice")
-    return listed
+    return signatures
 
 
 def signatures_json(signatures: Sequence[Signed], signer: str) -> list[dict[str, object]]:
-    """Return a list of signatures as JSON values."""
-    listed = sorted(signatures)
-    return [{signer: each.by, "signature": to_base64(each.signature)} for each in listed]
+    """Return a list of signatures as JSON values. `signer` is as in `read_signatures`."""
+    return [
+        {signer: signed.by, "signature": to_base64(signed.signature)}
+        for signed in sorted(signatures)
+    ]
 
 
 def valid_signers(
@@ -212,10 +236,11 @@ def valid_signers(
 
     `message` is the signed bytes, or a function from a signer's number to them.
     """
-    found: set[int] = set()
-    for by, signature in signatures:
-        if by <= len(signers):
-            signed = message if isinstance(message, bytes) else message(by)
-            if is_signed(signers[by - 1].key, signed, signature):
-                found.add(by)
-    return frozenset(found)
+    valid_numbers: set[int] = set()
+    for number, signature in signatures:
+        if number > len(signers):
+            continue
+        signed_bytes = message if isinstance(message, bytes) else message(number)
+        if is_signed(signers[number - 1].key, signed_bytes, signature):
+            valid_numbers.add(number)
+    return frozenset(valid_numbers)

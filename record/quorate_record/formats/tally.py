@@ -26,7 +26,7 @@ from quorate_counting import Context, Headcount, Question, Result, count
 from quorate_counting.answers import Profile
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
-from quorate_proto.signing.encoding import FieldReader, digest, to_base64, to_json
+from quorate_proto.signing.encoding import FieldReader, decode_entries, digest, to_base64, to_json
 from quorate_record.formats import audit_log, ballots, signed_messages
 from quorate_record.formats.archive import Document
 from quorate_record.formats.audit_log import Action
@@ -39,6 +39,9 @@ from quorate_record.formats.definition import (
     read_head,
 )
 from quorate_record.formats.signed_messages import Head, Signed, read_signatures, signatures_json
+
+_TOLERATED_LOSSES = 3
+"""A layer may always drop this many ballots of a weight without an officer's override."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,8 +60,16 @@ class Copies:
 class Opening(Document):
     """A trustee's account of one layer and weight.
 
-    `before` and `after` are the roots of the input and the output. `by` is the trustee who
-    decrypted. If that is a substitute, `helpers` are the trustees who released key shares.
+    Attributes:
+        before: the Merkle root of the input.
+        after: the root of the output.
+        taken: the number of ballots in the input.
+        kept: the number of ballots in the output.
+        surplus: the number of duplicates that were dropped.
+        unopened: the ballots that did not decrypt.
+        copies: the outputs that occurred more than once.
+        by: the number of the trustee who decrypted.
+        helpers: if that is a substitute, the signatures of the trustees who released key shares.
     """
 
     NAME = "opening"
@@ -75,69 +86,70 @@ class Opening(Document):
     helpers: tuple[Signed, ...] = ()
     signature: bytes = b""
 
-    def message(self, e: bytes, previous: bytes) -> bytes:
+    def message(self, election_hash: bytes, previous: bytes) -> bytes:
         """Return the signed bytes.
 
         `previous` is this weight's previous account, or the board's message for layer 1.
         """
-        opened = signed_messages.OpeningSummary(
+        summary = signed_messages.OpeningSummary(
             before=self.before,
             after=self.after,
             unopened_root=merkle.root(self.unopened),
-            copies_root=merkle.root(to_json(each.as_json()) for each in self.copies),
+            copies_root=merkle.root(to_json(copies.as_json()) for copies in self.copies),
             taken=self.taken,
             kept=self.kept,
             unopened=len(self.unopened),
             surplus=self.surplus,
         )
-        return signed_messages.opening(e, self.layer, self.weight, opened, previous)
+        return signed_messages.opening(election_hash, self.layer, self.weight, summary, previous)
 
     def _as_json(self) -> Mapping[str, object]:
         return {
             "after": to_base64(self.after),
             "before": to_base64(self.before),
             "by": self.by,
-            "copies": [each.as_json() for each in self.copies],
+            "copies": [copies.as_json() for copies in self.copies],
             "helpers": signatures_json(self.helpers, "trustee"),
             "kept": self.kept,
             "layer": self.layer,
             "signature": to_base64(self.signature),
             "surplus": self.surplus,
             "taken": self.taken,
-            "unopened": [to_base64(each) for each in self.unopened],
+            "unopened": [to_base64(box) for box in self.unopened],
             "weight": self.weight,
         }
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        unopened = (FieldReader({"entry": each}) for each in members.array("unopened"))
+    def _parse(cls, fields: FieldReader) -> Self:
+        unopened = fields.array("unopened")
         return cls(
-            after=members.data("after", HASH_BYTES),
-            before=members.data("before", HASH_BYTES),
-            by=members.integer("by", 1, MAX_TRUSTEES),
-            copies=members.each("copies", _copies),
-            helpers=read_signatures(members, "helpers", "trustee"),
-            kept=members.integer("kept"),
-            layer=members.integer("layer", 1, MAX_TRUSTEES),
-            signature=members.data("signature", SIGNATURE_BYTES),
-            surplus=members.integer("surplus"),
-            taken=members.integer("taken"),
-            unopened=tuple(each.data("entry") for each in unopened),
-            weight=members.integer("weight", 1),
+            after=fields.data("after", HASH_BYTES),
+            before=fields.data("before", HASH_BYTES),
+            by=fields.integer("by", 1, MAX_TRUSTEES),
+            copies=fields.each("copies", _read_copies),
+            helpers=read_signatures(fields, "helpers", "trustee"),
+            kept=fields.integer("kept"),
+            layer=fields.integer("layer", 1, MAX_TRUSTEES),
+            signature=fields.data("signature", SIGNATURE_BYTES),
+            surplus=fields.integer("surplus"),
+            taken=fields.integer("taken"),
+            unopened=decode_entries(unopened, "entry"),
+            weight=fields.integer("weight", 1),
         )
 
 
 def has_many_losses(opening: Opening) -> bool:
     """Return whether more than 3 ballots and 1 % were dropped, which requires an override."""
     lost = len(opening.unopened) + opening.surplus
-    return lost > 3 and lost * 100 > opening.taken  # noqa: PLR2004 - the rule's numbers
+    is_over_one_percent = lost * 100 > opening.taken
+    return lost > _TOLERATED_LOSSES and is_over_one_percent
 
 
 def split_entries(entries: bytes, length: int) -> list[bytes]:
     """Split a list file into entries. Raises ValueError if bytes are left over."""
     if len(entries) % length:
         raise ValueError(f"a list of entries of {length} bytes has {len(entries)} bytes")
-    return [entries[at : at + length] for at in range(0, len(entries), length)]
+    return [entries[start : start + length] for start in range(0, len(entries), length)]
 
 
 def is_ascending(entries: Sequence[bytes]) -> bool:
@@ -145,15 +157,23 @@ def is_ascending(entries: Sequence[bytes]) -> bool:
     return all(left < right for left, right in itertools.pairwise(entries))
 
 
-def _copies(members: FieldReader) -> Copies:
-    return Copies(members.integer("count", 2), members.data("entry"))
+def _read_copies(fields: FieldReader) -> Copies:
+    return Copies(fields.integer("count", 2), fields.data("entry"))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Outcome(Document):
-    """The count that nodes sign. `step` is the last step's hash; `questions` are the results.
+    """The count that nodes sign.
 
-    Only a definition of version 3 has `electorate`, and `voted` for the ballots on the board.
+    Attributes:
+        actions: the head of the audit log when the last layer was decrypted.
+        duplicates: the trackers that appear more than once (rule 1).
+        invalid: the decrypted ballots that are invalid (rule 2).
+        questions: the result of each question, as JSON values.
+        step: the hash of the last step.
+        withheld: the weights whose ballots stay sealed.
+        electorate: everybody who could vote. Only definitions from version 3 have it and `voted`.
+        voted: the ballots on the board.
     """
 
     NAME = "outcome"
@@ -167,15 +187,19 @@ class Outcome(Document):
     voted: Headcount | None = None
 
     def _as_json(self) -> Mapping[str, object]:
-        headcounts = {"electorate": self.electorate, "voted": self.voted}
-        return {name: each._asdict() for name, each in headcounts.items() if each is not None} | {
+        fields: dict[str, object] = {
             "actions": head_json(self.actions),
             "duplicates": list(self.duplicates),
-            "invalid": [to_base64(each) for each in self.invalid],
+            "invalid": [to_base64(ballot) for ballot in self.invalid],
             "questions": list(self.questions),
             "step": to_base64(self.step),
             "withheld": list(self.withheld),
         }
+        if self.electorate is not None:
+            fields["electorate"] = self.electorate._asdict()
+        if self.voted is not None:
+            fields["voted"] = self.voted._asdict()
+        return fields
 
     @property
     def hash(self) -> bytes:
@@ -183,34 +207,47 @@ class Outcome(Document):
         return digest(self.written)
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        invalid = (FieldReader({"entry": each}) for each in members.array("invalid"))
-        trackers = (FieldReader({"tracker": each}) for each in members.array("duplicates"))
-        weights = (FieldReader({"weight": each}) for each in members.array("withheld"))
+    def _parse(cls, fields: FieldReader) -> Self:
+        invalid = fields.array("invalid")
+        trackers = fields.array("duplicates")
+        weights = fields.array("withheld")
         return cls(
-            actions=members.inner("actions", read_head),
-            duplicates=tuple(each.text("tracker") for each in trackers),
-            invalid=tuple(each.data("entry") for each in invalid),
-            questions=tuple(
-                FieldReader({"question": each}).mapping("question")
-                for each in members.array("questions")
-            ),
-            step=members.data("step", HASH_BYTES),
-            withheld=tuple(each.integer("weight", 1) for each in weights),
-            electorate=_optional_headcount(members, "electorate"),
-            voted=_optional_headcount(members, "voted"),
+            actions=fields.inner("actions", read_head),
+            duplicates=tuple(map(_read_tracker, trackers)),
+            invalid=decode_entries(invalid, "entry"),
+            questions=tuple(map(_read_result, fields.array("questions"))),
+            step=fields.data("step", HASH_BYTES),
+            withheld=tuple(map(_read_weight, weights)),
+            electorate=_read_optional_headcount(fields, "electorate"),
+            voted=_read_optional_headcount(fields, "voted"),
         )
 
 
-def _optional_headcount(members: FieldReader, name: str) -> Headcount | None:
-    if not members.has(name):
+def _read_tracker(value: object) -> str:
+    return FieldReader({"tracker": value}).text("tracker")
+
+
+def _read_result(value: object) -> Mapping[str, object]:
+    return FieldReader({"question": value}).mapping("question")
+
+
+def _read_weight(value: object) -> int:
+    return FieldReader({"weight": value}).integer("weight", 1)
+
+
+def _read_optional_headcount(fields: FieldReader, name: str) -> Headcount | None:
+    if not fields.has(name):
         return None
-    return members.inner(name, lambda of: Headcount(of.integer("voters"), of.integer("weight")))
+    return fields.inner(name, _read_headcount)
+
+
+def _read_headcount(fields: FieldReader) -> Headcount:
+    return Headcount(fields.integer("voters"), fields.integer("weight"))
 
 
 @dataclass(frozen=True, slots=True)
 class Attestation(Document):
-    """An officer's action with the nodes' signatures: for the outcome, or the final one."""
+    """An officer's action with the nodes' signatures on the outcome, or on the election's end."""
 
     NAME = "signatures"
     act: Action
@@ -221,13 +258,13 @@ class Attestation(Document):
         return {"act": audit_log.embedded_json(self.act), "nodes": nodes}
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        act = audit_log.read_embedded(members.mapping("act"))
-        return cls(act, read_signatures(members, "nodes", "node"))
+    def _parse(cls, fields: FieldReader) -> Self:
+        act = audit_log.read_embedded(fields.mapping("act"))
+        return cls(act, read_signatures(fields, "nodes", "node"))
 
 
 class Circumstances(NamedTuple):
-    """What a count needs besides the decrypted ballots.
+    """The facts that a count needs besides the decrypted ballots.
 
     Attributes:
         electorate: everybody who could vote, by the roll at the close.
@@ -245,7 +282,7 @@ class Circumstances(NamedTuple):
 def tally(
     definition: Definition,
     lists: Mapping[int, Sequence[bytes]],
-    given: Circumstances,
+    circumstances: Circumstances,
     position: tuple[Head, bytes],
 ) -> Outcome:
     """Count the decrypted ballots.
@@ -253,8 +290,10 @@ def tally(
     `lists` are the last trustee's, by weight. `position` is the audit log's head when the last
     layer was decrypted, and that step's hash.
     """
-    profiles = [defaultdict[bytes, int](int) for _ in definition.questions]
-    heads = [defaultdict[bytes, int](int) for _ in definition.questions]
+    questions = definition.questions
+    # A profile has the total of each distinct answer: as its question counts, and by heads.
+    profiles = [defaultdict[bytes, int](int) for _ in questions]
+    head_profiles = [defaultdict[bytes, int](int) for _ in questions]
     trackers: Counter[str] = Counter()
     invalid: list[bytes] = []
     for weight in sorted(lists):
@@ -264,25 +303,27 @@ def tally(
                 invalid.append(entry)
                 continue
             trackers[vote.tracker] += 1
-            for at, packed in enumerate(vote.packed(definition.questions)):
-                profiles[at][packed] += weight if is_weighted(definition.questions[at]) else 1
-                heads[at][packed] += 1
+            for index, answer in enumerate(vote.packed(questions)):
+                profiles[index][answer] += weight if is_weighted(questions[index]) else 1
+                head_profiles[index][answer] += 1
+
+    question_results: list[Mapping[str, object]] = []
+    for question, profile, head_profile in zip(questions, profiles, head_profiles, strict=True):
+        context = _build_context(definition, question, profile, head_profile, circumstances)
+        result = count(question, profile, definition.e, context)  # the hash seeds the lot (rule 3)
+        question_results.append(result.as_json(question))
+
     head_of_actions, step = position
     has_rules = definition.version >= RULES_VERSION
     return Outcome(
         actions=head_of_actions,
         duplicates=tuple(sorted(tracker for tracker, times in trackers.items() if times > 1)),
         invalid=tuple(invalid),
-        questions=tuple(
-            count(
-                question, of, definition.e, _context(definition, question, of, by_heads, given)
-            ).as_json(question)
-            for question, of, by_heads in zip(definition.questions, profiles, heads, strict=True)
-        ),
+        questions=tuple(question_results),
         step=step,
-        withheld=tuple(given.withheld),
-        electorate=given.electorate if has_rules else None,
-        voted=given.voted if has_rules else None,
+        withheld=tuple(circumstances.withheld),
+        electorate=circumstances.electorate if has_rules else None,
+        voted=circumstances.voted if has_rules else None,
     )
 
 
@@ -291,23 +332,29 @@ def is_weighted(question: Question) -> bool:
     return question.weighted is not False
 
 
-def _context(
+def _build_context(
     definition: Definition,
     question: Question,
     profile: Profile,
     heads: Profile,
-    given: Circumstances,
+    circumstances: Circumstances,
 ) -> Context:
-    returned = given.voted.weight if is_weighted(question) else given.voted.voters
+    """Return the numbers that a question's decision rules need besides the answers."""
+    voted = circumstances.voted
+    on_board = voted.weight if is_weighted(question) else voted.voters
+    # Ballots on the board that gave no answer are void (rule 5). A forged list may have more
+    # answers than the board has ballots.
+    void = max(0, on_board - sum(profile.values()))
+    void_heads = max(0, voted.voters - sum(heads.values()))
     return Context(
-        entitled=given.electorate,
-        voted=given.voted,
+        entitled=circumstances.electorate,
+        voted=voted,
         weighted=is_weighted(question),
-        invalid=max(0, returned - sum(profile.values())),  # a forged list may be the longer one
+        invalid=void,
         presence=definition.meeting.entitled.presence if definition.meeting else None,
-        withdrawn=given.withdrawn.get(question.id, ()),
+        withdrawn=circumstances.withdrawn.get(question.id, ()),
         heads=heads if question.heads_majority else None,
-        invalid_heads=max(0, given.voted.voters - sum(heads.values())),
+        invalid_heads=void_heads,
     )
 
 

@@ -14,8 +14,9 @@ from quorate_proto.signing.encoding import digest
 from quorate_record.formats.module_bundle import bundle
 
 FILE_NAME = "quorate-trustee.html"
+_SOURCE_FOLDERS = ("booth", "trustee")
 _ANY_SITE = "https: http://127.0.0.1:* http://localhost:*"
-"""A saved file learns the site from the trustee's link."""
+"""The sites that the page may call. A saved file learns its site only from the trustee's link."""
 _ENDS_ELEMENT = re.compile(r"</script|</style|<!--", re.IGNORECASE)
 
 
@@ -28,18 +29,20 @@ class TrusteePage(NamedTuple):
 
 def read_sources(package: Path) -> dict[str, bytes]:
     """Return the scripts that the page may import, by their path in the web server's package."""
-    scripts = [path for part in ("booth", "trustee") for path in (package / part).rglob("*.js")]
+    scripts: list[Path] = []
+    for folder in _SOURCE_FOLDERS:
+        scripts += (package / folder).rglob("*.js")
     return {path.relative_to(package).as_posix(): path.read_bytes() for path in scripts}
 
 
 def build(package: Path) -> TrusteePage:
     """Build the page from the web server's package. Raises OSError and ValueError."""
     script = bundle("trustee/main.js", read_sources(package)).decode()
-    style = "".join(
-        (package / part / "style.css").read_text("utf-8") for part in ("booth", "trustee")
-    )
-    if found := _ENDS_ELEMENT.search(script + style):
-        raise ValueError(f"a source contains {found[0]}, which cannot stand inside the page")
+    style_files = [package / folder / "style.css" for folder in _SOURCE_FOLDERS]
+    style = "".join(file.read_text("utf-8") for file in style_files)
+    if match := _ENDS_ELEMENT.search(script + style):
+        raise ValueError(f"a source contains {match[0]}, which cannot stand inside the page")
+
     policy = "; ".join(
         (
             "default-src 'none'",
@@ -58,4 +61,5 @@ def build(package: Path) -> TrusteePage:
 
 
 def _hash_source(text: str) -> str:
+    """Return the source expression by which a Content Security Policy allows this inline text."""
     return f"'sha256-{b64encode(digest(text.encode())).decode()}'"

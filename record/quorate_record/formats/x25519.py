@@ -8,7 +8,8 @@ KEY_BYTES = 32
 BOX_OVERHEAD_BYTES = KEY_BYTES + 16
 """What encryption adds to a plaintext: the ephemeral key and the AES-GCM tag."""
 
-_P = 2**255 - 19
+_P = 2**255 - 19  # the curve's prime
+_WITHOUT_TOP_BIT = 2**255 - 1
 # The points whose order divides the cofactor 8 (RFC 7748, section 6.1).
 _LOW_ORDER = frozenset(
     {
@@ -23,9 +24,12 @@ _LOW_ORDER = frozenset(
 
 def is_public_key(key: bytes) -> bool:
     """Return whether these bytes are a canonical key that is safe to encrypt to."""
-    return len(key) == KEY_BYTES and int.from_bytes(key, "little") < _P and not is_low_order(key)
+    is_canonical = len(key) == KEY_BYTES and int.from_bytes(key, "little") < _P
+    return is_canonical and not is_low_order(key)
 
 
 def is_low_order(key: bytes) -> bool:
     """Return whether a key gives a zero shared secret with every private key."""
-    return (int.from_bytes(key, "little") & (2**255 - 1)) % _P in _LOW_ORDER
+    # X25519 ignores the top bit and reduces modulo p, so a point has several encodings.
+    coordinate = int.from_bytes(key, "little") & _WITHOUT_TOP_BIT
+    return coordinate % _P in _LOW_ORDER

@@ -22,14 +22,20 @@ Rule 7: an interrupted trustee repeats the step and gets the same bytes.
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 
 from quorate_proto.signing import merkle
 from quorate_proto.signing.encoding import to_base64, u64
-from quorate_record.audit.actions import SECOND_US, ElectionHistory, KeyLoss
+from quorate_record.audit.actions import SECOND_US, ElectionHistory, KeyLoss, overruled_evidence
 from quorate_record.audit.audit import audit
-from quorate_record.audit.layers import election_history, has_lost_key, step_hashes
+from quorate_record.audit.layers import (
+    election_history,
+    has_lost_key,
+    openings_of_layer,
+    step_hashes,
+)
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Corrections, PaperReport
 from quorate_record.crypto.onion import LayerInput, open_layer
@@ -56,16 +62,18 @@ class AuditedRecord:
         """Audit a record. Raises RefusedError if it has findings or is of another election."""
         report, record = audit(files, e=definition.e)
         if record is None or report.findings:
-            where, what, _ = report.findings[0]
-            more = len(report.findings) - 1
-            rest = f", and {more} more; `quorate audit` lists all" if more else ""
-            raise RefusedError(f"something is wrong with the record: {where} {what}{rest}")
+            first = report.findings[0]
+            others = len(report.findings) - 1
+            rest = f", and {others} more; `quorate audit` lists all" if others else ""
+            raise RefusedError(
+                f"something is wrong with the record: {first.where} {first.what}{rest}"
+            )
         steps = step_hashes(record)
         return cls(record, election_history(record, steps), steps, report.corrections, report.paper)
 
     @property
     def turn(self) -> int:
-        """The next layer to decrypt: 0 before the board, n + 1 after the last layer."""
+        """The next layer to decrypt: 0 before the board, and one more than the last after it."""
         return len(self.steps)
 
     @property
@@ -90,24 +98,22 @@ class AuditedRecord:
 
     def loss(self, layer: int) -> KeyLoss | None:
         """Return a layer's active loss, if its substitute can still decrypt."""
-        standing = [
-            each
-            for each in self.history.active_losses(layer)
-            if not self.history.active_losses(each.by)
-        ]
-        return standing[-1] if standing else None
+        for loss in reversed(self.history.active_losses(layer)):
+            if not self.history.active_losses(loss.by):
+                return loss
+        return None
 
     def seen_us(self, step: bytes) -> list[int]:
         """Return when each auditor first witnessed a step, ascending."""
-        first: dict[object, int] = {}
+        earliest_us: dict[object, int] = {}
         for row in self.record.actions:
-            payload = row.payload
-            if row.what == "seen" and payload.get("step") == to_base64(step):
-                auditor = payload["auditor"]
-                time_us = payload["time"]
-                if row.is_about(self.record.definition.e) and isinstance(time_us, int):
-                    first[auditor] = min(time_us, first.get(auditor, time_us))
-        return sorted(first.values())
+            if row.what != "seen" or row.payload.get("step") != to_base64(step):
+                continue
+            auditor = row.payload["auditor"]
+            time_us = row.payload["time"]
+            if row.is_about(self.record.definition.e) and isinstance(time_us, int):
+                earliest_us[auditor] = min(time_us, earliest_us.get(auditor, time_us))
+        return sorted(earliest_us.values())
 
 
 _MIN_WITNESSES = 2
@@ -130,25 +136,28 @@ def require_ready(context: DecryptionContext, layer: int, loss: KeyLoss | None =
     `loss` is given if the layer's own trustee has lost the key.
     """
     audited = context.audited
-    waits = list(_waits(context, layer, loss)) if audited.turn == layer else []
-    for problem in _problems(audited, layer, context.evidence_known):
-        raise RefusedError(problem)
-    for reason, from_us in sorted(waits, key=lambda wait: -wait[1]):
-        if context.now_us < from_us:
-            raise TooEarlyError(reason, from_us)
+    # The waits start first, so that they run while other obstacles are being removed.
+    waits = _start_waits(context, layer, loss) if audited.turn == layer else []
+    for obstacle in _find_obstacles(audited, layer, context.evidence_known):
+        raise RefusedError(obstacle)  # only the first is reported
+    if waits:
+        longest = max(waits, key=lambda wait: wait.until_us)
+        if context.now_us < longest.until_us:
+            raise TooEarlyError(longest.reason, longest.until_us)
 
 
 def wait_s(definition: Definition, layer: int) -> int:
     """Return how long a layer's input must be public before it is decrypted."""
-    waits = [definition.wait_board_s] if layer == 1 else []
-    if layer == len(definition.trustees):
-        waits.append(definition.wait_last_s)
-    return max(waits, default=0)
+    seconds = definition.wait_board_s if layer == 1 else 0
+    if layer == len(definition.trustees):  # a single layer is both the first and the last
+        seconds = max(seconds, definition.wait_last_s)
+    return seconds
 
 
-def _problems(
+def _find_obstacles(
     audited: AuditedRecord, layer: int, evidence_known: Sequence[Evidence]
 ) -> Iterator[str]:
+    """Yield the reasons, other than waits, for which a layer may not be decrypted."""
     if audited.history.final_action is not None:
         yield "the election is confirmed or annulled, so no more ballots may be opened"
     if not audited.turn:
@@ -157,23 +166,27 @@ def _problems(
         yield "these ballots are opened already"
     if audited.turn < layer:
         yield f"it is the turn of {audited.name(audited.turn)}: try again with a newer record"
-    overrides = [each for each in audited.history.overrides if each.layer <= layer]
-    overridden = {each for override in overrides for each in override.evidence}
+
+    # Rule 3. An override of evidence holds for all later layers too.
+    overrides = [override for override in audited.history.overrides if override.layer <= layer]
+    overruled = overruled_evidence(overrides)
     for evidence in evidence_known:
-        if evidence_hash(evidence) not in overridden and (
-            party := _blocking_party(audited, evidence)
-        ):
+        if evidence_hash(evidence) in overruled:
+            continue
+        if party := _blocking_party(audited, evidence):
             yield f"there is evidence against {party}, and officers have not overruled it"
-    if set(audited.history.differs) - overridden:
+    if set(audited.history.differs) - overruled:
         yield "a ballot with a receipt is not on the board: officers must overrule that, or annul"
-    before = [each for (of, _), each in audited.record.openings.items() if of == layer - 1]
-    allowed = any(each.layer == layer for each in overrides)
-    if any(map(has_many_losses, before)) and not allowed:
+
+    # Rule 4.
+    previous_openings = openings_of_layer(audited.record.openings, layer - 1)
+    is_allowed = any(override.layer == layer for override in overrides)
+    if any(map(has_many_losses, previous_openings)) and not is_allowed:
         yield f"{audited.name(layer - 1)} lost many ballots: officers must overrule that, or annul"
 
 
 def _blocking_party(audited: AuditedRecord, evidence: Evidence) -> str:
-    """Return the parties at fault if the evidence blocks decryption, or ""."""
+    """Return the parties at fault if the evidence blocks decryption (rule 3), or ""."""
     parties = verify_evidence(evidence, audited.record).parties
     if isinstance(evidence, ReceiptEvidence):
         definition = audited.record.definition
@@ -184,29 +197,39 @@ def _blocking_party(audited: AuditedRecord, evidence: Evidence) -> str:
     return ", ".join(parties)
 
 
-def _waits(
-    context: DecryptionContext, layer: int, loss: KeyLoss | None
-) -> Iterator[tuple[str, int]]:
-    """Yield the reason and the end of each wait. This starts waits that have not begun."""
+class _Wait(NamedTuple):
+    """A wait of rule 2, with the reason that the trustee is given for it."""
+
+    reason: str
+    until_us: int
+
+
+def _start_waits(context: DecryptionContext, layer: int, loss: KeyLoss | None) -> list[_Wait]:
+    """Return the waits before a layer, and start those that have not begun."""
     audited = context.audited
-    definition = context.audited.record.definition
+    definition = audited.record.definition
     step = audited.steps[layer - 1]
+
     since_us = _first_seen_us(context, step)
-    seen = audited.seen_us(step)
-    if len(seen) >= _MIN_WITNESSES:
-        since_us = min(since_us, max(seen[_MIN_WITNESSES - 1], audited.history.closed_us))
+    witness_times_us = audited.seen_us(step)
+    if len(witness_times_us) >= _MIN_WITNESSES:
+        witnessed_us = max(witness_times_us[_MIN_WITNESSES - 1], audited.history.closed_us)
+        since_us = min(since_us, witnessed_us)
     until_us = since_us + wait_s(definition, layer) * SECOND_US
-    yield "voters must first have time to check their ballots", until_us
+    waits = [_Wait("voters must first have time to check their ballots", until_us)]
+
     if loss is not None:
         until_us = _first_seen_us(context, loss.id) + definition.wait_last_s * SECOND_US
-        name = audited.name(layer)
-        yield f"{name} must first have time to object that the key is not lost", until_us
+        reason = f"{audited.name(layer)} must first have time to object that the key is not lost"
+        waits.append(_Wait(reason, until_us))
+    return waits
 
 
-def _first_seen_us(context: DecryptionContext, what: bytes) -> int:
-    """Return when the trustee first saw an item, and record it if that is now."""
-    log_key = f"seen {to_base64(what)}"
-    return int.from_bytes(context.session.signing_log.record_once(log_key, u64(context.now_us)))
+def _first_seen_us(context: DecryptionContext, item_id: bytes) -> int:
+    """Return when the trustee first saw a step or a loss, and record it if that is now."""
+    log_key = f"seen {to_base64(item_id)}"
+    stored = context.session.signing_log.record_once(log_key, u64(context.now_us))
+    return int.from_bytes(stored)
 
 
 @dataclass(frozen=True, slots=True)
@@ -220,7 +243,8 @@ class LayerKey:
 
 def needs_statement(session: TrusteeSession, layer: int) -> bool:
     """Return whether this is a second copy of a key, and has not begun the layer (rule 6)."""
-    return session.signing_log.is_key_copy and session.signing_log.get(_log_key(layer)) is None
+    has_begun = session.signing_log.get(_input_log_key(layer)) is not None
+    return session.signing_log.is_key_copy and not has_begun
 
 
 def begin(
@@ -234,14 +258,16 @@ def begin(
     """
     session = context.session
     step = context.audited.steps[layer - 1]
-    log_key = _log_key(layer)
+    log_key = _input_log_key(layer)
     if paper is not None and not step.startswith(paper):
-        if any(each.startswith(paper) for each in context.audited.steps):  # as a substitute notes
+        # A substitute decrypts several layers, and so has several codes on their paper.
+        if any(other_step.startswith(paper) for other_step in context.audited.steps):
             raise RefusedError(
                 "that is the code of an earlier step, and it is in order: enter the next code on "
                 "your paper, or use --never-opened if there is none"
             )
         raise RefusedError("your paper names other ballots than these; a key may open only one set")
+
     if paper is None and needs_statement(session, layer):
         if not first:
             raise RefusedError(
@@ -250,6 +276,7 @@ def begin(
             )
         statement = signed_messages.never_opened(session.definition().e, session.number)
         session.signing_log.record_once("word", session.keys.signing.sign(statement))
+
     if session.signing_log.record_once(log_key, step) != step:
         raise RefusedError(
             "this key has begun to open other ballots, and may open only one set: if these "
@@ -268,8 +295,9 @@ def open_ballots(
     session = context.session
     audited = context.audited
     layer = layer_key.layer
-    if session.signing_log.get(_log_key(layer)) != audited.steps[layer - 1]:
+    if session.signing_log.get(_input_log_key(layer)) != audited.steps[layer - 1]:
         raise RefusedError("the ballots to open have not been recorded yet")
+
     files: dict[str, bytes] = {}
     accounts: list[bytes] = []
     for weight in audited.record.weights():
@@ -277,8 +305,9 @@ def open_ballots(
         accounts.append(account.written)
         files[archive.list_name(layer, weight)] = b"".join(entries)
         files[archive.account_name(layer, weight)] = account.written
-    after = signed_messages.next_step(audited.steps[layer - 1], accounts)
-    if session.signing_log.record_once(f"opened {layer}", after) != after:
+
+    new_step = signed_messages.next_step(audited.steps[layer - 1], accounts)
+    if session.signing_log.record_once(_output_log_key(layer), new_step) != new_step:
         raise RefusedError("this is not what you signed for these ballots before")
     return files
 
@@ -286,21 +315,24 @@ def open_ballots(
 def is_opened(context: DecryptionContext, layer: int, files: Mapping[str, bytes]) -> bool:
     """Return whether these files are the trustee's output for the layer that is still next."""
     audited = context.audited
-    after = context.session.signing_log.get(f"opened {layer}")
-    if after is None or audited.turn != layer:
+    signed_step = context.session.signing_log.get(_output_log_key(layer))
+    if signed_step is None or audited.turn != layer:
         return False
+
+    entry_bytes = audited.record.definition.entry_bytes(layer)
     accounts: list[bytes] = []
     for weight in audited.record.weights():
         account = files.get(archive.account_name(layer, weight), b"")
-        entries = files.get(archive.list_name(layer, weight), b"")
+        list_file = files.get(archive.list_name(layer, weight), b"")
         try:
-            entry_bytes = audited.record.definition.entry_bytes(layer)
-            if merkle.root(split_entries(entries, entry_bytes)) != Opening.read(account).after:
-                return False
+            entries = split_entries(list_file, entry_bytes)
+            opening = Opening.read(account)
         except ValueError:
             return False
+        if merkle.root(entries) != opening.after:
+            return False
         accounts.append(account)
-    return signed_messages.next_step(audited.steps[layer - 1], accounts) == after
+    return signed_messages.next_step(audited.steps[layer - 1], accounts) == signed_step
 
 
 def _open_weight(
@@ -311,23 +343,30 @@ def _open_weight(
     layer = layer_key.layer
     definition = audited.record.definition
     layer_input = audited.layer_input(layer, weight)
-    opened = open_layer(definition, layer, weight, layer_key.key, layer_input, progress=progress)
+    output = open_layer(definition, layer, weight, layer_key.key, layer_input, progress=progress)
     account = Opening(
         layer=layer,
         weight=weight,
-        before=merkle.root(each.box for each in layer_input),
-        after=merkle.root(opened.entries),
+        before=merkle.root(ballot.box for ballot in layer_input),
+        after=merkle.root(output.entries),
         taken=len(layer_input),
-        kept=len(opened.entries),
-        surplus=opened.surplus,
-        unopened=opened.unopened,
-        copies=tuple(Copies(count, entry) for entry, count in opened.copies),
+        kept=len(output.entries),
+        surplus=output.surplus,
+        unopened=output.unopened,
+        copies=tuple(Copies(count, entry) for entry, count in output.copies),
         by=context.session.number,
         helpers=layer_key.helpers,
     )
-    message = account.message(definition.e, audited.record.previous(layer, weight) or b"")
-    return opened.entries, replace(account, signature=context.session.keys.signing.sign(message))
+    previous = audited.record.previous(layer, weight) or b""
+    message = account.message(definition.e, previous)
+    return output.entries, replace(account, signature=context.session.keys.signing.sign(message))
 
 
-def _log_key(layer: int) -> str:
+def _input_log_key(layer: int) -> str:
+    """Return the key of the log entry with the step that a layer's decryption began from."""
     return f"opens {layer}"
+
+
+def _output_log_key(layer: int) -> str:
+    """Return the key of the log entry with the step that a layer's decryption gave."""
+    return f"opened {layer}"

@@ -12,7 +12,8 @@
 | help | trustee -> trustee | shares of the lost key |
 | here | trustee -> anybody | an objection that the key is not lost |
 
-The field "election" is E, except in the first two, where it is the election id.
+The field "election" is the election hash, except in the first two, where it is the election id.
+The classes have the election hash as `e`.
 """
 
 from collections.abc import Mapping
@@ -41,7 +42,7 @@ VERSION = 1
 
 
 class TrusteeFile(Document):
-    """A file of the kind `NAME`."""
+    """The base of these files. A subclass's `NAME` is its file's `kind`."""
 
     __slots__ = ()
 
@@ -55,12 +56,13 @@ class TrusteeFile(Document):
         """Parse a file of this kind. Raises ValueError."""
         if len(written) > MAX_BYTES:
             raise ValueError(f"has {len(written)} bytes; the limit is {MAX_BYTES}")
-        members = FieldReader(from_json(written))
-        if (found := members.text("kind")) != cls.NAME:
-            raise members.error("kind", f"is {found!a:.40}, and {cls.NAME!r} is needed")
-        members.integer("version", VERSION, VERSION)
-        parsed = cls._parse(members)
-        members.finish()
+        fields = FieldReader(from_json(written))
+        kind = fields.text("kind")
+        if kind != cls.NAME:
+            raise fields.error("kind", f"is {kind!a:.40}, and {cls.NAME!r} is needed")
+        fields.integer("version", VERSION, VERSION)
+        parsed = cls._parse(fields)
+        fields.finish()
         return parsed
 
 
@@ -78,18 +80,20 @@ class Draft(TrusteeFile):
         return {"election": to_base64(self.election_id), "title": self.title, "trustees": names}
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        named = members.array("trustees", 1, MAX_TRUSTEES)
-        names = tuple(FieldReader({"name": n}).text("name", MAX_NAME_BYTES, least=1) for n in named)
+    def _parse(cls, fields: FieldReader) -> Self:
+        names = tuple(
+            FieldReader({"name": entry}).text("name", MAX_NAME_BYTES, least=1)
+            for entry in fields.array("trustees", 1, MAX_TRUSTEES)
+        )
         if len(set(names)) < len(names):
-            raise members.error("trustees", "two have the same name")
-        title = members.text("title", MAX_TITLE_BYTES, least=1)
-        return cls(members.data("election", ID_BYTES), title, names)
+            raise fields.error("trustees", "two have the same name")
+        title = fields.text("title", MAX_TITLE_BYTES, least=1)
+        return cls(fields.data("election", ID_BYTES), title, names)
 
 
 @dataclass(frozen=True, slots=True)
 class PublicKeys(TrusteeFile):
-    """A trustee's entry for the definition."""
+    """A trustee's name and public keys, for the definition."""
 
     NAME = "trustee-keys"
     election_id: bytes
@@ -99,8 +103,8 @@ class PublicKeys(TrusteeFile):
         return {"election": to_base64(self.election_id), **trustee_json(self.trustee)}
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        return cls(members.data("election", ID_BYTES), read_trustee(members))
+    def _parse(cls, fields: FieldReader) -> Self:
+        return cls(fields.data("election", ID_BYTES), read_trustee(fields))
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,8 +119,8 @@ class Accepted(TrusteeFile):
         return {"election": to_base64(self.e), "accept": self.accept.as_json()}
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        return cls(members.data("election", HASH_BYTES), members.inner("accept", Accept.read))
+    def _parse(cls, fields: FieldReader) -> Self:
+        return cls(fields.data("election", HASH_BYTES), fields.inner("accept", Accept.read))
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,14 +132,15 @@ class AllAccepted(TrusteeFile):
     accepts: tuple[Accept, ...]
 
     def _as_json(self) -> Mapping[str, object]:
-        return {"election": to_base64(self.e), "accepts": [each.as_json() for each in self.accepts]}
+        accepts = [accept.as_json() for accept in self.accepts]
+        return {"election": to_base64(self.e), "accepts": accepts}
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        accepts = members.each("accepts", Accept.read, 1, MAX_TRUSTEES)
-        if [each.trustee for each in accepts] != list(range(1, len(accepts) + 1)):
-            raise members.error("accepts", "must be those of all trustees, in their order")
-        return cls(members.data("election", HASH_BYTES), accepts)
+    def _parse(cls, fields: FieldReader) -> Self:
+        accepts = fields.each("accepts", Accept.read, 1, MAX_TRUSTEES)
+        if [accept.trustee for accept in accepts] != list(range(1, len(accepts) + 1)):
+            raise fields.error("accepts", "must be those of all trustees, in their order")
+        return cls(fields.data("election", HASH_BYTES), accepts)
 
 
 @dataclass(frozen=True, slots=True)
@@ -151,20 +156,20 @@ class Checked(TrusteeFile):
         return {"election": to_base64(self.e), "checked": payload}
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        return cls(members.data("election", HASH_BYTES), members.inner("checked", _signed))
+    def _parse(cls, fields: FieldReader) -> Self:
+        return cls(fields.data("election", HASH_BYTES), fields.inner("checked", _read_signed))
 
 
-def _signed(members: FieldReader) -> Signed:
-    by = members.integer("trustee", 1, MAX_TRUSTEES)
-    return Signed(by, members.data("signature", SIGNATURE_BYTES))
+def _read_signed(fields: FieldReader) -> Signed:
+    trustee = fields.integer("trustee", 1, MAX_TRUSTEES)
+    return Signed(trustee, fields.data("signature", SIGNATURE_BYTES))
 
 
 @dataclass(frozen=True, slots=True)
 class LossNotice(TrusteeFile):
     """A trustee's notice that their key is lost. It proves nothing: it only alerts the others.
 
-    With `found`, it replaces the trustee's earlier notice, and takes it back.
+    With `found`, it replaces and cancels the trustee's earlier notice.
     """
 
     NAME = "lost-key"
@@ -173,19 +178,21 @@ class LossNotice(TrusteeFile):
     found: bool = False
 
     def _as_json(self) -> Mapping[str, object]:
-        found = {"found": True} if self.found else {}
-        return {"election": to_base64(self.e), "trustee": self.trustee, **found}
+        fields: dict[str, object] = {"election": to_base64(self.e), "trustee": self.trustee}
+        if self.found:
+            fields["found"] = True
+        return fields
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        trustee = members.integer("trustee", 1, MAX_TRUSTEES)
-        found = members.has("found") and members.flag("found")
-        return cls(members.data("election", HASH_BYTES), trustee, found)
+    def _parse(cls, fields: FieldReader) -> Self:
+        trustee = fields.integer("trustee", 1, MAX_TRUSTEES)
+        is_found = fields.has("found") and fields.flag("found")
+        return cls(fields.data("election", HASH_BYTES), trustee, is_found)
 
 
 @dataclass(frozen=True, slots=True)
 class Takeover(TrusteeFile):
-    """A trustee's offer to decrypt for a lost key. `payload` is that of the action `lost`."""
+    """A trustee's offer to decrypt for a lost key: the id and payload of the action `lost`."""
 
     NAME = "takes"
     action_id: bytes
@@ -195,8 +202,8 @@ class Takeover(TrusteeFile):
         return {"act": to_base64(self.action_id), "object": dict(self.payload)}
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        return cls(members.data("act", ID_BYTES), members.mapping("object"))
+    def _parse(cls, fields: FieldReader) -> Self:
+        return cls(fields.data("act", ID_BYTES), fields.mapping("object"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -219,19 +226,19 @@ class RecoveryShares(TrusteeFile):
         }
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        helper = members.integer("helper", 1, MAX_TRUSTEES)
+    def _parse(cls, fields: FieldReader) -> Self:
+        helper = fields.integer("helper", 1, MAX_TRUSTEES)
         return cls(
-            members.data("election", HASH_BYTES),
-            members.integer("layer", 1, MAX_TRUSTEES),
-            members.data("sealed"),
-            Signed(helper, members.data("signature", SIGNATURE_BYTES)),
+            e=fields.data("election", HASH_BYTES),
+            layer=fields.integer("layer", 1, MAX_TRUSTEES),
+            sealed=fields.data("sealed"),
+            signed=Signed(helper, fields.data("signature", SIGNATURE_BYTES)),
         )
 
 
 @dataclass(frozen=True, slots=True)
 class LossObjection(TrusteeFile):
-    """A trustee's objection that their key is not lost. `payload` is that of the row `here`."""
+    """A trustee's objection that their key is not lost: the payload of the row `here`."""
 
     NAME = "here"
     payload: Mapping[str, object]
@@ -240,5 +247,5 @@ class LossObjection(TrusteeFile):
         return {"object": dict(self.payload)}
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
-        return cls(members.mapping("object"))
+    def _parse(cls, fields: FieldReader) -> Self:
+        return cls(fields.mapping("object"))

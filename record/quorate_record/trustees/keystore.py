@@ -29,7 +29,7 @@ from quorate_record.formats.definition import (
 )
 from quorate_record.trustees.files import TrusteeFile
 
-_LIST = """
+_WORD_LIST = """
 acid acorn acre acts afar affix aged agent agile aging agony ahead aide aids aim ajar alarm alias
 alibi alien alike alive aloe aloft aloha alone amend amino ample amuse angel anger angle ankle apple
 april apron aqua area arena argue arise armed armor army aroma array arson art ashen ashes atlas
@@ -104,15 +104,16 @@ wavy wheat whiff whole whoop wick widen widow width wife wifi wilt wimp wind win
 wiry wise wish wispy wok wolf womb wool woozy word work worry wound woven wrath wreck wrist xerox
 yahoo yam yard year yeast yelp yield yodel yoga yoyo yummy zebra zero zesty zippy zone zoom
 """
-WORDS = tuple(_LIST.split())
+WORDS = tuple(_WORD_LIST.split())
 
 
 PASSPHRASE_WORDS = 6
 
 SCRYPT_COST = 1 << 16
-"""The parameter N."""
-_SALT_BYTES = _TAG_BYTES = 16
-_NONCE = bytes(12)  # each key is used once: its salt is new
+"""scrypt's cost parameter N."""
+_SALT_BYTES = 16
+_TAG_BYTES = 16  # of AES-GCM
+_NONCE = bytes(12)  # a fixed nonce is safe, because each key has a new salt and is used once
 _NO_LETTERS = re.compile("[^a-z]+")
 
 
@@ -131,20 +132,21 @@ class KeyFile(TrusteeFile):
     def lock(
         cls, seed: bytes, election_id: bytes, title: str, name: str, passphrase: str
     ) -> "KeyFile":
-        """Encrypt a seed."""
+        """Return a new key file, which has the seed encrypted with a passphrase."""
         trustee = derive_keys(seed, election_id).public(name)
         salt = secrets.token_bytes(_SALT_BYTES)
-        bare = cls(election_id, title, trustee, salt, b"")
-        sealed = AESGCM(passphrase_key(passphrase, salt)).encrypt(_NONCE, seed, bare.written)
+        # The other fields are the associated data, so that nobody can change them unnoticed.
+        without_seed = cls(election_id, title, trustee, salt, b"")
+        cipher = AESGCM(passphrase_key(passphrase, salt))
+        sealed = cipher.encrypt(_NONCE, seed, without_seed.written)
         return cls(election_id, title, trustee, salt, sealed)
 
     def unlock(self, passphrase: str) -> TrusteeKeys:
         """Return the private keys. Raises ValueError for a wrong passphrase."""
-        bare = KeyFile(self.election_id, self.title, self.trustee, self.salt, b"")
+        without_seed = KeyFile(self.election_id, self.title, self.trustee, self.salt, b"")
+        cipher = AESGCM(passphrase_key(passphrase, self.salt))
         try:
-            seed = AESGCM(passphrase_key(passphrase, self.salt)).decrypt(
-                _NONCE, self.sealed, bare.written
-            )
+            seed = cipher.decrypt(_NONCE, self.sealed, without_seed.written)
         except InvalidTag:
             raise ValueError("wrong passphrase, or the key file is damaged") from None
         return derive_keys(seed, self.election_id)
@@ -172,22 +174,26 @@ class KeyFile(TrusteeFile):
         }
 
     @classmethod
-    def _parse(cls, members: FieldReader) -> Self:
+    def _parse(cls, fields: FieldReader) -> Self:
         return cls(
-            members.data("election", ID_BYTES),
-            members.text("title", MAX_TITLE_BYTES, least=1),
-            members.inner("trustee", read_trustee),
-            members.data("salt", _SALT_BYTES),
-            members.data("sealed"),
+            election_id=fields.data("election", ID_BYTES),
+            title=fields.text("title", MAX_TITLE_BYTES, least=1),
+            trustee=fields.inner("trustee", read_trustee),
+            salt=fields.data("salt", _SALT_BYTES),
+            sealed=fields.data("sealed"),
         )
 
 
 def unlock_seed(locked_seed: bytes, passphrase: str) -> bytes:
-    """Decrypt a `KeyFile.locked_seed`. Only the public keys tell whether the result is right."""
+    """Decrypt a `KeyFile.locked_seed`.
+
+    A wrong passphrase gives a wrong seed without an error. Compare the public keys to notice that.
+    """
     salt = locked_seed[:_SALT_BYTES]
     encrypted = locked_seed[_SALT_BYTES:]
     cipher = AESGCM(passphrase_key(passphrase, salt))
-    return cipher.encrypt(_NONCE, encrypted, None)[:-_TAG_BYTES]  # counter mode is its own inverse
+    # Without the tag, `decrypt` would fail. GCM uses counter mode, so encrypting again decrypts.
+    return cipher.encrypt(_NONCE, encrypted, None)[:-_TAG_BYTES]
 
 
 def new_passphrase() -> str:

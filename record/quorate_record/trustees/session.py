@@ -12,7 +12,7 @@ Setup is to accept the definition, and then to check all acceptances:
 
 Rule 4: a trustee's keys accept only one definition, ever. Another needs a new id and new keys.
 Rule 5: accepting again, on any machine, gives the same bytes.
-Rule 6: a trustee signs the check only if all have accepted, the own key decrypts a test message,
+Rule 6: a trustee signs the check only if all have accepted, their own key decrypts a test message,
 and all shares received match their commitments.
 """
 
@@ -37,7 +37,7 @@ from quorate_record.trustees.files import Accepted, AllAccepted, Checked
 
 MAX_LOG_BYTES = 64 * MIB
 MADE = "made"
-"""The entry that says that the key was generated on this machine."""
+"""The key of the log entry that says that the trustee's keys were generated on this machine."""
 
 
 class SigningLog:
@@ -49,7 +49,7 @@ class SigningLog:
     def __init__(
         self, stored: Iterable[bytes] = (), write: Callable[[bytes], object] = lambda _: None
     ) -> None:
-        self._entries = dict(map(_read, stored))
+        self._entries = dict(map(_read_entry, stored))
         self._write = write
 
     @property
@@ -81,25 +81,25 @@ class SigningLog:
 class _Section(SigningLog):
     """The entries of another log that begin with a prefix."""
 
-    def __init__(self, whole: SigningLog, prefix: str) -> None:
+    def __init__(self, parent: SigningLog, prefix: str) -> None:
         super().__init__()
-        self._whole = whole
+        self._parent = parent
         self._prefix = prefix
 
     @property
     def is_key_copy(self) -> bool:
-        return self._whole.is_key_copy
+        return self._parent.is_key_copy
 
     @property
     def keys(self) -> list[str]:
-        own = (key for key in self._whole.keys if key.startswith(self._prefix))
-        return [key.removeprefix(self._prefix) for key in own]
+        section_keys = (key for key in self._parent.keys if key.startswith(self._prefix))
+        return [key.removeprefix(self._prefix) for key in section_keys]
 
     def get(self, key: str) -> bytes | None:
-        return self._whole.get(self._prefix + key)
+        return self._parent.get(self._prefix + key)
 
     def record_once(self, key: str, value: bytes) -> bytes:
-        return self._whole.record_once(self._prefix + key, value)
+        return self._parent.record_once(self._prefix + key, value)
 
 
 @contextmanager
@@ -108,28 +108,31 @@ def open_signing_log(file: Path) -> Generator[SigningLog]:
 
     Raises BlockingIOError if it is locked, ValueError if it is corrupt, and OSError.
     """
-    with LockedFile(file, os.O_APPEND) as locked:
-        descriptor = locked.descriptor
+    with LockedFile(file, os.O_APPEND) as locked_file:
+        descriptor = locked_file.descriptor
         sync_folder(file.parent)
-        stored = read_bytes(file, MAX_LOG_BYTES, regular_only=True)
-        whole = stored[: stored.rfind(b"\n") + 1]  # drop a torn last line
-        os.ftruncate(descriptor, len(whole))
+        content = read_bytes(file, MAX_LOG_BYTES, regular_only=True)
+        complete_lines = content[: content.rfind(b"\n") + 1]  # drop a torn last line
+        os.ftruncate(descriptor, len(complete_lines))
 
         def write(line: bytes) -> None:
             write_all(descriptor, line + b"\n")
             sync_file(descriptor)
 
-        yield SigningLog(whole.splitlines(), write)
+        yield SigningLog(complete_lines.splitlines(), write)
 
 
-def _read(line: bytes) -> tuple[str, bytes]:
-    return FieldReader.read(
-        from_json(line), lambda members: (members.text("heading"), members.data("said")), "line"
-    )
+def _read_entry(line: bytes) -> tuple[str, bytes]:
+    """Return the key and the value in a line of the log, which calls them `heading` and `said`."""
+
+    def read_fields(fields: FieldReader) -> tuple[str, bytes]:
+        return fields.text("heading"), fields.data("said")
+
+    return FieldReader.read(from_json(line), read_fields, "line")
 
 
 DEFINITION = "definition"
-"""The signing log's entry for the one accepted definition."""
+"""The key of the log entry that holds the one accepted definition."""
 
 
 class RefusedError(ValueError):
@@ -137,7 +140,7 @@ class RefusedError(ValueError):
 
 
 class TooEarlyError(RefusedError):
-    """The operation is allowed from `from_us`, in microseconds since 1970 UTC."""
+    """The operation is not allowed before `from_us`, in microseconds since 1970 UTC."""
 
     def __init__(self, reason: str, from_us: int) -> None:
         super().__init__(reason)
@@ -146,7 +149,7 @@ class TooEarlyError(RefusedError):
 
 @dataclass(frozen=True, slots=True)
 class TrusteeSession:
-    """A trustee's unlocked keys, which are valid for `election_id` only, and signing log."""
+    """A trustee's unlocked keys and signing log. The keys are valid for `election_id` only."""
 
     keys: TrusteeKeys
     election_id: bytes
@@ -181,8 +184,10 @@ def accepted_definition(signing_log: SigningLog) -> Definition:
     return Definition.read(accepted)
 
 
+# Keys of log entries.
 _ACCEPTED = "accepted"
 _CHECKED = "checked"
+
 _TEST_MESSAGE = b"OK"
 
 
@@ -194,11 +199,12 @@ def accept(session: TrusteeSession, definition: Definition) -> Accepted:
             "this key has accepted another definition, and signing two would count as cheating: "
             "a new definition needs a new draft, and new keys of all trustees"
         )
+
     deposit = trustee_keys.make_deposit(definition, number, session.keys)
-    bare = Accept(number, b"", deposit)
-    signature = session.keys.signing.sign(bare.message(definition))
-    made = Accepted(definition.e, Accept(number, signature, deposit))
-    return Accepted.read(session.signing_log.record_once(_ACCEPTED, made.written))
+    unsigned = Accept(number, b"", deposit)
+    signature = session.keys.signing.sign(unsigned.message(definition))
+    acceptance = Accepted(definition.e, Accept(number, signature, deposit))
+    return Accepted.read(session.signing_log.record_once(_ACCEPTED, acceptance.written))
 
 
 def check(session: TrusteeSession, accepted: AllAccepted) -> Checked:
@@ -211,24 +217,26 @@ def check(session: TrusteeSession, accepted: AllAccepted) -> Checked:
         raise RefusedError("; ".join(problems))
     if accept(session, definition).accept not in accepted.accepts:
         raise RefusedError("your own acceptance is not the one that you made: who has your key?")
-    own_key = definition.trustees[number - 1].opening_key
-    box = hpke.seal(
-        own_key, hpke.key_test_info(definition.e, number), _TEST_MESSAGE, secrets.token_bytes(32)
-    )
+
+    opening_key = definition.trustees[number - 1].opening_key
+    info = hpke.key_test_info(definition.e, number)
+    box = hpke.seal(opening_key, info, _TEST_MESSAGE, ephemeral=secrets.token_bytes(32))
     if not opens_test_box(session, box):
         raise RefusedError("your key does not open what was sealed for it: it is damaged")
-    for each in accepted.accepts:
-        if each.deposit is None or each.trustee == number:
+
+    for acceptance in accepted.accepts:
+        if acceptance.deposit is None or acceptance.trustee == number:
             continue
-        shares = trustee_keys.open_box(definition, each.deposit, number, session.keys.deposit)
+        shares = trustee_keys.open_box(definition, acceptance.deposit, number, session.keys.deposit)
         if isinstance(shares, str):
-            owner = definition.trustees[each.trustee - 1].name
+            owner = definition.trustees[acceptance.trustee - 1].name
             raise RefusedError(f"the key backup of {owner} is invalid; tell the officer: {shares}")
+
     message = signed_messages.checked(definition.e, number, encode_accepts(accepted.accepts))
-    made = Checked(definition.e, Signed(number, session.keys.signing.sign(message)))
-    if session.signing_log.record_once(_CHECKED, made.written) != made.written:
+    checked = Checked(definition.e, Signed(number, session.keys.signing.sign(message)))
+    if session.signing_log.record_once(_CHECKED, checked.written) != checked.written:
         raise RefusedError("you have checked other acceptances before: somebody accepted twice")
-    return made
+    return checked
 
 
 def opens_test_box(session: TrusteeSession, box: bytes) -> bool:

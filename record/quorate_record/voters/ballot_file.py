@@ -39,13 +39,13 @@ class BallotFile:
     """For fetching the record, if the election is for members only."""
 
     def sealed(self) -> SealedBallot:
-        """Return the ballot in all its layers: always the same bytes."""
+        """Encrypt the ballot again, in all its layers. The bytes are always the same."""
         return seal_ballot(self.definition, self.weight, self.key, self.answers, self.seed)
 
     @property
     def written(self) -> bytes:
-        """The file. It includes the ciphertext, so that a later version sends the same bytes."""
-        members: dict[str, object] = {
+        """The file's bytes. They include the ciphertext, so that later versions send the same."""
+        fields: dict[str, object] = {
             "ballot": to_base64(self.sealed().cast),
             "definition": from_json(self.definition.written),
             "key": to_base64(self.key),
@@ -57,38 +57,40 @@ class BallotFile:
             "weight": self.weight,
         }
         if self.receipt is not None:
-            members["receipt"] = self.receipt.as_json()
+            fields["receipt"] = self.receipt.as_json()
         if self.read_token:
-            members["read_token"] = to_base64(self.read_token)
-        return to_json(members)
+            fields["read_token"] = to_base64(self.read_token)
+        return to_json(fields)
 
     @classmethod
     def read(cls, written: bytes) -> "BallotFile":
         """Read a file. Raises ValueError if its ballot is not what its seed and vote give."""
-        return FieldReader.read(from_json(written), _read, "ballot file")
+        return FieldReader.read(from_json(written), _read_ballot_file, "ballot file")
 
 
-def _read(members: FieldReader) -> BallotFile:
-    members.integer("version", VERSION, VERSION)
-    definition = Definition.read(to_json(members.mapping("definition")))
-    found = BallotFile(
+def _read_ballot_file(fields: FieldReader) -> BallotFile:
+    fields.integer("version", VERSION, VERSION)
+    definition = Definition.read(to_json(fields.mapping("definition")))
+    ballot_file = BallotFile(
         definition=definition,
-        number=members.integer("number", 1),
-        weight=members.integer("weight", 1),
-        key=members.data("key", PUBLIC_KEY_BYTES),
-        answers=tuple(members.array("vote")),
-        seed=members.data("seed", SEED_BYTES),
-        signature=members.data("signature", SIGNATURE_BYTES),
-        receipt=members.inner("receipt", Receipt.read) if members.has("receipt") else None,
-        read_token=members.data("read_token", READ_TOKEN_BYTES)
-        if members.has("read_token")
-        else b"",
+        number=fields.integer("number", 1),
+        weight=fields.integer("weight", 1),
+        key=fields.data("key", PUBLIC_KEY_BYTES),
+        answers=tuple(fields.array("vote")),
+        seed=fields.data("seed", SEED_BYTES),
+        signature=fields.data("signature", SIGNATURE_BYTES),
+        receipt=fields.inner("receipt", Receipt.read) if fields.has("receipt") else None,
+        read_token=_read_optional_token(fields),
     )
-    cast_bytes = members.data("ballot")
-    if found.sealed().cast != cast_bytes:
+
+    ciphertext = fields.data("ballot")
+    if ballot_file.sealed().cast != ciphertext:
         raise MemberError("ballot", "is not what the seed and the vote give: the file was changed")
-    if not is_signed(
-        found.key, signed_messages.ballot(definition.e, found.key, cast_bytes), found.signature
-    ):
+    message = signed_messages.ballot(definition.e, ballot_file.key, ciphertext)
+    if not is_signed(ballot_file.key, message, ballot_file.signature):
         raise MemberError("signature", "is invalid")
-    return found
+    return ballot_file
+
+
+def _read_optional_token(fields: FieldReader) -> bytes:
+    return fields.data("read_token", READ_TOKEN_BYTES) if fields.has("read_token") else b""

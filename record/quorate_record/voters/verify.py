@@ -24,7 +24,8 @@ _MAX_DIGITS = 20
 def parse_voter_number(text: str) -> int:
     """Parse a voter's number, with or without dashes and spaces. Raises ValueError."""
     digits = "".join(text.replace("-", " ").split())
-    if not (digits.isascii() and digits.isdigit() and len(digits) <= _MAX_DIGITS and int(digits)):
+    is_number = digits.isascii() and digits.isdigit() and len(digits) <= _MAX_DIGITS
+    if not is_number or int(digits) == 0:
         raise ValueError("must be the number on your letter, such as 958-863-224-031")
     return int(digits)
 
@@ -38,14 +39,17 @@ class CheckState(StrEnum):
 
 
 class BallotCheck(NamedTuple):
-    """One check: what was looked for, and the result."""
+    """One check of a ballot. `what` describes the thing that was looked for."""
 
     what: str
     state: CheckState
 
 
 class Complaint(NamedTuple):
-    """Evidence that a voter can submit. `shown_to` is who could read the vote from it, or ""."""
+    """Evidence that a voter can submit.
+
+    `shown_to` names those who could read the vote from it. It is empty if nobody could.
+    """
 
     evidence: Evidence
     shown_to: str
@@ -58,18 +62,15 @@ def check_ballot(ballot: BallotFile, number: int, record: Record) -> Iterator[Ba
     """
     if ballot.definition.e != record.definition.e:
         raise ValueError("the ballot file is from another election, not from this record")
-    yield BallotCheck(
-        f"your key is that of number {number}", _check_key(record, number, ballot.key)
-    )
+    key_state = _check_key(record, number, ballot.key)
+    yield BallotCheck(f"your key is that of number {number}", key_state)
+
     sealed = ballot.sealed()
-    trustees = record.definition.trustees
     if record.board is None:
         yield BallotCheck("your ballot on the board", CheckState.NOT_YET)
         return
-    on_board = any(row.key == ballot.key and row.ballot == sealed.cast for row in record.rows)
-    yield BallotCheck(
-        "your ballot on the board", CheckState.FOUND if on_board else CheckState.MISSING
-    )
+    is_on_board = _is_on_board(record, ballot.key, sealed.cast)
+    yield BallotCheck("your ballot on the board", _found_or_missing(is_on_board))
     if weight := mismatched_weight(ballot, record):
         what = f"your ballot for weight {weight}: it was sealed for {ballot.weight}, and can't open"
         yield BallotCheck(what, CheckState.MISSING)
@@ -77,19 +78,34 @@ def check_ballot(ballot: BallotFile, number: int, record: Record) -> Iterator[Ba
     if ballot.weight in record.withheld():
         yield BallotCheck("so few ballots had your weight that they stay sealed", CheckState.FOUND)
         return
-    for layer, trustee in enumerate(trustees, 1):
+
+    for layer in range(1, len(record.definition.trustees) + 1):
+        what = _describe_layer(record, layer, ballot.weight)
         entries = record.lists.get((layer, ballot.weight))
-        last = " (your vote, as it counts)" if layer == len(trustees) else ""
-        what = f"your ballot when {trustee.name} had opened it{last}"
-        opening = record.openings.get((layer, ballot.weight))
-        if opening is not None and opening.by != layer and opening.by <= len(trustees):
-            substitute = trustees[opening.by - 1].name
-            what = f"your ballot when {substitute} had opened it for {trustee.name}{last}"
         if entries is None:
             yield BallotCheck(what, CheckState.NOT_YET)
         else:
-            there = sealed.layers[layer] in entries
-            yield BallotCheck(what, CheckState.FOUND if there else CheckState.MISSING)
+            yield BallotCheck(what, _found_or_missing(sealed.layers[layer] in entries))
+
+
+def _is_on_board(record: Record, ballot_key: bytes, ciphertext: bytes) -> bool:
+    return any(row.key == ballot_key and row.ballot == ciphertext for row in record.rows)
+
+
+def _found_or_missing(is_found: bool) -> CheckState:
+    return CheckState.FOUND if is_found else CheckState.MISSING
+
+
+def _describe_layer(record: Record, layer: int, weight: int) -> str:
+    """Return the label of a layer's check, which names the trustee who decrypted it."""
+    trustees = record.definition.trustees
+    owner = trustees[layer - 1].name
+    suffix = " (your vote, as it counts)" if layer == len(trustees) else ""
+    opening = record.openings.get((layer, weight))
+    if opening is not None and opening.by != layer and opening.by <= len(trustees):
+        substitute = trustees[opening.by - 1].name
+        return f"your ballot when {substitute} had opened it for {owner}{suffix}"
+    return f"your ballot when {owner} had opened it{suffix}"
 
 
 def mismatched_weight(ballot: BallotFile, record: Record) -> int:
@@ -98,17 +114,21 @@ def mismatched_weight(ballot: BallotFile, record: Record) -> int:
     In that case the voter was given a false weight. No trustee is at fault, and there is no
     evidence.
     """
-    cast = ballot.sealed().cast
-    own_rows = (row for row in record.rows if row.key == ballot.key and row.ballot == cast)
-    return next((row.weight for row in own_rows if row.weight != ballot.weight), 0)
+    ciphertext = ballot.sealed().cast
+    for row in record.rows:
+        if row.key == ballot.key and row.ballot == ciphertext and row.weight != ballot.weight:
+            return row.weight
+    return 0
 
 
 def never_accepted(ballot: BallotFile, record: Record) -> bool:
     """Return whether a ballot is off the board and has no receipt, and so was never cast."""
-    if record.board is None or (ballot.receipt and ballot.receipt.signers(record.definition)):
+    if record.board is None:
         return False
-    cast = ballot.sealed().cast
-    return not any(row.ballot == cast for row in record.rows)
+    if ballot.receipt and ballot.receipt.signers(record.definition):
+        return False
+    ciphertext = ballot.sealed().cast
+    return not any(row.ballot == ciphertext for row in record.rows)
 
 
 def has_voted(record: Record, number: int) -> bool:
@@ -122,27 +142,33 @@ def complaint(ballot: BallotFile, record: Record) -> Complaint | None:
     trustees = record.definition.trustees
     if record.board is None or mismatched_weight(ballot, record):
         return None
-    if not any(row.key == ballot.key and row.ballot == sealed.cast for row in record.rows):
-        return None if ballot.receipt is None else Complaint(ReceiptEvidence(ballot.receipt), "")
+    if not _is_on_board(record, ballot.key, sealed.cast):
+        if ballot.receipt is None:
+            return None
+        return Complaint(ReceiptEvidence(ballot.receipt), shown_to="")
+
     for layer in range(1, len(trustees) + 1):
         entries = record.lists.get((layer, ballot.weight))
         if entries is None:
             return None
         if sealed.layers[layer] not in entries:
             evidence = LayerEvidence(
-                record.definition.e,
-                layer,
-                ballot.weight,
-                sealed.layers[layer - 1],
-                sealed.layers[layer],
-                sealed.ephemerals[layer - 1],
+                election=record.definition.e,
+                layer=layer,
+                weight=ballot.weight,
+                before=sealed.layers[layer - 1],
+                after=sealed.layers[layer],
+                ephemeral=sealed.ephemerals[layer - 1],
             )
-            later = " and ".join(trustee.name for trustee in trustees[layer:])
-            return Complaint(evidence, later or "everybody")
+            # The evidence links the voter to the ballot inside this layer. The later trustees can
+            # decrypt that together, and after the last layer it is the vote itself.
+            later_trustees = " and ".join(trustee.name for trustee in trustees[layer:])
+            return Complaint(evidence, shown_to=later_trustees or "everybody")
     return None
 
 
 def _check_key(record: Record, number: int, key: bytes) -> CheckState:
+    """Return whether the roll has this ballot key for the voter number."""
     person = record.people.get(number)
     if person is not None and person.ballot_key == key:
         return CheckState.FOUND
@@ -150,7 +176,7 @@ def _check_key(record: Record, number: int, key: bytes) -> CheckState:
     return CheckState.MISSING if record.board is not None else CheckState.NOT_YET
 
 
-_WIDTH = max(map(len, CheckState)) + 2
+_STATE_COLUMN_WIDTH = max(map(len, CheckState)) + 2
 _WRONG_KEY = (
     "Is that the number on your letter? Then this file was made with another key than the one that "
     "counts for you: somebody else has made it, or your keys were replaced since."
@@ -175,22 +201,31 @@ def describe_mark(record: Record, number: int) -> str:
     """Return what became of a voter's paper mark, or "" if their number has none."""
     if number not in record.marks:
         return ""
-    paper = ""
+    about_paper = ""
     if has_voted(record, number):
-        paper = " A paper was entered under it. Papers are shuffled, so yours cannot be traced."
+        about_paper = (
+            " A paper was entered under it. Papers are shuffled, so yours cannot be traced."
+        )
     elif record.board is not None:
-        paper = " No paper was entered under it. Papers go to marks at random, so yours may count."
-    marked = f"Number {number} is marked for a paper ballot, so only paper counts for it."
-    return f"{marked}{paper} {_IF_UNASKED}"
+        about_paper = (
+            " No paper was entered under it. Papers go to marks at random, so yours may count."
+        )
+    about_mark = f"Number {number} is marked for a paper ballot, so only paper counts for it."
+    return f"{about_mark}{about_paper} {_IF_UNASKED}"
 
 
 @dataclass(frozen=True, slots=True)
 class Verification:
-    """What became of a ballot. `tracker` and `vote` are empty until it is fully decrypted.
+    """The result of verifying a ballot.
 
-    `vote` has one line for each question. `never_accepted` means that the ballot has no receipt and
-    is not on the board. `number_voted` means that the board has some ballot with the voter's
-    number. `mark` describes the number's paper mark, if it has one.
+    Attributes:
+        e: the election hash.
+        tracker: empty until the ballot is fully decrypted, as is `vote`.
+        vote: one line for each question.
+        report: the audit of the record.
+        never_accepted: the ballot has no receipt, and is not on the board.
+        number_voted: the board has some ballot with the voter's number.
+        mark: a description of the number's paper mark, if it has one.
     """
 
     title: str
@@ -206,7 +241,8 @@ class Verification:
     @property
     def is_good(self) -> bool:
         """Whether nothing is missing so far, and nothing is wrong with the record."""
-        return self.report.is_good and all(step.state != CheckState.MISSING for step in self.checks)
+        is_missing = any(check.state == CheckState.MISSING for check in self.checks)
+        return self.report.is_good and not is_missing
 
     def as_json(self) -> dict[str, object]:
         """Return the result as JSON values, including the vote as counted."""
@@ -214,7 +250,7 @@ class Verification:
             "election": format_fingerprint(self.e),
             "findings": len(self.report.findings),
             "good": self.is_good,
-            "looks": [{"state": step.state.value, "what": step.what} for step in self.checks],
+            "looks": [{"state": check.state.value, "what": check.what} for check in self.checks],
             "never_accepted": self.never_accepted,
             "on_paper": bool(self.mark),
             "reached": self.report.reached,
@@ -229,11 +265,16 @@ class Verification:
         yield f"Fingerprint: {format_fingerprint(self.e)}"
         yield f"Stage: {self.report.reached}."
         yield ""
-        for step in self.checks[:1] if self.never_accepted else self.checks:
-            yield from wrapped(f"{step.state:<{_WIDTH}}{step.what}", _WIDTH)
+        # A ballot that was never accepted is missing everywhere, so only its key is worth showing.
+        checks = self.checks[:1] if self.never_accepted else self.checks
+        for check in checks:
+            yield from wrapped(
+                f"{check.state:<{_STATE_COLUMN_WIDTH}}{check.what}", _STATE_COLUMN_WIDTH
+            )
+
         if self.never_accepted:
-            other = self.mark or (_OTHER_CAST if self.number_voted else _NONE_CAST)
-            for paragraph in (_NEVER_ACCEPTED, other, _IF_CONFIRMED):
+            about_other_ballot = _OTHER_CAST if self.number_voted else _NONE_CAST
+            for paragraph in (_NEVER_ACCEPTED, self.mark or about_other_ballot, _IF_CONFIRMED):
                 yield ""
                 yield from wrapped(paragraph)
         elif self.mark:
@@ -244,7 +285,8 @@ class Verification:
             yield f"Your vote is in the last list under the tracker {self.tracker}:"
             for line in self.vote:
                 yield from wrapped(f"  {line}", 4)
-        if self.checks[0].state == CheckState.MISSING:
+        key_check = self.checks[0]
+        if key_check.state == CheckState.MISSING:
             yield ""
             yield from wrapped(_WRONG_KEY)
         if not self.report.is_good:
@@ -253,30 +295,31 @@ class Verification:
 
 
 def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> Verification:
-    """Verify a ballot against a record and its `report`, which is anchored with the ballot's E.
+    """Verify a ballot against a record and the `report` of auditing it for the ballot's election.
 
     `number` is the voter's, from the letter. Raises ValueError for a record of another election.
     """
     definition = ballot.definition
-    found = tuple(check_ballot(ballot, number, record))
+    checks = tuple(check_ballot(ballot, number, record))
+
     sealed = ballot.sealed()
-    lines = tuple[str, ...]()
-    last = record.lists.get((len(definition.trustees), ballot.weight), ())
-    if sealed.layers[-1] in last:
-        vote = ballots.read(definition, sealed.layers[-1])
-        lines = (
-            (f"invalid, and not counted: {vote}",)
-            if isinstance(vote, str)
-            else _describe_vote(vote, record)
-        )
-    tracker = sealed.tracker if lines else ""
+    plaintext = sealed.layers[-1]
+    last_list = record.lists.get((len(definition.trustees), ballot.weight), ())
+    vote_lines: tuple[str, ...] = ()
+    if plaintext in last_list:
+        vote = ballots.read(definition, plaintext)
+        if isinstance(vote, str):
+            vote_lines = (f"invalid, and not counted: {vote}",)
+        else:
+            vote_lines = _describe_vote(vote, record)
+
     return Verification(
-        definition.title,
-        definition.e,
-        found,
-        tracker,
-        lines,
-        report,
+        title=definition.title,
+        e=definition.e,
+        checks=checks,
+        tracker=sealed.tracker if vote_lines else "",
+        vote=vote_lines,
+        report=report,
         never_accepted=never_accepted(ballot, record),
         number_voted=has_voted(record, number),
         mark=describe_mark(record, number),
@@ -287,7 +330,7 @@ def check_abstention(record: Record, number: int) -> BallotCheck:
     """Check that the board has no ballot for a voter who did not vote.
 
     Raises ValueError for a number that is not on the roll, so that a typo does not look like
-    success. Before the board, it may be that of a latecomer.
+    success. Before the board, the record lacks the latecomers, so their numbers cannot be checked.
     """
     may_be_late = record.board is None and record.definition.latecomers
     if number not in record.people and not may_be_late:
@@ -300,9 +343,9 @@ def check_abstention(record: Record, number: int) -> BallotCheck:
 
 def _describe_vote(vote: ballots.Vote, record: Record) -> tuple[str, ...]:
     """Return the answers in the names on the ballot, a line for each question."""
-    questions = record.definition.questions
-    return tuple(
-        f"{' '.join(question.text.split())}  "
-        + ("spoilt" if isinstance(answer, int) else describe_answer(question, answer))
-        for question, answer in zip(questions, vote.answers, strict=True)
-    )
+    lines: list[str] = []
+    for question, answer in zip(record.definition.questions, vote.answers, strict=True):
+        question_text = " ".join(question.text.split())
+        answer_text = "spoilt" if isinstance(answer, int) else describe_answer(question, answer)
+        lines.append(f"{question_text}  {answer_text}")
+    return tuple(lines)
