@@ -47,9 +47,7 @@ async def test_a_full_queue_drops_the_newest_call_of_the_busiest_connection() ->
     await asyncio.gather(first, second, honest)
 
 
-async def test_address_that_fills_the_queue_from_many_connections_does_not_block_other_addresses() -> (
-    None
-):
+async def test_address_with_many_queued_connections_does_not_block_other_addresses() -> None:
     turns, served = FairQueue(1, 3, 60), list[Peer]()
     await turns.acquire(GREEDY)
     callers = [Peer(f"ipv4:192.0.2.1:{port}") for port in range(2000, 2003)]
