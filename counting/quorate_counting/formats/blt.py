@@ -42,133 +42,166 @@ from quorate_counting.formats.model import (
     FileContent,
     LineError,
     ReadOptions,
+    Weight,
     WeightedBallots,
     excerpt,
     parse_weight,
+    refusal,
     sample_question,
 )
-from quorate_counting.formats.rank_rules import RankRules
+from quorate_counting.formats.rank_rules import Rank, RankRules
 
 _EQUAL = re.compile(r"(?:(?<!\s)\s+)?=\s*")
-_ID = re.compile(r"\([^()]*\)")
+"""An equals sign with the spaces around it. The look-behind keeps long runs of spaces fast."""
+_BALLOT_ID = re.compile(r"\([^()]*\)")
 _TOKEN = re.compile(r"[()]|[^\s()]+")
-
-
-class _BallotParser:
-    """Parses ballots for candidates 1 to `count` into `weighted`.
-
-    Withdrawn candidates are skipped. The others become the choices, numbered from 0.
-    """
-
-    def __init__(self, count: int, withdrawn: Collection[int], rules: RankRules) -> None:
-        self.weighted = WeightedBallots()
-        self._rules = rules
-        self._count = count
-        standing = [number for number in range(1, count + 1) if number not in withdrawn]
-        self._places = {number: place for place, number in enumerate(standing)}
-        self._question = sample_question("ranking", len(standing))
-
-    def add(self, lines: Sequence[bytes], numbers: Sequence[int]) -> list[LineError]:
-        """Add the ballots of these lines and return the first few errors.
-
-        `numbers` has the number of each line.
-        """
-        one = dict.fromkeys((b"%d" % number for number in range(1, self._count + 1)), b"")
-        one |= {b"%d" % n: pack(self._question, ((at,),)) for n, at in self._places.items()}
-        whole = self.weighted.whole
-        problems = list[LineError]()
-        others = dict[bytes, list[int]]()
-        for line, times in Counter(lines).items():
-            if plain := _parse_simple_line(line, one.__getitem__):
-                packed, votes = plain
-                whole[packed] = whole.get(packed, 0) + votes * times
-            else:
-                others[line] = []
-        for number, line in zip(numbers, lines, strict=True) if others else ():
-            if line in others:
-                others[line].append(number)
-        for line, places in others.items():
-            try:
-                self._add_general(line.decode(errors="replace"), places)
-            except ValueError as error:
-                problems.append(LineError(places[0], f"{excerpt(line)}: {error}"))
-                if len(problems) == MAX_ERRORS:
-                    break
-        return problems
-
-    def _add_general(self, text: str, lines: Sequence[int]) -> None:
-        """Add equal lines in any supported syntax. Raises ValueError with the reason."""
-        named = _ID.match(text)
-        text = text[named.end() :] if named else text
-        text = text.partition("#")[0]
-        tokens = _TOKEN.findall(_EQUAL.sub("=", text))
-        if not tokens and not named:
-            return
-        if text.startswith("["):
-            raise ValueError(
-                "Droop's options in square brackets are not supported; withdraw with -2"
-            )
-        if "," in text:
-            raise ValueError("separate the numbers with spaces, not commas")
-        voters = parse_weight(tokens[0]) if tokens else None
-        if voters is None:
-            raise ValueError("a ballot begins with how many voters cast it")
-        if named and voters != (1, 0):  # Droop writes ids without a weight
-            raise ValueError("a ballot with an id must have the weight 1")
-        if len(tokens) == 1 or tokens[-1] != "0":
-            raise ValueError("a ballot ends with 0")
-        ranks = self._rules.apply([tuple(rank) for rank in self._ranks(tokens[1:-1])], lines)
-        places = [[self._places[n] for n in rank if n in self._places] for rank in ranks or ()]
-        packed = VOID if ranks is None else pack(self._question, [rank for rank in places if rank])
-        digits, decimals = voters
-        self.weighted.add(packed, digits * len(lines), decimals)
-
-    def _ranks(self, tokens: Sequence[str]) -> Iterator[list[int]]:
-        """Yield the candidates of each rank; a skipped one has none."""
-        together: list[int] | None = None
-        for mark in tokens:
-            if mark == "(" and together is None:
-                together = []
-            elif mark == ")" and together is not None:
-                yield together
-                together = None
-            elif mark == "-" and together is None:
-                yield []
-            elif together is None:
-                yield [self._number(each) for each in mark.split("=")]
-            else:
-                together.append(self._number(mark))
-        if together is not None:
-            raise ValueError("a bracket is not closed")
-
-    def _number(self, text: str) -> int:
-        if text.isascii() and text.isdigit() and len(text) <= MAX_DIGITS:
-            number = int(text)
-            if 1 <= number <= self._count:
-                return number
-        hint = "; a skipped rank is -" if text == "0" else ""  # where programs disagree
-        known = f"candidates are numbered 1 to {self._count}"
-        raise ValueError(f"{excerpt(text)} is not a candidate: {known}{hint}")
-
-
-def _parse_simple_line(line: bytes, lookup: Callable[[bytes], bytes]) -> tuple[bytes, int] | None:
-    """Return the packed ranking and the votes of a line of plain numbers, or None."""
-    try:
-        votes, *ranked, end = line.split()
-        packed = b"".join(map(lookup, ranked))
-    except (KeyError, ValueError):
-        return None
-    if end != b"0" or len(set(ranked)) < len(ranked) or not votes.isdigit():
-        return None
-    return (packed, int(votes)) if votes[0] != b"0"[0] and len(votes) <= MAX_DIGITS else None
-
-
 _COMMENT = rb"\s*(?:#.*)?"
 _BLANK = re.compile(_COMMENT)
 _HEADER = re.compile(rb"([0-9]{1,9})\s+([0-9]{1,9})" + _COMMENT)
 _WITHDRAWN = re.compile(rb"(-[0-9]{1,9}(?:\s+-[0-9]{1,9})*)" + _COMMENT)
 _END = re.compile(rb"0" + _COMMENT)
 _BEGINNING = re.compile(rb"(?:\s*+#[^\n]*+\n)*+\s*+[0-9]++[ \t]++[0-9]")  # never backtracks
+_ZERO_DIGIT = ord("0")
+_SOURCE_NOTE_LINES = 2
+
+
+class _BallotParser:
+    """Parses ballots for candidates 1 to `candidate_count` into `weighted`.
+
+    Withdrawn candidates are skipped. The others become the choices, numbered from 0.
+    """
+
+    def __init__(self, candidate_count: int, withdrawn: Collection[int], rules: RankRules) -> None:
+        self.weighted = WeightedBallots()
+        self._rules = rules
+        self._candidate_count = candidate_count
+        standing = [number for number in range(1, candidate_count + 1) if number not in withdrawn]
+        self._choices = {number: choice for choice, number in enumerate(standing)}
+        """The choice of each standing candidate, by the candidate's number in the file."""
+        self._question = sample_question("ranking", len(standing))
+
+    def add(self, lines: Sequence[bytes], line_numbers: Sequence[int]) -> list[LineError]:
+        """Add the ballots of these lines and return the first few errors."""
+        other_lines = self._add_simple_lines(lines)
+        if not other_lines:
+            return []
+
+        numbers_by_line = {line: list[int]() for line in other_lines}
+        for number, line in zip(line_numbers, lines, strict=True):
+            if line in numbers_by_line:
+                numbers_by_line[line].append(number)
+
+        problems = list[LineError]()
+        for line, numbers in numbers_by_line.items():
+            try:
+                self._add_general(line.decode(errors="replace"), numbers)
+            except ValueError as error:
+                problems.append(LineError(numbers[0], f"{excerpt(line)}: {error}"))
+                if len(problems) == MAX_ERRORS:
+                    break
+        return problems
+
+    def _add_simple_lines(self, lines: Sequence[bytes]) -> list[bytes]:
+        """Add the lines that have only plain numbers, and return the others, each once."""
+        # A withdrawn candidate's number packs to no bytes.
+        packed_by_number = {b"%d" % number: b"" for number in range(1, self._candidate_count + 1)}
+        for number, choice in self._choices.items():
+            packed_by_number[b"%d" % number] = pack(self._question, ((choice,),))
+
+        whole = self.weighted.whole
+        other_lines = list[bytes]()
+        for line, times in Counter(lines).items():
+            ballot = _parse_simple_line(line, packed_by_number.__getitem__)
+            if ballot is None:
+                other_lines.append(line)
+            else:
+                packed, votes = ballot
+                whole[packed] = whole.get(packed, 0) + votes * times
+        return other_lines
+
+    def _add_general(self, text: str, line_numbers: Sequence[int]) -> None:
+        """Add equal lines in any supported syntax. Raises ValueError with the reason."""
+        ballot_id = _BALLOT_ID.match(text)
+        if ballot_id:
+            text = text[ballot_id.end() :]
+        text = text.partition("#")[0]
+        tokens = _TOKEN.findall(_EQUAL.sub("=", text))
+        if not tokens and not ballot_id:
+            return  # a blank line or a comment
+
+        if text.startswith("["):
+            raise ValueError(
+                "Droop's options in square brackets are not supported; withdraw with -2"
+            )
+        if "," in text:
+            raise ValueError("separate the numbers with spaces, not commas")
+        weight = parse_weight(tokens[0]) if tokens else None
+        if weight is None:
+            raise ValueError("a ballot begins with how many voters cast it")
+        if ballot_id and weight != Weight(1):  # Droop writes ids without a weight
+            raise ValueError("a ballot with an id must have the weight 1")
+        if len(tokens) == 1 or tokens[-1] != "0":
+            raise ValueError("a ballot ends with 0")
+
+        written_ranks = [tuple(rank) for rank in self._parse_ranks(tokens[1:-1])]
+        ranks = self._rules.apply(written_ranks, line_numbers)
+        packed = VOID if ranks is None else self._pack_standing(ranks)
+        self.weighted.add(packed, weight.digits * len(line_numbers), weight.decimals)
+
+    def _pack_standing(self, ranks: Sequence[Rank]) -> bytes:
+        """Pack ranks of candidates' numbers, without the withdrawn candidates."""
+        standing_ranks = list[list[int]]()
+        for rank in ranks:
+            choices = [self._choices[number] for number in rank if number in self._choices]
+            if choices:
+                standing_ranks.append(choices)
+        return pack(self._question, standing_ranks)
+
+    def _parse_ranks(self, tokens: Sequence[str]) -> Iterator[list[int]]:
+        """Yield the candidates of each rank; a skipped one has none."""
+        bracketed: list[int] | None = None  # the candidates since an opening bracket
+        for mark in tokens:
+            if bracketed is not None:
+                if mark == ")":
+                    yield bracketed
+                    bracketed = None
+                else:
+                    bracketed.append(self._parse_number(mark))
+            elif mark == "(":
+                bracketed = []
+            elif mark == "-":
+                yield []
+            else:
+                yield [self._parse_number(part) for part in mark.split("=")]
+        if bracketed is not None:
+            raise ValueError("a bracket is not closed")
+
+    def _parse_number(self, text: str) -> int:
+        """Return a candidate's number. Raises ValueError if there is no such candidate."""
+        if text.isascii() and text.isdigit() and len(text) <= MAX_DIGITS:
+            number = int(text)
+            if 1 <= number <= self._candidate_count:
+                return number
+        hint = "; a skipped rank is -" if text == "0" else ""  # where programs disagree
+        numbering = f"candidates are numbered 1 to {self._candidate_count}"
+        raise ValueError(f"{excerpt(text)} is not a candidate: {numbering}{hint}")
+
+
+def _parse_simple_line(line: bytes, lookup: Callable[[bytes], bytes]) -> tuple[bytes, int] | None:
+    """Return the packed ranking and the votes of a line of plain numbers, or None.
+
+    Every other line, valid or not, is left to the general parser, which can explain it.
+    """
+    try:
+        votes, *ranked, end = line.split()
+        packed = b"".join(map(lookup, ranked))
+    except (KeyError, ValueError):
+        return None
+    if end != b"0" or len(set(ranked)) < len(ranked):
+        return None
+    if not votes.isdigit() or votes[0] == _ZERO_DIGIT or len(votes) > MAX_DIGITS:
+        return None
+    return packed, int(votes)
 
 
 def looks_like_blt(data: bytes) -> bool:
@@ -176,123 +209,167 @@ def looks_like_blt(data: bytes) -> bool:
     return _BEGINNING.match(data) is not None
 
 
-def read_blt(data: bytes, how: ReadOptions, origins: Sequence[int] = ()) -> FileContent:
+def read_blt(data: bytes, read_options: ReadOptions, origins: Sequence[int] = ()) -> FileContent:
     """Read a file in UTF-8; raises BallotFileError.
 
     If it was converted from another format, `origins` has each line's number there. Notes and
     warnings use those numbers.
     """
     lines = [line.strip() for line in data.splitlines()]
-    if max(map(len, lines), default=0) > MAX_LINE_BYTES:
-        long = next(at for at, line in enumerate(lines) if len(line) > MAX_LINE_BYTES)
-        _raise_at(lines, long, f"a line may have at most {MAX_LINE_BYTES} bytes")
-    at = _next_content_line(lines, 0)
-    header = _HEADER.fullmatch(lines[at]) if at < len(lines) else None
-    if header is None:
-        comma = "; a spreadsheet added commas" if at < len(lines) and b"," in lines[at] else ""
-        wanted = "a BLT file begins with exactly two numbers: candidates and seats"
-        _raise_at(lines, at, wanted + comma)
-    count = int(header[1])
-    seats = int(header[2])
-    if not 1 <= count <= MAX_CANDIDATES:
-        _raise_at(lines, at, f"there must be 1 to {MAX_CANDIDATES} candidates")
-    if not 1 <= seats <= count:
-        _raise_at(lines, at, f"{count} candidates can't fill {seats} seats")
-    withdrawn = frozenset[int]()
-    at = _next_content_line(lines, at + 1)
-    if at < len(lines) and (gone := _WITHDRAWN.fullmatch(lines[at])):
-        withdrawn = frozenset(int(number[1:]) for number in gone[1].split())
-        if not withdrawn < set(range(1, count + 1)):
-            _raise_at(
-                lines, at, f"withdrawn candidates must be among 1 to {count}, and one must remain"
-            )
-        at += 1
-    end = _find_ballots_end(lines, at)
-    rules = RankRules(how, equal_ranks=True, cleaned=True)
-    ballots = _BallotParser(count, withdrawn, rules)
-    problems = ballots.add(lines[at:end], range(at + 1, end + 1))
-    if end == len(lines):  # any names were parsed as ballots
-        missing = LineError(end, "the file ends without the line that ends the ballots, a lone 0")
-        raise BallotFileError(*problems[:1] or (missing,))
-    notes_at = _find_source_note(lines, end + 1, count)
-    candidates, title = _read_names(lines[:notes_at], end + 1, count, withdrawn, problems)
+    _check_line_lengths(lines)
+    header_index = _find_content_line(lines, 0)
+    candidate_count, seats = _read_header(lines, header_index)
+
+    ballots_start = _find_content_line(lines, header_index + 1)
+    withdrawn = _read_withdrawn(lines, ballots_start, candidate_count)
+    if withdrawn:
+        ballots_start += 1
+
+    ballots_end = _find_ballots_end(lines, ballots_start)
+    rules = RankRules(read_options, equal_ranks=True, cleaned=True)
+    parser = _BallotParser(candidate_count, withdrawn, rules)
+    line_numbers = range(ballots_start + 1, ballots_end + 1)
+    problems = parser.add(lines[ballots_start:ballots_end], line_numbers)
+    if ballots_end == len(lines):
+        if problems:  # any names were parsed as ballots, so only the first error means much
+            raise BallotFileError(problems[0])
+        raise refusal(ballots_end, "the file ends without the line that ends the ballots, a lone 0")
+
+    names_start = ballots_end + 1
+    names_end = _find_source_note(lines, names_start, candidate_count)
+    candidates, title = _read_names(
+        lines[:names_end], names_start, candidate_count, withdrawn, problems
+    )
     if problems:
         raise BallotFileError(*problems[:MAX_ERRORS])
-    content = FileContent(candidates, "ranking", ballots.weighted, title, seats)
-    if notes_at < len(lines):
+
+    content = FileContent(candidates, "ranking", parser.weighted, title, seats)
+    if names_end < len(lines):
         content.warnings.append(
-            f"line {notes_at + 1}: everything after the title is ignored; check that "
+            f"line {names_end + 1}: everything after the title is ignored; check that "
             f"{excerpt(title)} is the title, and not a candidate"
         )
     rules.report_to(content, origins)
     return content
 
 
-def _find_source_note(lines: Sequence[bytes], start: int, count: int) -> int:
+def _check_line_lengths(lines: Sequence[bytes]) -> None:
+    if max(map(len, lines), default=0) > MAX_LINE_BYTES:
+        long_index = next(index for index, line in enumerate(lines) if len(line) > MAX_LINE_BYTES)
+        _raise_at(lines, long_index, f"a line may have at most {MAX_LINE_BYTES} bytes")
+
+
+def _read_header(lines: Sequence[bytes], index: int) -> tuple[int, int]:
+    """Return the numbers of candidates and of seats in this line. Raises BallotFileError."""
+    line = lines[index] if index < len(lines) else b""
+    header = _HEADER.fullmatch(line)
+    if header is None:
+        reason = "a BLT file begins with exactly two numbers: candidates and seats"
+        if b"," in line:
+            reason += "; a spreadsheet added commas"
+        _raise_at(lines, index, reason)
+    candidate_count = int(header[1])
+    seats = int(header[2])
+    if not 1 <= candidate_count <= MAX_CANDIDATES:
+        _raise_at(lines, index, f"there must be 1 to {MAX_CANDIDATES} candidates")
+    if not 1 <= seats <= candidate_count:
+        _raise_at(lines, index, f"{candidate_count} candidates can't fill {seats} seats")
+    return candidate_count, seats
+
+
+def _read_withdrawn(lines: Sequence[bytes], index: int, candidate_count: int) -> frozenset[int]:
+    """Return the candidates that a line such as `-2 -5` withdraws; none for any other line."""
+    match = _WITHDRAWN.fullmatch(lines[index]) if index < len(lines) else None
+    if match is None:
+        return frozenset()
+    withdrawn = frozenset(int(number.removeprefix(b"-")) for number in match[1].split())
+    is_proper_subset = withdrawn < set(range(1, candidate_count + 1))
+    if not is_proper_subset:
+        reason = f"withdrawn candidates must be among 1 to {candidate_count}, and one must remain"
+        _raise_at(lines, index, reason)
+    return withdrawn
+
+
+def _find_source_note(lines: Sequence[bytes], start: int, candidate_count: int) -> int:
     """Return where the text after the title begins, if that is a source and a comment in quotes.
 
-    Droop's files have these two lines. Any other text there is more likely a surplus name.
+    Droop's files have these two lines. Any other text there is more likely a surplus name, and the
+    result is then the number of lines.
     """
-    filled = [at for at in range(start, len(lines)) if not _BLANK.fullmatch(lines[at])]
-    note = filled[count + 1 : count + 3]
-    is_note = bool(note[1:]) and all(lines[at].lstrip().startswith(b'"') for at in note)
-    return note[0] if is_note else len(lines)
+    filled = [index for index in range(start, len(lines)) if not _BLANK.fullmatch(lines[index])]
+    after_title = filled[candidate_count + 1 :]
+    note_indexes = after_title[:_SOURCE_NOTE_LINES]
+    are_quoted = all(lines[index].lstrip().startswith(b'"') for index in note_indexes)
+    if len(note_indexes) == _SOURCE_NOTE_LINES and are_quoted:
+        return note_indexes[0]
+    return len(lines)
 
 
 def _read_names(
     lines: Sequence[bytes],
     start: int,
-    count: int,
+    candidate_count: int,
     withdrawn: Collection[int],
     problems: list[LineError],
 ) -> tuple[tuple[Candidate, ...], str]:
-    """Return the candidates and the title. Errors are appended to `problems`."""
+    """Return the candidates and the title. The first error is appended to `problems`."""
+    packed_names = split_packed_names([line.decode() for line in lines[start:]], candidate_count)
+    if packed_names:
+        numbered_lines = [(start + 1, text.encode()) for text in packed_names]
+    else:
+        numbered_lines = list(enumerate(lines[start:], start + 1))
+
     candidates = list[Candidate]()
     title = None
-    packed = split_packed_names([line.decode() for line in lines[start:]], count)
-    numbered = enumerate(lines[start:], start + 1)
-    for number, line in [(start + 1, text.encode()) for text in packed] or numbered:
+    for number, line in numbered_lines:
         try:
-            if not (found := split_name_line(line.decode())):
+            texts = split_name_line(line.decode())
+            if not texts:
                 continue
-            if len(candidates) < count:
-                gone = len(candidates) + 1 in withdrawn
-                candidates.append(parse_candidate(found, withdrawn=gone))
+            if len(candidates) < candidate_count:
+                has_withdrawn = len(candidates) + 1 in withdrawn
+                candidates.append(parse_candidate(texts, withdrawn=has_withdrawn))
             elif title is None:
-                title = parse_title(found)
+                title = parse_title(texts)
             else:
-                more = (
-                    f"only comments, which begin with #, may follow the {count} names and the title"
+                reason = (
+                    f"only comments, which begin with #, may follow the {candidate_count} names "
+                    "and the title"
                 )
-                problems.append(LineError(number, f"{excerpt(line)}: {more}"))
+                problems.append(LineError(number, f"{excerpt(line)}: {reason}"))
                 break
         except ValueError as error:
             problems.append(LineError(number, f"{excerpt(line)}: {error}"))
             break
     else:
-        if len(candidates) < count:
-            missing = f"the file ends after {len(candidates)} names of {count} candidates"
-            problems.append(LineError(len(lines), missing))
+        if len(candidates) < candidate_count:
+            reason = f"the file ends after {len(candidates)} names of {candidate_count} candidates"
+            problems.append(LineError(len(lines), reason))
     return tuple(candidates), title or ""
 
 
-def _next_content_line(lines: Sequence[bytes], start: int) -> int:
-    """Return the index of the next line that is neither blank nor a comment."""
-    places = range(start, len(lines))
-    return next((at for at in places if not _BLANK.fullmatch(lines[at])), len(lines))
+def _find_content_line(lines: Sequence[bytes], start: int) -> int:
+    """Return the index of the next line that is neither blank nor a comment, or `len(lines)`."""
+    for index in range(start, len(lines)):
+        if not _BLANK.fullmatch(lines[index]):
+            return index
+    return len(lines)
 
 
 def _find_ballots_end(lines: Sequence[bytes], start: int) -> int:
-    """Return the index of the line that ends the ballots."""
-    places = range(start, len(lines))
-    return next(
-        (at for at in places if lines[at][:1] == b"0" and _END.fullmatch(lines[at])), len(lines)
-    )
+    """Return the index of the line that ends the ballots, or `len(lines)`."""
+    for index in range(start, len(lines)):
+        # The first test spares nearly every ballot the regular expression.
+        if lines[index][:1] == b"0" and _END.fullmatch(lines[index]):
+            return index
+    return len(lines)
 
 
-def _raise_at(lines: Sequence[bytes], at: int, reason: str) -> Never:
-    what = f"{excerpt(lines[at])}: " if at < len(lines) else "the file ends here: "
-    raise BallotFileError(LineError(min(at + 1, max(len(lines), 1)), what + reason))
+def _raise_at(lines: Sequence[bytes], index: int, reason: str) -> Never:
+    """Raise BallotFileError for the line with this index, which may be past the file's end."""
+    if index < len(lines):
+        raise refusal(index + 1, f"{excerpt(lines[index])}: {reason}")
+    raise refusal(max(len(lines), 1), f"the file ends here: {reason}")
 
 
 def write_blt(ballot_set: BallotSet) -> bytes:
@@ -303,29 +380,40 @@ def write_blt(ballot_set: BallotSet) -> bytes:
     """
     if ballot_set.question.kind == "scoring":
         raise ValueError("a BLT file holds rankings, and these ballots hold scores")
-    return "".join(f"{line}\n" for line in _lines(ballot_set)).encode()
+    return "".join(f"{line}\n" for line in _format_lines(ballot_set)).encode()
 
 
-def _lines(ballot_set: BallotSet) -> Iterator[str]:
-    numbers = [at for at, each in enumerate(ballot_set.candidates, 1) if not each.withdrawn]
-    candidates = len(ballot_set.candidates)
-    yield f"{candidates} {min(ballot_set.question.seats, candidates)}"  # the format allows no more
-    if gone := [f"-{at}" for at, each in enumerate(ballot_set.candidates, 1) if each.withdrawn]:
-        yield " ".join(gone)
+def _format_lines(ballot_set: BallotSet) -> Iterator[str]:
+    standing_numbers = list[int]()  # each choice's number in the file
+    withdrawn_numbers = list[int]()
+    for number, candidate in enumerate(ballot_set.candidates, 1):
+        if candidate.withdrawn:
+            withdrawn_numbers.append(number)
+        else:
+            standing_numbers.append(number)
+
+    candidate_count = len(ballot_set.candidates)
+    seats = min(ballot_set.question.seats, candidate_count)  # the format allows no more
+    yield f"{candidate_count} {seats}"
+    if withdrawn_numbers:
+        yield " ".join(f"-{number}" for number in withdrawn_numbers)
+
     for packed, votes in sorted(ballot_set.profile.items()):
-        ranks = (
-            [numbers[choice] for choice in (rank if isinstance(rank, tuple) else (rank,))]
-            for rank in unpack(ballot_set.question, packed)
-        )
-        yield " ".join([str(votes), *("=".join(map(str, rank)) for rank in ranks), "0"])
+        ranks = list[str]()
+        for rank in unpack(ballot_set.question, packed):
+            choices = rank if isinstance(rank, tuple) else (rank,)
+            ranks.append("=".join(str(standing_numbers[choice]) for choice in choices))
+        yield " ".join([str(votes), *ranks, "0"])
     yield "0"
-    yield from (_quoted(_full_name(each)) for each in ballot_set.candidates)
-    yield _quoted(ballot_set.title or "No title")
+
+    for candidate in ballot_set.candidates:
+        yield _quote(_format_name(candidate))
+    yield _quote(ballot_set.title or "No title")
 
 
-def _full_name(candidate: Candidate) -> str:
+def _format_name(candidate: Candidate) -> str:
     return f"{candidate.name} ({candidate.party})" if candidate.party else candidate.name
 
 
-def _quoted(text: str) -> str:
+def _quote(text: str) -> str:
     return '"' + visible(text).replace('"', "'") + '"'

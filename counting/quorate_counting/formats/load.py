@@ -15,6 +15,7 @@ from quorate_counting.formats.candidate_names import unique_labels
 from quorate_counting.formats.debian import looks_like_tally_sheet, read_tally_sheet
 from quorate_counting.formats.model import (
     VOID,
+    WHOLE_FILE,
     BallotSet,
     Candidate,
     CountOptions,
@@ -42,84 +43,104 @@ _SHEET_OPTIONS = (
     "decimal_mark",
     "empty",
 )
+"""The fields of `ReadOptions` that only a table can use."""
 
 
 def read(
-    data: bytes, options: CountOptions, encoding: str | None = None, how: ReadOptions | None = None
+    data: bytes,
+    options: CountOptions,
+    encoding: str | None = None,
+    how: ReadOptions | None = None,
 ) -> BallotSet:
-    """Parse a ballot file.
+    """Parse a ballot file. `options` say how it is counted, and `how` how it is read.
 
     Without `encoding`, text that is not Unicode is read as Latin-1 with a warning. Raises
     BallotFileError for an invalid file, and QuestionError for an unknown method.
     """
     if len(data) > MAX_BYTES:
-        raise refusal(0, f"it is larger than {MAX_BYTES // 1024**2} MiB")
-    how = how or ReadOptions()
+        raise refusal(WHOLE_FILE, f"it is larger than {MAX_BYTES // 1024**2} MiB")
+    read_options = how or ReadOptions()
     try:
         if is_workbook(data):
-            tables = read_tables(data, sheet=how.sheet, leading_zeros=False)
-            content = read_sheets(tables, options, how)
+            tables = read_tables(data, sheet=read_options.sheet, leading_zeros=False)
+            content = read_sheets(tables, options, read_options)
         else:
-            utf8, guess = as_utf8(data, encoding)
-            content = _read_text(utf8, options, how)
-            if guess:
-                warning = f"this is not UTF-8, and was read as {guess}; if that is wrong, name its"
-                content.warnings.insert(0, f"{warning} --encoding")
+            utf8, guessed_encoding = as_utf8(data, encoding)
+            content = _read_text(utf8, options, read_options)
+            if guessed_encoding:
+                content.warnings.insert(
+                    0,
+                    f"this is not UTF-8, and was read as {guessed_encoding}; if that is wrong, "
+                    "name its --encoding",
+                )
     except InputError as error:
         raise refusal(error.line, str(error)) from None
     if not content.ambiguous_weight:
-        return _fit_to_method(content, options, how)
+        return _fit_to_method(content, options, read_options)
+
     content.warnings.append(
         f"the point in a weight such as {content.ambiguous_weight} is read as a decimal point; "
         "if it marks thousands, add --decimal-mark comma"
     )
-    other = read(data, options, encoding, replace(how, decimal_mark="comma"))
-    return replace(_fit_to_method(content, options, how), as_thousands=other)
+    # The count refuses the file if the two readings give different outcomes.
+    as_thousands = read(data, options, encoding, replace(read_options, decimal_mark="comma"))
+    return replace(_fit_to_method(content, options, read_options), as_thousands=as_thousands)
 
 
-def _read_text(utf8: bytes, options: CountOptions, how: ReadOptions) -> FileContent:
+def _read_text(utf8: bytes, options: CountOptions, read_options: ReadOptions) -> FileContent:
+    """Detect the format of a text, and read it. A text of no other format is a table."""
     if not utf8.strip():
-        raise refusal(0, "it is empty")
+        raise refusal(WHOLE_FILE, "it is empty")
     if b"\n" not in utf8:
-        utf8 = utf8.replace(b"\r", b"\n")
-    misplaced = [*_SHEET_OPTIONS, "best"]
-    if content := read_archive_format(utf8, options.question(), how):
-        misplaced.remove("best")
+        utf8 = utf8.replace(b"\r", b"\n")  # the line ends of classic Mac OS
+
+    inapplicable_options = [*_SHEET_OPTIONS, "best"]
+    if content := read_archive_format(utf8, options.question(), read_options):
+        inapplicable_options.remove("best")  # it can order PrefLib's categories
     elif looks_like_blt(utf8):
-        content = read_blt(utf8, how)
+        content = read_blt(utf8, read_options)
     elif looks_like_tally_sheet(utf8):
-        content = read_tally_sheet(utf8.decode(), how)
+        content = read_tally_sheet(utf8.decode(), read_options)
     elif looks_like_abif(utf8):
-        content = read_abif(utf8.decode(), options.question(), how)
+        content = read_abif(utf8.decode(), options.question(), read_options)
     else:
-        return read_sheets(_read_csv(utf8, how), options, how)
-    if given := [name for name in misplaced if getattr(how, name)]:
-        raise refusal(0, f"--{given[0].replace('_', '-')} is for tables, and this file is not one")
+        return read_sheets(_read_csv(utf8, read_options), options, read_options)
+
+    for name in inapplicable_options:
+        if getattr(read_options, name):
+            raise refusal(
+                WHOLE_FILE, f"--{name.replace('_', '-')} is for tables, and this file is not one"
+            )
     return content
 
 
-def _read_csv(utf8: bytes, how: ReadOptions) -> list[Table]:
-    tables = read_tables(utf8, "utf-8", how.sheet)
+def _read_csv(utf8: bytes, read_options: ReadOptions) -> list[Table]:
+    tables = read_tables(utf8, "utf-8", read_options.sheet)
     if is_one_column(tables[0].rows):
         with suppress(InputError):  # names in quotes of their own are cells after all
             return read_tables(utf8, "utf-8", one_column=True)
     return tables
 
 
-def _fit_to_method(content: FileContent, options: CountOptions, how: ReadOptions) -> BallotSet:
-    question = _with_no_opinion(_question(content, options), content, how)
-    found, decimals = content.weighted.profile()
-    void = found.pop(VOID, 0)
-    profile: Profile = found
+def _fit_to_method(
+    content: FileContent, options: CountOptions, read_options: ReadOptions
+) -> BallotSet:
+    """Return a file's ballots as answers of the kind that the method counts."""
+    question = _apply_no_opinion(_build_question(content, options), content, read_options)
+    answers, decimals = content.weighted.profile()
+    void = answers.pop(VOID, 0)
+    profile: Profile = answers
+
     if question.kind == "scoring" and content.kind != "scoring":
-        raise refusal(0, f"the file has rankings, but {options.method} needs scores")
+        raise refusal(WHOLE_FILE, f"the file has rankings, but {options.method} needs scores")
     if question.kind == "choosing" and content.kind == "ranking":
         profile = _rankings_to_choices(question, profile)
         _check_not_all_approved(question, profile)
     elif question.kind == "choosing":
-        void += _remove_overvotes(question, found, how, content)
+        void += _remove_overvotes(question, answers, read_options, content)
+
     if question.counting_method.is_motion:
-        profile = _in_order_of_motion(question, profile)
+        profile = _renumber_for_motion(question, profile)
         question = replace(question, choices=MOTION_CHOICES)
         content.candidates = tuple(map(Candidate, MOTION_CHOICES))
     elif set(map(meaning_of, question.choices)) - {"Abstain"} == {"Yes", "No"}:
@@ -127,20 +148,22 @@ def _fit_to_method(content: FileContent, options: CountOptions, how: ReadOptions
             "Yes and No are counted as candidates; --method motion says whether it is adopted"
         )
     return BallotSet(
-        content.title,
-        question,
-        content.candidates,
-        profile,
-        decimals,
-        tuple(content.warnings),
-        tuple(content.notes),
-        void,
+        title=content.title,
+        question=question,
+        candidates=content.candidates,
+        profile=profile,
+        decimals=decimals,
+        warnings=tuple(content.warnings),
+        notes=tuple(content.notes),
+        void=void,
     )
 
 
-def _question(content: FileContent, options: CountOptions) -> Question:
+def _build_question(content: FileContent, options: CountOptions) -> Question:
     """Return the question that the ballots answer."""
-    choices = unique_labels([each for each in content.candidates if not each.withdrawn])
+    choices = unique_labels(
+        [candidate for candidate in content.candidates if not candidate.withdrawn]
+    )
     seats = options.seats or content.seats
     question = replace(
         options.question(choices), text=content.title, seats=seats, top=content.top or options.top
@@ -148,54 +171,57 @@ def _question(content: FileContent, options: CountOptions) -> Question:
     method = question.counting_method
     if method.single_seat and seats > 1:
         reason = f"it is for {seats} seats, and {method.short_name} elects one"
-        raise refusal(0, f"{reason}; use --seats 1, or another --method")
-    most = (
-        1
-        if method.one_choice
-        else min(seats, question.max)
-        if method.max_is_seats
-        else question.max
-    )
-    return replace(question, max=most)
+        raise refusal(WHOLE_FILE, f"{reason}; use --seats 1, or another --method")
+    if method.one_choice:
+        return replace(question, max=1)
+    if method.max_is_seats:
+        return replace(question, max=min(seats, question.max))
+    return question
 
 
-def _with_no_opinion(question: Question, content: FileContent, how: ReadOptions) -> Question:
+def _apply_no_opinion(
+    question: Question, content: FileContent, read_options: ReadOptions
+) -> Question:
     """Return the question that leaves candidates with "No opinion" out of comparisons."""
-    if not content.no_opinion and not how.no_opinion:
+    if not content.no_opinion and not read_options.no_opinion:
         return question
     if "no_opinion" in question.counting_method.options:
-        left_out = "an unranked candidate" if how.no_opinion else "a candidate with 'No opinion'"
+        left_out = (
+            "an unranked candidate" if read_options.no_opinion else "a candidate with 'No opinion'"
+        )
         content.notes.append(f"{left_out} takes no part in that ballot's comparisons")
         return replace(question, no_opinion=True)
-    if how.no_opinion:
-        raise refusal(0, f"--no-opinion does not apply: {question.method} compares no pairs")
+    if read_options.no_opinion:
+        raise refusal(
+            WHOLE_FILE, f"--no-opinion does not apply: {question.method} compares no pairs"
+        )
     content.notes.append("a candidate with 'No opinion' is not ranked")
     return question
 
 
-def _in_order_of_motion(question: Question, profile: Profile) -> Profile:
+def _renumber_for_motion(question: Question, profile: Profile) -> Profile:
     """Renumber the choices as Yes, No and Abstain, which a motion counts by their position."""
     meanings = [meaning_of(name) for name in question.choices]
     if not all(meanings):
         others = listing(name for name in question.choices if not meaning_of(name))
-        raise refusal(0, f"the votes on a motion are Yes, No or Abstain, not {others}")
-    ordered = dict[bytes, int]()
+        raise refusal(WHOLE_FILE, f"the votes on a motion are Yes, No or Abstain, not {others}")
+    renumbered = dict[bytes, int]()
     for packed, votes in profile.items():
         answer = bytes(MOTION_CHOICES.index(meanings[choice]) for choice in packed)
-        ordered[answer] = ordered.get(answer, 0) + votes
-    return ordered
+        renumbered[answer] = renumbered.get(answer, 0) + votes
+    return renumbered
 
 
 def _remove_overvotes(
-    question: Question, profile: dict[bytes, int], how: ReadOptions, content: FileContent
+    question: Question, profile: dict[bytes, int], read_options: ReadOptions, content: FileContent
 ) -> int:
     """Remove the answers that choose too many, and return their weight."""
     total = sum(profile.values())
     overvotes = [packed for packed in profile if len(unpack(question, packed)) > question.max]
     void = sum(map(profile.pop, overvotes))
-    if 2 * void > total and not how.overvote:
+    if 2 * void > total and not read_options.overvote:
         raise refusal(
-            0,
+            WHOLE_FILE,
             f"most ballots choose more than {question.max}; if voters could choose several, add "
             "--seats N or use --method approval, and otherwise add --overvote void",
         )
@@ -205,10 +231,11 @@ def _remove_overvotes(
 
 
 def _check_not_all_approved(question: Question, profile: Profile) -> None:
+    """Raise BallotFileError if reading rankings as approvals makes every ballot approve all."""
     everybody = pack(question, range(len(question.choices)))
     if len(question.choices) > question.seats and profile.keys() - {b""} == {everybody}:
         raise refusal(
-            0,
+            WHOLE_FILE,
             f"every ballot ranks all candidates, so {question.method} would give them all the same "
             "votes; choose a --method for rankings",
         )
@@ -219,24 +246,25 @@ def _rankings_to_choices(question: Question, rankings: Profile) -> Profile:
 
     A shared rank that would exceed `max` is left out entirely.
     """
-    ranked = replace(question, method="schulze")
-    chosen = dict[bytes, int]()
-    wide = is_wide(question)
+    ranking_question = replace(question, method="schulze")
+    profile = dict[bytes, int]()
+    has_wide_choices = is_wide(question)
     for packed, votes in rankings.items():
-        if wide or EQUAL_RANK in packed:
-            answer = pack(question, sorted(_first(unpack(ranked, packed), question.max)))
+        if has_wide_choices or EQUAL_RANK in packed:
+            ranks = unpack(ranking_question, packed)
+            answer = pack(question, sorted(_take_top_choices(ranks, question.max)))
         else:  # the common case: one byte for each choice
             answer = bytes(sorted(packed[: question.max]))
-        chosen[answer] = chosen.get(answer, 0) + votes
-    return chosen
+        profile[answer] = profile.get(answer, 0) + votes
+    return profile
 
 
-def _first(ranks: Answer, most: int) -> tuple[int, ...]:
+def _take_top_choices(ranks: Answer, most: int) -> tuple[int, ...]:
     """Return the choices of the top ranks, for as long as a whole rank fits within `most`."""
-    found: tuple[int, ...] = ()
+    top_choices: tuple[int, ...] = ()
     for rank in ranks:
-        together = rank if isinstance(rank, tuple) else (rank,)
-        if len(found) + len(together) > most:
+        choices = rank if isinstance(rank, tuple) else (rank,)
+        if len(top_choices) + len(choices) > most:
             break
-        found += together
-    return found
+        top_choices += choices
+    return top_choices

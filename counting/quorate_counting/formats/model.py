@@ -7,13 +7,13 @@ of a vote for 1.5.
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from quorate_counting.answer_words import check_answer_order
 from quorate_counting.answers import Profile
 from quorate_counting.counter import count
 from quorate_counting.decision import Context, has_rules
-from quorate_counting.questions import YES_NO_GRADES, Question
+from quorate_counting.questions import DEFAULT_TOP, YES_NO_GRADES, Question
 from quorate_counting.registry import Kind, find_method
 from quorate_counting.result import Result
 
@@ -21,7 +21,17 @@ MAX_CANDIDATES = 1000
 MAX_LINE_BYTES = 64 * 1024
 MAX_ERRORS = 10
 """The most errors reported for one file: a bad line seldom comes alone."""
-_MAX_EXCERPT = 40  # characters of a long line
+WHOLE_FILE = 0
+"""The line number of an error that concerns no single line."""
+VOID = b"\xff\xff\xff"
+"""Stands for a spoilt ballot among packed answers. No answer packs to it."""
+MAX_DIGITS = 12
+"""The most digits in a weight, before any decimal point."""
+MAX_VOTES = 10**15
+"""The most votes in a file, in its scaled unit. Much larger integers do not survive JSON."""
+_MAX_EXCERPT_CHARS = 40
+_MAX_UTF8_CHAR_BYTES = 4
+_WEIGHT = re.compile(rf"([0-9]{{1,{MAX_DIGITS}}})(?:\.([0-9]{{1,6}}))?")
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,22 +43,30 @@ class CountOptions:
 
     method: str
     seats: int | None = None
-    top: int = 5
+    top: int = DEFAULT_TOP
     grades: tuple[str, ...] = ()
     ties: str = "lot"
 
     def __post_init__(self) -> None:
         """Validate the options on a sample question."""
-        small: dict[str, object] = {"id": "1", "text": "?", "choices": ("a", "b")}
-        small |= {"method": self.method, "top": self.top, "ties": self.ties}
-        sample = Question.from_json(small | ({"grades": self.grades} if self.grades else {}))
+        fields: dict[str, object] = {
+            "id": "1",
+            "text": "?",
+            "choices": ("a", "b"),
+            "method": self.method,
+            "top": self.top,
+            "ties": self.ties,
+        }
+        if self.grades:
+            fields["grades"] = self.grades
+        sample = Question.from_json(fields)
         if self.grades:
             check_answer_order(sample)
 
     def question(self, choices: tuple[str, ...] = ()) -> Question:
         """Return a question with these options. Without choices, it tells what a cell may hold."""
         method = find_method(self.method)
-        has_own_grades = method and method.yes_or_no and method.scale
+        default_grades = YES_NO_GRADES if method and method.yes_or_no and method.scale else ()
         return Question(
             id="1",
             text="",
@@ -57,14 +75,14 @@ class CountOptions:
             max=len(choices),
             seats=self.seats or 1,
             top=self.top,
-            grades=self.grades or (YES_NO_GRADES if has_own_grades else ()),
+            grades=self.grades or default_grades,
             ties=self.ties,
         )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReadOptions:
-    """How to read a file, where it cannot tell by itself. None leaves the choice to the reader.
+    """The user's options for reading a file. None leaves the choice to the reader.
 
     Each field is the option of `quorate count` with that name, which messages mention.
 
@@ -74,13 +92,14 @@ class ReadOptions:
         ignore: the headings of columns to leave out.
         keep: the columns or rows that are candidates, although they look like something else.
         weight: the heading of the column with each ballot's weight.
-        columns: what the columns of a sheet stand for.
+        columns: whether the columns of a sheet stand for candidates, ranks or voters.
         best: which number is the best rank.
         no_opinion: a candidate who is not ranked takes no part in that ballot's comparisons.
         overvote: for a rank with several candidates: skip it, stop before it, or void the ballot.
-        repeated_rank: the same, for a candidate's second rank.
-        skipped_rank: the same, for an unused rank. "stop-at-two" skips one, but not two in a row.
-        unreadable: for a ballot with a cell that has no meaning.
+        repeated_rank: the same choices, for a candidate's second rank.
+        skipped_rank: the same choices, for an unused rank. "stop-at-two" skips one unused rank,
+            but stops before two in a row.
+        unreadable: for a ballot with a cell that has no meaning: void it, or refuse the file.
         decimal_mark: in a table's weights. The other sign then marks thousands.
         empty: the texts that stand for an empty cell, such as `*`.
     """
@@ -114,10 +133,13 @@ class Candidate:
 class BallotSet:
     """The ballots of one question, ready to be counted.
 
-    The question's choices are the candidates who did not withdraw, in order. The weights in
-    `profile`, and the spoilt ballots in `void`, are in units of 10 ** -`decimals` votes. `notes`
-    tell the user how the file was read, and `warnings` what to check. If weights such as 1.200 are
-    ambiguous, `as_thousands` is the other reading.
+    Attributes:
+        question: its choices are the candidates who did not withdraw, in order.
+        profile: the answers. Their weights are in units of 10 ** -`decimals` votes.
+        warnings: what the user should check.
+        notes: how the file was read.
+        void: the spoilt ballots, in the units of `profile`.
+        as_thousands: if weights such as 1.200 are ambiguous, the ballots with 1200 for 1.2.
     """
 
     title: str
@@ -134,7 +156,9 @@ class BallotSet:
         """Count the ballots. The result's void ballots include the spoilt ones."""
         context = replace(context or Context(), invalid=self.void)
         result = count(self.question, self.profile, lot, context)
-        return result if has_rules(self.question) else replace(result, void=result.void + self.void)
+        if has_rules(self.question):
+            return result  # applying the rules has added `context.invalid`
+        return replace(result, void=result.void + self.void)
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,16 +184,20 @@ class BallotFileError(ValueError):
 def excerpt(text: str | bytes) -> str:
     """Return a text in quotes, shortened to fit an error message."""
     if isinstance(text, bytes):
-        text = text[: 4 * _MAX_EXCERPT].decode(errors="replace")
+        text = text[: _MAX_UTF8_CHAR_BYTES * _MAX_EXCERPT_CHARS].decode(errors="replace")
     text = " ".join(text.split())
-    return f"'{text}'" if len(text) <= _MAX_EXCERPT else f"'{text[:_MAX_EXCERPT]}...'"
+    if len(text) > _MAX_EXCERPT_CHARS:
+        return f"'{text[:_MAX_EXCERPT_CHARS]}...'"
+    return f"'{text}'"
 
 
 def listing(texts: Iterable[str], most: int = 30) -> str:
     """Return texts in quotes for a message, and only the number of those beyond `most`."""
-    every = list(texts)
-    more = f" and {len(every) - most:,} more" if len(every) > most else ""
-    return ", ".join(map(excerpt, every[:most])) + more
+    all_texts = list(texts)
+    listed = ", ".join(map(excerpt, all_texts[:most]))
+    if len(all_texts) > most:
+        return f"{listed} and {len(all_texts) - most:,} more"
+    return listed
 
 
 def refusal(line: int, text: str) -> BallotFileError:
@@ -177,28 +205,30 @@ def refusal(line: int, text: str) -> BallotFileError:
     return BallotFileError(LineError(line, text))
 
 
-VOID = b"\xff\xff\xff"
-"""Stands for a spoilt ballot among packed answers. No answer packs to it."""
-MAX_DIGITS = 12
-MAX_VOTES = 10**15
-"""In the scaled unit. Much larger integers are not interoperable in JSON."""
-_WEIGHT = re.compile(rf"([0-9]{{1,{MAX_DIGITS}}})(?:\.([0-9]{{1,6}}))?")
+class Weight(NamedTuple):
+    """An exact decimal weight: `digits * 10 ** -decimals`. 1.25 is `Weight(125, 2)`."""
+
+    digits: int
+    decimals: int = 0
 
 
 @dataclass(slots=True)
 class WeightedBallots:
-    """Collects ballots: integer weights in `whole`, the others in `fractions`.
+    """Collects the ballots of a file by their packed answers.
 
-    A fraction is a packed answer, its weight's digits, and how many of them are decimals.
+    Attributes:
+        whole: for each answer, the sum of its integer weights.
+        fractions: the answers whose weights have decimals. Their common unit is not known until
+            the whole file is read.
     """
 
     whole: dict[bytes, int] = field(default_factory=dict[bytes, int])
-    fractions: list[tuple[bytes, int, int]] = field(default_factory=list[tuple[bytes, int, int]])
+    fractions: list[tuple[bytes, Weight]] = field(default_factory=list[tuple[bytes, Weight]])
 
     def add(self, packed: bytes, digits: int, decimals: int = 0) -> None:
         """Add equal ballots with a total weight of digits * 10 ** -decimals."""
         if decimals:
-            self.fractions.append((packed, digits, decimals))
+            self.fractions.append((packed, Weight(digits, decimals)))
         else:
             self.whole[packed] = self.whole.get(packed, 0) + digits
 
@@ -207,24 +237,27 @@ class WeightedBallots:
 
         Raises BallotFileError if there are too many votes.
         """
-        decimals = max((each for _, _, each in self.fractions), default=0)
+        decimals = max((weight.decimals for _, weight in self.fractions), default=0)
         profile = {packed: votes * 10**decimals for packed, votes in self.whole.items()}
-        for packed, digits, own in self.fractions:
-            profile[packed] = profile.get(packed, 0) + digits * 10 ** (decimals - own)
+        for packed, weight in self.fractions:
+            scaled_weight = weight.digits * 10 ** (decimals - weight.decimals)
+            profile[packed] = profile.get(packed, 0) + scaled_weight
         if sum(profile.values()) > MAX_VOTES:
-            fractions = f" with {decimals} decimals" if decimals else ""
-            raise BallotFileError(
-                LineError(0, f"there are more votes{fractions} than can be counted")
-            )
+            with_decimals = f" with {decimals} decimals" if decimals else ""
+            raise refusal(WHOLE_FILE, f"there are more votes{with_decimals} than can be counted")
         return profile, decimals
 
 
 @dataclass(slots=True)
 class FileContent:
-    """What a reader found in a file. `kind` says how the answers in `weighted` are packed.
+    """The candidates and ballots that a reader found in a file.
 
-    The answers are about the candidates who did not withdraw. `top` is the highest score, if the
-    file states it. `ambiguous_weight` is one whose decimal point could also mark thousands.
+    Attributes:
+        kind: how the answers in `weighted` are packed.
+        weighted: the answers. They are about the candidates who did not withdraw.
+        top: the highest score, if the file states it.
+        no_opinion: the file says that unranked candidates take no part in comparisons.
+        ambiguous_weight: a weight whose decimal point could also mark thousands, or "".
     """
 
     candidates: tuple[Candidate, ...]
@@ -251,11 +284,11 @@ def is_approval(question: Question) -> bool:
     return method.kind == "choosing" and not method.max_is_seats and not method.one_choice
 
 
-def parse_weight(text: str) -> tuple[int, int] | None:
-    """Return a weight's digits and how many of them are decimals, or None if it is invalid."""
-    found = _WEIGHT.fullmatch(text)
-    if found is None:
+def parse_weight(text: str) -> Weight | None:
+    """Return the weight that a text such as `12` or `1.5` is; None if it is invalid or 0."""
+    match = _WEIGHT.fullmatch(text)
+    if match is None:
         return None
-    decimals = found[2] or ""
-    digits = int(found[1] + decimals)
-    return (digits, len(decimals)) if digits else None
+    decimal_digits = match[2] or ""
+    digits = int(match[1] + decimal_digits)
+    return Weight(digits, len(decimal_digits)) if digits else None

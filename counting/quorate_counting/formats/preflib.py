@@ -23,6 +23,7 @@ from quorate_counting.formats.blt import read_blt
 from quorate_counting.formats.model import (
     MAX_ERRORS,
     VOID,
+    WHOLE_FILE,
     BallotFileError,
     FileContent,
     LineError,
@@ -36,184 +37,273 @@ from quorate_counting.formats.model import (
 )
 from quorate_counting.questions import Question
 
-Line = tuple[int, bytes]
-"""A line's number and content."""
+
+class _Line(NamedTuple):
+    """A text, and the number of the line that it comes from."""
+
+    number: int
+    text: bytes
+
 
 _COMMENTS = re.compile(rb"(?:\s*+#[^\n]*+)*+")
-_NOTE = re.compile(rb"# ([A-Z ]+[0-9]*): *(.*)")
+_HEADER_LINE = re.compile(rb"# ([A-Z ]+[0-9]*): *(.*)")
 _DATA_TYPES = (b"soc", b"soi", b"toc", b"toi", b"cat")
 """PrefLib's data types for ballots. Others look similar but mean something else."""
 _CATEGORY = re.compile(rb"\{[^{}]*\}|[0-9]+")
-_WARD = re.compile(rb"[0-9]+,[0-9]+,*\s")
-_NUMBERED = re.compile(rb'"Candidate [0-9]+", *')
+_WARD_HEADER = re.compile(rb"[0-9]+,[0-9]+,*\s")
+_WARD_CANDIDATE = re.compile(rb'"Candidate [0-9]+", *')
 _AS_BLT = bytes.maketrans(b":,{}", b"  ()")
+_ABSENT = _Line(WHOLE_FILE, b"")
+"""Stands for a line that the header lacks."""
 
 
 class _Parts(NamedTuple):
     """The lines of a file, by section."""
 
-    numbers: Line  # of candidates and seats
-    ballots: Sequence[Line]
-    names: Sequence[Line]
-    title: Sequence[Line]
+    numbers: _Line  # of candidates and seats
+    ballots: Sequence[_Line]
+    names: Sequence[_Line]
+    title: Sequence[_Line]
 
 
-Notes = Mapping[bytes, Line]
-"""The header of a PrefLib file: the line and the value of each key."""
+class _CategoryBallot(NamedTuple):
+    """A line of categorical data, such as `12: {1,3},2`."""
+
+    line: _Line
+    voters: bytes
+    categories: list[bytes]
 
 
-def read_archive_format(data: bytes, question: Question, how: ReadOptions) -> FileContent | None:
+_Header = Mapping[bytes, _Line]
+"""The header of a PrefLib file: the value of each key, such as `TITLE`."""
+
+
+def read_archive_format(
+    data: bytes, question: Question, read_options: ReadOptions
+) -> FileContent | None:
     """Parse a UTF-8 file, or return None if it has neither format. Raises BallotFileError."""
-    header = _COMMENTS.match(data)
-    is_preflib = header and re.search(rb"(?m)^# NUMBER ALTERNATIVES:", header[0])
-    if not is_preflib and not (_WARD.match(data) and _NUMBERED.search(data)):
+    comments = _COMMENTS.match(data)
+    is_preflib = comments and re.search(rb"(?m)^# NUMBER ALTERNATIVES:", comments[0])
+    if not is_preflib and not (_WARD_HEADER.match(data) and _WARD_CANDIDATE.search(data)):
         return None
-    lines = list(enumerate((line.strip() for line in data.splitlines()), 1))
-    notes = {note[1]: (at, note[2]) for at, line in lines if (note := _NOTE.match(line))}
-    parts = _preflib(lines, notes) if is_preflib else _ward(lines)
-    _, data_type = notes.get(b"DATA TYPE", (0, b""))
-    content = _read_as_blt(lines, parts, how)
-    _check_voters(notes, content)
+
+    lines = [_Line(number, text.strip()) for number, text in enumerate(data.splitlines(), 1)]
+    header = dict[bytes, _Line]()
+    for line in lines:
+        if match := _HEADER_LINE.match(line.text):
+            header[match[1]] = _Line(line.number, match[2])
+    parts = _split_preflib(lines, header) if is_preflib else _split_ward(lines)
+    content = _read_as_blt(lines, parts, read_options)
+    _check_voters(header, content)
+
+    data_type = header.get(b"DATA TYPE", _ABSENT).text
     if data_type == b"cat":
-        _convert_categories(content, parts.ballots, notes, question, how)
-    elif how.best:
-        raise refusal(0, "--best does not apply: this file's rankings begin with the best")
+        _convert_categories(content, parts.ballots, header, question, read_options)
+    elif read_options.best:
+        raise refusal(WHOLE_FILE, "--best does not apply: this file's rankings begin with the best")
     elif data_type == b"toc" and is_approval(question):
         _drop_last_ranks(content)
     return content
 
 
-def _read_as_blt(lines: Sequence[Line], parts: _Parts, how: ReadOptions) -> FileContent:
-    (at, numbers), ballots, names, title = parts
-    if not names or numbers.split()[0] != b"%d" % len(names):
-        message = f"this number of candidates does not match the {len(names)} names"
-        raise BallotFileError(LineError(at, f"{excerpt(lines[at - 1][1])}: {message}"))
-    as_blt = [(at, numbers)]
-    as_blt += ((at, line.translate(_AS_BLT) + b" 0") for at, line in ballots if line)
-    as_blt += [(names[0][0], b"0"), *names, *title]
+def _read_as_blt(lines: Sequence[_Line], parts: _Parts, read_options: ReadOptions) -> FileContent:
+    """Convert the parts to BLT and read that. Errors quote the original lines."""
+
+    def quote_original(line: _Line) -> str:
+        return excerpt(lines[line.number - 1].text)
+
+    if not parts.names or parts.numbers.text.split()[0] != b"%d" % len(parts.names):
+        reason = f"this number of candidates does not match the {len(parts.names)} names"
+        raise refusal(parts.numbers.number, f"{quote_original(parts.numbers)}: {reason}")
+
+    blt_lines = [parts.numbers]
+    blt_lines += [
+        _Line(ballot.number, ballot.text.translate(_AS_BLT) + b" 0")
+        for ballot in parts.ballots
+        if ballot.text
+    ]
+    end_of_ballots = _Line(parts.names[0].number, b"0")
+    blt_lines += [end_of_ballots, *parts.names, *parts.title]
+
+    blt = b"\n".join(line.text for line in blt_lines)
     try:
-        return read_blt(b"\n".join(line for _, line in as_blt), how, [at for at, _ in as_blt])
+        return read_blt(blt, read_options, origins=[line.number for line in blt_lines])
     except BallotFileError as error:
         problems: list[LineError] = []
-        for problem in error.problems:  # refer to the original line
-            at, line = as_blt[problem.line - 1]
-            problems.append(
-                LineError(at, problem.text.replace(excerpt(line), excerpt(lines[at - 1][1]), 1))
-            )
+        for problem in error.problems:
+            line = blt_lines[problem.line - 1]
+            text = problem.text.replace(excerpt(line.text), quote_original(line), 1)
+            problems.append(LineError(line.number, text))
         raise BallotFileError(*problems) from None
 
 
-def _preflib(lines: Sequence[Line], notes: Notes) -> _Parts:
-    at, kind = notes.get(b"DATA TYPE", (1, b""))
-    if kind not in _DATA_TYPES:
-        wanted = b", ".join(_DATA_TYPES).decode()
-        raise refusal(at, f"PrefLib's data type {excerpt(kind)} is not read, only {wanted}")
-    names = [(at, _quoted(name)) for at, name in _numbered(notes, b"ALTERNATIVE NAME")]
-    at, alternatives = notes[b"NUMBER ALTERNATIVES"]
-    ballots = [(at, line) for at, line in lines if not line.startswith(b"#")]
-    title = [(at, _quoted(text)) for at, text in [notes.get(b"TITLE", (1, b""))] if text]
-    return _Parts((at, alternatives + b" 1"), ballots, names, title)
-
-
-def _numbered(notes: Notes, key: bytes) -> list[Line]:
-    found: list[Line] = []
-    while note := notes.get(b"%s %d" % (key, len(found) + 1)):
-        found.append(note)
-    return found
-
-
-def _check_voters(notes: Notes, content: FileContent) -> None:
-    """Refuse a file that has more or fewer voters than its header says."""
-    at, stated = notes.get(b"NUMBER VOTERS", (0, b""))
-    found = sum(content.weighted.whole.values())
-    if stated.isdigit() and not content.weighted.fractions and stated != b"%d" % found:
+def _split_preflib(lines: Sequence[_Line], header: _Header) -> _Parts:
+    """Return the parts of a PrefLib file. It states no seats, so it is for one."""
+    data_type = header.get(b"DATA TYPE", _Line(1, b""))
+    if data_type.text not in _DATA_TYPES:
+        supported = b", ".join(_DATA_TYPES).decode()
         raise refusal(
-            at,
-            f"the header says {excerpt(stated)} voters, but the ballots add up to {found}; check "
-            "that the file is complete, or delete this line",
+            data_type.number,
+            f"PrefLib's data type {excerpt(data_type.text)} is not read, only {supported}",
+        )
+    alternatives = header[b"NUMBER ALTERNATIVES"]
+    names = _list_numbered(header, b"ALTERNATIVE NAME")
+    title = header.get(b"TITLE", _ABSENT)
+    return _Parts(
+        numbers=_Line(alternatives.number, alternatives.text + b" 1"),
+        ballots=[line for line in lines if not line.text.startswith(b"#")],
+        names=[_Line(name.number, _quote(name.text)) for name in names],
+        title=[_Line(title.number, _quote(title.text))] if title.text else [],
+    )
+
+
+def _list_numbered(header: _Header, key: bytes) -> list[_Line]:
+    """Return the values of `KEY 1`, `KEY 2` and so on, up to the first that is missing."""
+    values: list[_Line] = []
+    while value := header.get(b"%s %d" % (key, len(values) + 1)):
+        values.append(value)
+    return values
+
+
+def _check_voters(header: _Header, content: FileContent) -> None:
+    """Refuse a file that has more or fewer voters than its header says."""
+    stated_voters = header.get(b"NUMBER VOTERS", _ABSENT)
+    if not stated_voters.text.isdigit() or content.weighted.fractions:
+        return
+    total = sum(content.weighted.whole.values())
+    if stated_voters.text != b"%d" % total:
+        raise refusal(
+            stated_voters.number,
+            f"the header says {excerpt(stated_voters.text)} voters, but the ballots add up to "
+            f"{total}; check that the file is complete, or delete this line",
         )
 
 
 def _drop_last_ranks(content: FileContent) -> None:
     """Remove the last rank of complete orders, which holds everybody who was not named."""
     packing = sample_question("ranking", len(content.candidates))
-    ranked = content.weighted
-    content.weighted = WeightedBallots()
-    for packed, digits, decimals in (
-        *((p, n, 0) for p, n in ranked.whole.items()),
-        *ranked.fractions,
-    ):
-        shorter = packed if packed == VOID else pack(packing, unpack(packing, packed)[:-1])
-        content.weighted.add(shorter, digits, decimals)
+
+    def shorten(packed: bytes) -> bytes:
+        return VOID if packed == VOID else pack(packing, unpack(packing, packed)[:-1])
+
+    shortened = WeightedBallots()
+    for packed, votes in content.weighted.whole.items():
+        shortened.add(shorten(packed), votes)
+    for packed, weight in content.weighted.fractions:
+        shortened.add(shorten(packed), weight.digits, weight.decimals)
+    content.weighted = shortened
     content.notes.append("each ballot lists everybody, so its last rank is read as not approved")
 
 
 def _convert_categories(
     content: FileContent,
-    ballots: Sequence[Line],
-    notes: Notes,
+    lines: Sequence[_Line],
+    header: _Header,
     question: Question,
-    how: ReadOptions,
+    read_options: ReadOptions,
 ) -> None:
     """Replace the rankings with what the categories mean for the method.
 
     The lines were read as rankings before, so their numbers are known to be valid.
     """
-    groups = [
-        (at, line, _CATEGORY.findall(line.partition(b":")[2])) for at, line in ballots if line
-    ]
-    names = [name.decode() for _, name in _numbered(notes, b"CATEGORY NAME")]
-    count = len(names) or max((len(found) for _, _, found in groups), default=1)
-    names = names or [f"category {number}" for number in range(1, count + 1)]
-    wrong = f"a ballot is a whole number of voters, a colon and {count} categories"
-    if problems := [
-        LineError(at, f"{excerpt(line)}: {wrong}")
-        for at, line, found in groups
-        if len(found) != count or not line.partition(b":")[0].strip().isdigit()
-    ]:
-        raise BallotFileError(*problems[:MAX_ERRORS])
-    are_points = all(re.fullmatch(r"-?[0-9]{1,3}", name) for name in names)
-    are_rising = int(names[-1]) > int(names[0]) if are_points else meaning_of(names[-1]) == "Yes"
-    last_is_best = how.best == "highest" if how.best else are_rising
-    order = -1 if last_is_best else 1
-    scale_differs = question.best != count - 1 if question.grades else question.best < count - 1
-    if question.kind == "scoring" and scale_differs:
-        reason = f"its {count} categories do not fit the scale of {question.method}"
-        raise refusal(0, f"{reason}; see --top and --grades")
-    content.kind, content.weighted = question.kind, WeightedBallots()
+    ballots = [_split_categories(line) for line in lines if line.text]
+    names = [name.text.decode() for name in _list_numbered(header, b"CATEGORY NAME")]
+    if not names:
+        most_categories = max((len(ballot.categories) for ballot in ballots), default=1)
+        names = [f"category {number}" for number in range(1, most_categories + 1)]
+    _check_category_ballots(ballots, len(names))
+
+    last_is_best = read_options.best == "highest" if read_options.best else _are_rising(names)
+    best_score = len(names) - 1
+    # Grades must match one to one. Points only need to be on the scale.
+    fits_scale = question.best == best_score if question.grades else question.best >= best_score
+    if question.kind == "scoring" and not fits_scale:
+        reason = f"its {len(names)} categories do not fit the scale of {question.method}"
+        raise refusal(WHOLE_FILE, f"{reason}; see --top and --grades")
+
+    content.kind = question.kind
+    content.weighted = WeightedBallots()
     packing = sample_question(question.kind, len(content.candidates))
-    for _, line, found in groups:
-        levels = [sorted({int(n) - 1 for n in re.findall(rb"[0-9]+", g)}) for g in found][::order]
-        content.weighted.add(_pack_levels(packing, levels), int(line.partition(b":")[0]))
-    meaning = {
+    for ballot in ballots:
+        levels = [_parse_category(category) for category in ballot.categories]
+        if last_is_best:
+            levels.reverse()
+        content.weighted.add(_pack_levels(packing, levels), int(ballot.voters))
+
+    best_first = reversed(names) if last_is_best else names
+    meanings = {
         "choosing": "only the first chooses a candidate",
         "ranking": "each is a rank",
-        "scoring": f"they score {count - 1} down to 0",
-    }[question.kind]
+        "scoring": f"they score {best_score} down to 0",
+    }
     content.notes.append(
-        f"the categories, best first (see --best): {listing(names[::order])}; {meaning}"
+        f"the categories, best first (see --best): {listing(best_first)}; {meanings[question.kind]}"
     )
+
+
+def _split_categories(line: _Line) -> _CategoryBallot:
+    voters, _, categories = line.text.partition(b":")
+    return _CategoryBallot(line, voters.strip(), _CATEGORY.findall(categories))
+
+
+def _parse_category(category: bytes) -> list[int]:
+    """Return the choices in a category such as `{1,3}`, ascending and each once."""
+    return sorted({int(number) - 1 for number in re.findall(rb"[0-9]+", category)})
+
+
+def _check_category_ballots(ballots: Sequence[_CategoryBallot], category_count: int) -> None:
+    """Raise BallotFileError unless every ballot has whole voters, and all the categories."""
+    reason = f"a ballot is a whole number of voters, a colon and {category_count} categories"
+    problems = [
+        LineError(ballot.line.number, f"{excerpt(ballot.line.text)}: {reason}")
+        for ballot in ballots
+        if len(ballot.categories) != category_count or not ballot.voters.isdigit()
+    ]
+    if problems:
+        raise BallotFileError(*problems[:MAX_ERRORS])
+
+
+def _are_rising(names: Sequence[str]) -> bool:
+    """Return whether the categories' names end with the best: the most points, or Yes."""
+    if all(re.fullmatch(r"-?[0-9]{1,3}", name) for name in names):
+        return int(names[-1]) > int(names[0])
+    return meaning_of(names[-1]) == "Yes"
 
 
 def _pack_levels(packing: Question, levels: Sequence[Sequence[int]]) -> bytes:
     """Pack the candidates of each category, the best first. A candidate's first mention counts."""
-    scores = {c: score for score, level in enumerate(reversed(levels)) for c in level}
-    if packing.kind == "scoring":
-        return pack(packing, [scores.get(c, -1) for c in range(len(packing.choices)) if scores])
-    ranks = [
-        [c for c in level if scores[c] == len(levels) - at] for at, level in enumerate(levels, 1)
+    scores = dict[int, int]()
+    ranks = list[list[int]]()
+    for index, level in enumerate(levels):
+        rank = [choice for choice in level if choice not in scores]
+        ranks.append(rank)
+        scores |= dict.fromkeys(rank, len(levels) - 1 - index)
+
+    if packing.kind == "choosing":
+        return pack(packing, ranks[0])
+    if packing.kind == "ranking":
+        return pack(packing, [rank for rank in ranks if rank])
+    if not scores:
+        return b""  # blank
+    return pack(packing, [scores.get(choice, -1) for choice in range(len(packing.choices))])
+
+
+def _split_ward(lines: Sequence[_Line]) -> _Parts:
+    """Return the parts of a Scottish ward's CSV file."""
+    names = [
+        _Line(line.number, _WARD_CANDIDATE.sub(b"", line.text))
+        for line in lines
+        if _WARD_CANDIDATE.match(line.text)
     ]
-    return pack(packing, ranks[0] if packing.kind == "choosing" else list(filter(None, ranks)))
-
-
-def _ward(lines: Sequence[Line]) -> _Parts:
-    names = [(at, _NUMBERED.sub(b"", line)) for at, line in lines if _NUMBERED.match(line)]
     if not names:
-        raise BallotFileError(LineError(1, "the names of candidates should begin their lines"))
-    ballots = lines[1 : names[0][0] - 1]
-    title = lines[names[-1][0] :]
-    return _Parts((1, lines[0][1].replace(b",", b" ")), ballots, names, title)
+        raise refusal(1, "the names of candidates should begin their lines")
+    return _Parts(
+        numbers=_Line(1, lines[0].text.replace(b",", b" ")),
+        ballots=lines[1 : names[0].number - 1],
+        names=names,
+        title=lines[names[-1].number :],
+    )
 
 
-def _quoted(text: bytes) -> bytes:
+def _quote(text: bytes) -> bytes:
     return b'"%s"' % text.replace(b'"', b'""')

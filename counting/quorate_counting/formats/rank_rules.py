@@ -20,7 +20,10 @@ _OUTCOMES = {
     "void": "the ballot is void",
     "share": "the ballot ends where the method needs one of them",
 }
+"""What each rule does, for messages. "share" keeps a shared rank as it is."""
 _MAX_LINES_SHOWN = 5
+_MAX_COUNTED_GAP = 2
+"""No rule tells a gap of more than two ranks from a gap of two."""
 
 
 class LineReport:
@@ -35,18 +38,21 @@ class LineReport:
 
     def messages(self, origins: Sequence[int] = ()) -> list[str]:
         """Return one message for each remark. `origins` renumbers the lines of a converted file."""
-        return [
-            f"{name_lines({origins[line - 1] for line in lines} if origins else lines)}: {text}"
-            for text, lines in self._lines.items()
-        ]
+        messages = list[str]()
+        for text, lines in self._lines.items():
+            original_lines = {origins[line - 1] for line in lines} if origins else lines
+            messages.append(f"{name_lines(original_lines)}: {text}")
+        return messages
 
 
 def name_lines(lines: Collection[int]) -> str:
     """Return `line 3`, or `7 lines (3, 4, 5, 8, 9, ...)`."""
     if len(lines) == 1:
         return f"line {min(lines)}"
-    shown = ", ".join(map(str, sorted(lines)[:_MAX_LINES_SHOWN]))
-    return f"{len(lines):,} lines ({shown}{', ...' * (len(lines) > _MAX_LINES_SHOWN)})"
+    numbers = ", ".join(map(str, sorted(lines)[:_MAX_LINES_SHOWN]))
+    if len(lines) > _MAX_LINES_SHOWN:
+        numbers += ", ..."
+    return f"{len(lines):,} lines ({numbers})"
 
 
 class RankRules:
@@ -73,43 +79,50 @@ class RankRules:
         Raises ValueError for a repeated rank in a cleaned file, unless the user chose a rule. The
         error gives the candidate's name, or else their number.
         """
-        kept = list[Rank]()
+        counted_ranks = list[Rank]()
         seen = set[int]()
-        skipped = 0
+        skipped_count = 0
         for rank in ranks:
             if not rank:
-                skipped += 1
+                skipped_count += 1
                 continue
-            rule = self._for_skipped(skipped, lines) if skipped else "skip"
-            skipped = 0
-            new = rank
-            if rule == "skip" and (len(rank) > 1 or rank[0] in seen or rank == OVERVOTE):
-                rule, new = self._for_irregular(rank, seen, lines, names or {})
+
+            # Under the rule "skip" the ballot goes on, as it does if nothing is irregular.
+            rule = self._handle_skipped(skipped_count, lines) if skipped_count else "skip"
+            skipped_count = 0
+            new_candidates = rank
+            is_irregular = len(rank) > 1 or rank[0] in seen or rank == OVERVOTE
+            if rule == "skip" and is_irregular:
+                rule, new_candidates = self._handle_irregular(rank, seen, lines, names or {})
+
+            if rule == "stop" and counted_ranks:
+                return counted_ranks
             if rule != "skip":
-                return kept if kept and rule == "stop" else None
-            if new:
-                kept.append(new)
-                seen.update(new)
-        return kept
+                return None
+            if new_candidates:
+                counted_ranks.append(new_candidates)
+                seen.update(new_candidates)
+        return counted_ranks
 
     def report_to(self, content: FileContent, origins: Sequence[int] = ()) -> None:
         """Add what the rules did to the notes and warnings."""
         content.notes += self._notes.messages(origins)
         content.warnings += self._warnings.messages(origins)
 
-    def _for_skipped(self, skipped: int, lines: Sequence[int]) -> str:
+    def _handle_skipped(self, skipped_count: int, lines: Sequence[int]) -> str:
+        """Report the skipped ranks before a used one, and return the rule for them."""
         rule = self._options.skipped_rank or "skip"
         if rule == "stop-at-two":
-            rule = "stop" if skipped > 1 else "skip"
+            rule = "stop" if skipped_count > 1 else "skip"
         if self._options.skipped_rank or not self._cleaned:
             report = self._notes if rule == "skip" else self._warnings
             report.add(f"a rank is skipped; {_OUTCOMES[rule]} (see --skipped-rank)", lines)
         return rule
 
-    def _for_irregular(
+    def _handle_irregular(
         self, rank: Rank, seen: set[int], lines: Sequence[int], names: Mapping[int, str]
     ) -> tuple[str, Rank]:
-        """Return the rule for a shared or repeated rank, and what remains of it under "skip"."""
+        """Report a shared or repeated rank. Return its rule, and what remains of it."""
         if rank == OVERVOTE or len(set(rank)) > 1:
             rule = self._options.overvote or ("stop" if rank == OVERVOTE else "share")
             if rule != "share" or not self._equal_ranks:
@@ -117,19 +130,20 @@ class RankRules:
                 self._warnings.add(text, lines)
             if rule != "share":
                 return rule, ()
-        new = tuple(sorted(set(rank) - seen))
-        if len(new) == len(rank):
-            return "skip", new
+
+        new_candidates = tuple(sorted(set(rank) - seen))
+        if len(new_candidates) == len(rank):
+            return "skip", new_candidates
         if self._cleaned and not self._options.repeated_rank:
-            twice = next(each for each in rank if each in seen or rank.count(each) > 1)
+            repeated = next(choice for choice in rank if choice in seen or rank.count(choice) > 1)
             raise ValueError(
-                f"candidate {names.get(twice, twice)} is ranked twice; to count the ballot with "
-                "the first mention, add --repeated-rank skip"
+                f"candidate {names.get(repeated, repeated)} is ranked twice; to count the ballot "
+                "with the first mention, add --repeated-rank skip"
             )
         rule = self._options.repeated_rank or "skip"
         outcome = "the first mention counts" if rule == "skip" else _OUTCOMES[rule]
         self._warnings.add(f"a candidate is ranked twice; {outcome} (see --repeated-rank)", lines)
-        return rule, new
+        return rule, new_candidates
 
 
 def ranks_by_number(numbers: Iterable[tuple[int, int]], *, highest_first: bool) -> list[Rank]:
@@ -142,12 +156,13 @@ def ranks_by_number(numbers: Iterable[tuple[int, int]], *, highest_first: bool) 
     for number, candidate in sorted(numbers):
         levels[number] = (*levels.get(number, ()), candidate)
     if highest_first:
-        return list(levels.values())[::-1]
+        return list(reversed(levels.values()))
+
     ranks = list[Rank]()
     expected = 1
     for number, rank in levels.items():
         if number > expected:
-            ranks += [()] * min(number - expected, 2)  # no rule counts further
+            ranks += [()] * min(number - expected, _MAX_COUNTED_GAP)
         ranks.append(rank)
         expected = number + len(rank)
     return ranks

@@ -13,7 +13,7 @@ def report_line(name: str, ballot_set: BallotSet, result: Result) -> bytes:
     `decimals` if all weights were integers.
     """
     fields: dict[str, object] = {
-        "candidates": [_candidate(each) for each in ballot_set.candidates],
+        "candidates": [_candidate_as_json(candidate) for candidate in ballot_set.candidates],
         "digest": result.digest(ballot_set.question),
         "file": _escape_file_name(name),
         "question": ballot_set.question.as_json(),
@@ -25,16 +25,16 @@ def report_line(name: str, ballot_set: BallotSet, result: Result) -> bytes:
         "warnings": list(ballot_set.warnings),
     }
     fields |= {key: value for key, value in optional.items() if value}
-    return _line(fields)
+    return _encode_line(fields)
 
 
 def error_line(name: str, error: BallotFileError) -> bytes:
     """Return the line for a refused file. An error of the whole file has line 0."""
     problems = [{"line": problem.line, "text": problem.text} for problem in error.problems]
-    return _line({"file": _escape_file_name(name), "flaws": problems})
+    return _encode_line({"file": _escape_file_name(name), "flaws": problems})
 
 
-def _candidate(candidate: Candidate) -> dict[str, object]:
+def _candidate_as_json(candidate: Candidate) -> dict[str, object]:
     fields: dict[str, object] = {"name": candidate.name}
     optional = {"party": candidate.party, "withdrawn": candidate.withdrawn}
     return fields | {key: value for key, value in optional.items() if value}
@@ -45,5 +45,5 @@ def _escape_file_name(name: str) -> str:
     return name.encode(errors="surrogateescape").decode(errors="backslashreplace")
 
 
-def _line(fields: dict[str, object]) -> bytes:
+def _encode_line(fields: dict[str, object]) -> bytes:
     return rfc8785.dumps(fields) + b"\n"  # type: ignore[arg-type] # its types are narrower

@@ -14,7 +14,14 @@ from quorate_counting.decision import (
     needs_electorate,
     with_casting_vote,
 )
-from quorate_counting.formats.model import MAX_VOTES, BallotSet, excerpt, listing, refusal
+from quorate_counting.formats.model import (
+    MAX_VOTES,
+    WHOLE_FILE,
+    BallotSet,
+    excerpt,
+    listing,
+    refusal,
+)
 from quorate_counting.questions import MAX_LIST_SEATS, MAX_SEATS, Question, QuestionError
 from quorate_counting.result import Result
 from quorate_counting.rules import Headcount, read_ratio
@@ -51,22 +58,7 @@ class CountRules:
 
     def check(self, question: Question) -> Question:
         """Return a sample question with these rules. Raises QuestionError if they cannot apply."""
-        tables = {"majority": self.majority, "quorum": self.quorum, "threshold": self.threshold}
-        given: dict[str, object] = {name: dict(each) for name, each in tables.items() if each}
-        given |= {
-            "casting_vote": bool(self.casting_vote),
-            "none_of_the_above": self.none_of_the_above and "none",
-            "default_option": self.default_option and "default",
-            "ratios": self.ratios and {"a": "1:1"},
-            "option_quorum": self.option_quorum,
-            "list_sizes": self.list_sizes and [1, 1],
-            "grades": list(question.grades),
-            "seats": self.default_option and min(question.seats, MAX_SEATS),
-        }
-        fields = {name: value for name, value in given.items() if value}
-        fields |= {} if self.runoff is None else {"runoff": self.runoff}
-        fields |= {"id": "1", "text": "?", "choices": ["a", "b"], "method": question.method}
-        sample = Question.from_json(fields)
+        sample = Question.from_json(self._build_sample_fields(question))
         if sample.heads_majority:
             raise QuestionError(
                 "majority: a ballot file has one figure for each answer, so it cannot be counted "
@@ -89,50 +81,93 @@ class CountRules:
         Raises BallotFileError if the rules do not fit the file, or if the outcome depends on
         how an ambiguous weight is read.
         """
-        counted, result = self._count(ballots, lot)
-        other = ballots.as_thousands
-        is_possible = other and not 0 < self.entitled < sum(other.profile.values())
-        if other and is_possible and _outcome(self._count(other, lot)[1]) != _outcome(result):
+        counted_ballots, result = self._count(ballots, lot)
+        other_reading = ballots.as_thousands
+        if other_reading is None:
+            return counted_ballots, result
+        if 0 < self.entitled < sum(other_reading.profile.values()):
+            return counted_ballots, result  # the other reading has more votes than there can be
+
+        _, other_result = self._count(other_reading, lot)
+        if _outcome_of(other_result) != _outcome_of(result):
             raise refusal(
-                0,
+                WHOLE_FILE,
                 "the outcome depends on whether a weight such as 1.200 means 1.2 or 1200; add "
                 "--decimal-mark point for 1.2, or --decimal-mark comma for 1200",
             )
-        return counted, result
+        return counted_ballots, result
+
+    def _build_sample_fields(self, question: Question) -> dict[str, object]:
+        """Return the fields of a question with these rules, and with the choices "a" and "b".
+
+        The rules are checked before any file is read, so placeholders stand for the names.
+        """
+        rules: dict[str, object] = {
+            "majority": dict(self.majority or {}),
+            "quorum": dict(self.quorum or {}),
+            "threshold": dict(self.threshold or {}),
+            "casting_vote": bool(self.casting_vote),
+            "none_of_the_above": "none" if self.none_of_the_above else None,
+            "default_option": "default" if self.default_option else None,
+            "ratios": {"a": "1:1"} if self.ratios else None,
+            "option_quorum": self.option_quorum,
+            "list_sizes": [1, 1] if self.list_sizes else None,
+            "grades": list(question.grades),
+            "seats": min(question.seats, MAX_SEATS) if self.default_option else None,
+        }
+        fields = {name: value for name, value in rules.items() if value}
+        if self.runoff is not None:
+            fields["runoff"] = self.runoff
+        return fields | {"id": "1", "text": "?", "choices": ["a", "b"], "method": question.method}
 
     def _count(self, ballots: BallotSet, lot: bytes) -> tuple[BallotSet, Result]:
-        scale: int = 10**ballots.decimals
+        """Count one reading of a file."""
+        scale: int = 10**ballots.decimals  # the file's units in one vote
         try:
-            question = self._question(ballots, scale)
+            question = self._apply_to_question(ballots, scale)
         except QuestionError as error:
-            raise refusal(0, str(error)) from None
-        withdrawn = {_find(ballots, name) for name in self.withdrawn}
+            raise refusal(WHOLE_FILE, str(error)) from None
+
+        withdrawn = {_find_choice(ballots, name) for name in self.withdrawn}
         for choice in sorted(withdrawn):
             if reason := why_cannot_withdraw(question, choice):
-                raise refusal(0, f"{excerpt(question.choices[choice])} cannot withdraw: {reason}")
+                raise refusal(
+                    WHOLE_FILE, f"{excerpt(question.choices[choice])} cannot withdraw: {reason}"
+                )
+
         void = ballots.void + self.invalid * scale
         entitled = self.entitled * scale
         if 0 < entitled < sum(ballots.profile.values()) + void:
-            raise refusal(0, f"it has more votes than the {self.entitled} that were entitled")
+            raise refusal(
+                WHOLE_FILE, f"it has more votes than the {self.entitled} that were entitled"
+            )
+
         context = Context(entitled=Headcount(entitled, entitled), withdrawn=withdrawn)
         result = replace(ballots, question=question, void=void).count(lot, context)
         if self.casting_vote != "pending" and awaits_casting_vote(question, result):
             result = with_casting_vote(question, result, yes=self.casting_vote == "yes")
         return replace(ballots, question=question), result
 
-    def _question(self, ballots: BallotSet, scale: int) -> Question:
+    def _apply_to_question(self, ballots: BallotSet, scale: int) -> Question:
+        """Return the file's question with these rules, their numbers in the file's units."""
         question = ballots.question
-        sample = self.check(ballots.question)
+        sample = self.check(question)
 
-        def label(name: str) -> str:
-            return name and question.choices[_find(ballots, name)]
+        def find_label(name: str) -> str:
+            """Return a choice's name as the question spells it; "" stays ""."""
+            return question.choices[_find_choice(ballots, name)] if name else ""
 
         quorum = sample.quorum
         if quorum and not quorum.threshold.denominator:
             scaled = replace(quorum.threshold, numerator=quorum.threshold.numerator * scale)
             quorum = replace(quorum, threshold=scaled)
-        ratios = {label(name): read_ratio(each, "ratios") for name, each in self.ratios.items()}
-        sizes = {label(name): size for name, size in self.list_sizes.items()}
+        ratios = {
+            find_label(name): read_ratio(ratio, "ratios") for name, ratio in self.ratios.items()
+        }
+        sizes = {find_label(name): size for name, size in self.list_sizes.items()}
+        list_sizes: tuple[int, ...] = ()
+        if sizes:
+            list_sizes = tuple(sizes.get(name, question.seats) for name in question.choices)
         return replace(
             question,
             majority=sample.majority,
@@ -140,24 +175,27 @@ class CountRules:
             threshold=sample.threshold,
             casting_vote=sample.casting_vote,
             runoff=sample.runoff,
-            none_of_the_above=label(self.none_of_the_above),
-            default_option=label(self.default_option),
+            none_of_the_above=find_label(self.none_of_the_above),
+            default_option=find_label(self.default_option),
             ratios=tuple((name, ratios[name]) for name in question.choices if name in ratios),
             option_quorum=self.option_quorum * scale,
-            list_sizes=tuple(sizes.get(name, question.seats) for name in question.choices if sizes),
+            list_sizes=list_sizes,
         )
 
 
-def _outcome(result: Result) -> object:
+def _outcome_of(result: Result) -> object:
+    """Return a value that is equal for two results exactly if they have the same outcome."""
     return result.decision, sorted(result.elected), sorted(result.runoff)
 
 
-def _find(ballots: BallotSet, name: str) -> int:
-    """Return the number of the choice with this name, in any case if that leaves only one."""
+def _find_choice(ballots: BallotSet, name: str) -> int:
+    """Return the number of the choice with this name. Case matters only between equal names."""
     choices = ballots.question.choices
     if name in choices:
         return choices.index(name)
-    alike = [at for at, each in enumerate(choices) if each.casefold() == name.casefold()]
-    if len(alike) != 1:
-        raise refusal(0, f"{excerpt(name)} is not one of its choices: {listing(choices)}")
-    return alike[0]
+    matches = [
+        number for number, choice in enumerate(choices) if choice.casefold() == name.casefold()
+    ]
+    if len(matches) != 1:
+        raise refusal(WHOLE_FILE, f"{excerpt(name)} is not one of its choices: {listing(choices)}")
+    return matches[0]

@@ -21,11 +21,13 @@ from quorate_counting.formats.model import (
     MAX_CANDIDATES,
     MAX_ERRORS,
     VOID,
+    WHOLE_FILE,
     BallotFileError,
     CountOptions,
     FileContent,
     LineError,
     ReadOptions,
+    Weight,
     WeightedBallots,
     excerpt,
     listing,
@@ -73,14 +75,17 @@ from quorate_counting.formats.table import (
 from quorate_counting.vocabulary import Headings, Words
 
 _MAX_COLUMNS = 2 * MAX_CANDIDATES
+_ONE_VOTE = Weight(1)
 _UNREADABLE_ONE_IN = 20
 """More than one unreadable ballot, and more than one in so many, are not the voters' fault."""
 _THOUSANDS = re.compile(r"[1-9][0-9]{0,2}\.[0-9]{3}")
+"""A number whose point could mark thousands or decimals."""
 _MIN_SENTENCE_WORDS = 3
+_SAMPLE_ROWS = 1000
 _SUMMARY = Words("(?:%|<results.summary>) ?[.:]?")
 """The labels of rows that have figures about the ballots."""
 _ALSO_OPTIONS = Words("<results.statistic_or_option>")
-"""Alone, these label a figure only directly below another."""
+"""Words that label a figure directly below another label, and otherwise name an option."""
 _STATISTIC = Words(
     "(?:<results.before> )?(?:<results.statistic>|<results.statistic_or_option>)"
     r"(?: <results.after>)?(?: ?\(.*\)| ?%| ?:)?"
@@ -98,6 +103,7 @@ _SURVEY_TOOLS = {
     "SurveyMonkey": {"respondentid", "collectorid"},
     "Qualtrics": {"responseid", "recordeddate", "distributionchannel"},
 }
+"""The headings by which each tool's export is recognised."""
 _SUBMITTED = Headings("<ballot_headings.submitted>")
 """Headings of the column in which a survey says whether, or when, a row was submitted."""
 _STATUS = Headings("<ballot_headings.status>")
@@ -105,116 +111,155 @@ _UNFINISHED = Words("<marks.unfinished>")
 _SEATS = Words(r"\b<results.seats>(?: ?[:=])? ([0-9]{1,3})\b|\b([0-9]{1,3}) <results.seats>\b")
 
 
-def read_sheets(tables: Sequence[Table], options: CountOptions, how: ReadOptions) -> FileContent:
+def read_sheets(
+    tables: Sequence[Table], options: CountOptions, read_options: ReadOptions
+) -> FileContent:
     """Return the ballots of the one table that has some. Raises BallotFileError."""
-    wide = [table for table in tables if any(len(row.filled) > 1 for row in table.rows)]
-    found = dict[str, FileContent]()
-    errors = list[tuple[Table, BallotFileError]]()
-    for table in wide or tables:
+    # A sheet of one column is read only if no sheet has more.
+    wide_tables = [table for table in tables if any(len(row.filled) > 1 for row in table.rows)]
+    tried_tables = wide_tables or tables
+    contents_by_sheet = dict[str, FileContent]()
+    for table in tried_tables:
         try:
-            found[table.sheet] = _SheetReader(table, options, how).read()
-        except BallotFileError as error:
-            errors.append((table, error))
+            contents_by_sheet[table.sheet] = _SheetReader(table, options, read_options).read()
+        except BallotFileError:
+            if len(tables) == 1:
+                raise
     if len(tables) == 1:
-        if errors:
-            raise errors[0][1]
-        return found[tables[0].sheet]
-    longest = max(wide or tables, key=lambda table: len(table.rows)).sheet
-    if list(found) != [longest]:  # a summary must not stand in for ballots that have an error
+        return contents_by_sheet[tables[0].sheet]
+
+    # Only the longest sheet may be readable: a summary must not stand in for ballots with an error.
+    longest_sheet = max(tried_tables, key=lambda table: len(table.rows)).sheet
+    if list(contents_by_sheet) != [longest_sheet]:
         names = listing(table.sheet for table in tables)
-        raise refusal(0, f"choose the sheet with the ballots with --sheet NAME: there are {names}")
-    others = listing(table.sheet for table in tables if table.sheet != longest)
-    found[longest].notes.insert(0, f"read the sheet {excerpt(longest)}, not {others} (see --sheet)")
-    return found[longest]
+        raise refusal(
+            WHOLE_FILE, f"choose the sheet with the ballots with --sheet NAME: there are {names}"
+        )
+    content = contents_by_sheet[longest_sheet]
+    others = listing(table.sheet for table in tables if table.sheet != longest_sheet)
+    content.notes.insert(0, f"read the sheet {excerpt(longest_sheet)}, not {others} (see --sheet)")
+    return content
 
 
 def _refuse_survey_export(table: Table) -> None:
-    """Name an export whose headings take several rows, which would be misread as ballots."""
+    """Refuse an export whose headings take several rows, which would be misread as ballots."""
     headings = {heading_key(cell) for cell in table.rows[0].cells}
     for tool, own_columns in _SURVEY_TOOLS.items():
         if own_columns <= headings:
             raise refusal(
-                0,
+                WHOLE_FILE,
                 f"it is an export of {tool}, which is not read; copy one question's columns to a "
                 "new sheet, with a single row of headings",
             )
 
 
 class _SheetReader:
-    """Reads one table."""
+    """Reads one table. The constructor finds its header, and sets the ballots' rows apart."""
 
-    def __init__(self, table: Table, options: CountOptions, how: ReadOptions) -> None:
+    def __init__(self, table: Table, options: CountOptions, read_options: ReadOptions) -> None:
         if not table.rows:
-            raise refusal(0, "it is empty")
+            raise refusal(WHOLE_FILE, "it is empty")
         _refuse_survey_export(table)
         self._table = table
-        self._how = how
+        self._read_options = read_options
         self._options = options
+
         question = options.question()
-        start = find_header(table.rows, CellReader(question, empty=how.empty))
-        self._header = header = table.rows[start]
-        self._cells = CellReader(question, _meaning_of_zero(header, how), how.empty)
-        self._titles = table.rows[:start]
+        header_index = find_header(table.rows, CellReader(question, empty=read_options.empty))
+        self._header = table.rows[header_index]
+        self._cells = CellReader(
+            question, _meaning_of_zero(self._header, read_options), read_options.empty
+        )
+        self._titles = table.rows[:header_index]
         self._remarks = list(self._titles)
-        self._rows = self._without_remarks(table.rows[start + 1 :])
+        """All rows that are no ballots: titles, totals, footers and repeated headers."""
+        self._rows = self._separate_remarks(table.rows[header_index + 1 :])
+        """The rows that are ballots."""
         if not self._rows:
-            wrong = "this was read as the header of a table, but no ballot follows"
-            raise refusal(header.line, f"{excerpt(', '.join(header.filled))}: {wrong}")
+            reason = "this was read as the header of a table, but no ballot follows"
+            raise refusal(self._header.line, f"{excerpt(', '.join(self._header.filled))}: {reason}")
 
     def read(self, *, is_upright: bool = False) -> FileContent:
-        """Return the ballots, which surely are the rows if `is_upright`. Raises BallotFileError."""
-        if self._how.columns == "voters":
+        """Return the ballots. Raises BallotFileError.
+
+        With `is_upright`, the rows are known to be the ballots, and the columns are not suspected.
+        """
+        if self._read_options.columns == "voters":
             return self._read_transposed()
-        header = self._header
-        rows = self._rows
-        width = max(at for at, cell in enumerate(header.cells, 1) if cell)
+        width = max(number for number, cell in enumerate(self._header.cells, 1) if cell)
         if width > _MAX_COLUMNS:
-            raise refusal(header.line, f"there may be at most {_MAX_COLUMNS:,} columns")
+            raise refusal(self._header.line, f"there may be at most {_MAX_COLUMNS:,} columns")
+        # Every ballot has a cell in each column.
         ballots = [
             row.cells if len(row.cells) >= width else row.cells + [""] * (width - len(row.cells))
-            for row in rows
+            for row in self._rows
         ]
-        header = header._replace(cells=header.cells[:width])
-        finder = LayoutFinder(header, ballots, self._cells, self._how)
-        is_settled = self._how.columns == "candidates" or self._how.weight or finder.is_form
-        doubts = list[str]()
-        if not is_upright and not is_settled:
-            doubts = check_upright(header, ballots, self._cells, self._how.ignore)
-        layout = finder.find()
-        layout.warnings += doubts
+
+        layout = self._find_layout(ballots, width, is_upright=is_upright)
         if self._has_points(layout):
-            self._cells = CellReader(self._cells.question, (0,), self._how.empty)
-        answers = self._answers(layout, ballots)
-        content = answers.content
+            self._cells = CellReader(
+                self._cells.question, zero=(0,), empty=self._read_options.empty
+            )
+
+        answers = self._prepare_answers(layout, ballots)
         self._add_ballots(layout, answers, ballots, width)
         answers.finish()
-        content.warnings += self._check_sum_rows(layout)
-        content.warnings[:0] = layout.warnings
+        self._check_and_report(answers.content, layout, ballots)
+        return answers.content
+
+    def _find_layout(self, ballots: Sequence[list[str]], width: int, *, is_upright: bool) -> Layout:
+        """Return what the columns are. Raises BallotFileError, also for a transposed table."""
+        header = Row(self._header.line, self._header.cells[:width])
+        finder = LayoutFinder(header, ballots, self._cells, self._read_options)
+        # A column of candidates, of weights or of times shows that each row is a ballot.
+        is_settled = (
+            self._read_options.columns == "candidates"
+            or self._read_options.weight
+            or finder.is_form
+        )
+        orientation_warnings = list[str]()
+        if not is_upright and not is_settled:
+            orientation_warnings = check_upright(
+                header, ballots, self._cells, self._read_options.ignore
+            )
+        layout = finder.find()
+        layout.warnings += orientation_warnings
+        return layout
+
+    def _check_and_report(
+        self, content: FileContent, layout: Layout, ballots: Sequence[list[str]]
+    ) -> None:
+        """Check the table as a whole, and add the notes and warnings. Raises BallotFileError."""
         if layout.weight:
             content.notes.append(f"the column {excerpt(layout.weight.title)} has the weights")
         if layout.left_out:
-            content.notes.append(f"columns left out: {listing(c.title for c in layout.left_out)}")
-        content.notes += self._remark_notes()
+            titles = listing(column.title for column in layout.left_out)
+            content.notes.append(f"columns left out: {titles}")
+        content.notes += self._describe_remarks()
+
+        content.warnings = layout.warnings + content.warnings
+        content.warnings += self._check_sum_rows(layout)
         content.warnings += self._add_empty_rows(layout, content.weighted)
         content.warnings += self._check_titles(layout)
-        if layout.weight and not self._how.decimal_mark:
-            content.ambiguous_weight = _ambiguous_weight(layout.weight)
+        if layout.weight and not self._read_options.decimal_mark:
+            content.ambiguous_weight = _find_ambiguous_weight(layout.weight)
         content.warnings += self._check_stated_totals(layout, ballots, content.weighted)
-        content.warnings += self._repeated_identifiers(layout.identifiers, ballots)
-        content.warnings += self._unsubmitted_rows(layout)
+        content.warnings += self._check_repeated_identifiers(layout.identifiers, ballots)
+        content.warnings += self._check_unsubmitted_rows(layout)
         if self._table.hides_rows:
             content.warnings.append("the workbook has hidden rows, which are read like the others")
-        return content
 
     def _read_transposed(self) -> FileContent:
+        """Return the ballots of a table that has one in each column."""
         table = transposed(self._header, self._rows)
-        reader = _SheetReader(table, self._options, replace(self._how, columns=None))
+        reader = _SheetReader(table, self._options, replace(self._read_options, columns=None))
         content = reader.read(is_upright=True)
-        turned = "the table is transposed: below, a column is one of its rows, and a line a column"
-        content.notes[:0] = [*self._remark_notes(), turned]
+        note = "the table is transposed: below, a column is one of its rows, and a line a column"
+        content.notes = [*self._describe_remarks(), note, *content.notes]
         return content
 
-    def _remark_notes(self) -> Iterator[str]:
+    def _describe_remarks(self) -> Iterator[str]:
+        """Yield the notes that name the rows which are no ballots."""
         for row in sorted(self._remarks)[:MAX_ERRORS]:
             yield f"line {row.line} is not a ballot: {excerpt(', '.join(row.filled))}"
         if len(self._remarks) > MAX_ERRORS:
@@ -222,85 +267,127 @@ class _SheetReader:
 
     def _has_points(self, layout: Layout) -> bool:
         """Return whether cells such as `3 points` make the highest number the best rank."""
-        if self._how.best or layout.shape != "candidates" or self._cells.question.kind != "ranking":
+        if (
+            self._read_options.best
+            or layout.shape != "candidates"
+            or self._cells.question.kind != "ranking"
+        ):
             return False
         texts = {cell for column in layout.columns for cell in column.cells}
         labels = [*texts, *(column.heading for column in layout.columns)]
         labels += (" ".join(row.filled) for row in self._titles)
         return any(map(has_points, texts)) and "lowest" not in map(stated_best, labels)
 
-    def _without_remarks(self, rows: list[Row]) -> list[Row]:
+    def _separate_remarks(self, rows: list[Row]) -> list[Row]:
         """Return the rows that are ballots. The others join `_remarks`."""
-        end = len(rows)
-        while len(rows) - end < MAX_HEADER_ROW and end:
-            if not is_remark(rows[end - 1]) and not self._is_sentence(rows, end - 1):
-                break
-            end -= 1
-        if end and self._is_unlabelled_total(rows[end - 1], rows[: end - 1]):
-            end -= 1
-        self._remarks += rows[end:]
-        header = self._header.cells
-        ballots = list[Row]()
-        labels = Counter(row.cells[0] for row in rows[:end])
-        totals = {cell for cell in labels if is_total(Row(0, [cell])) and not self._is_kept(cell)}
-        totals |= {
-            row.cells[0]
-            for row in rows[:1] + rows[max(end - MAX_HEADER_ROW, 0) : end]
-            if labels[row.cells[0]] == 1 and self._is_summary(row, rows)
+        footer_start = self._find_footer(rows)
+        self._remarks += rows[footer_start:]
+        body = rows[:footer_start]
+
+        # Summaries and statistics are looked for only near the ends of the table.
+        last_rows = body[-MAX_HEADER_ROW:]
+        total_labels = self._find_total_labels(body, rows[:1] + last_rows, rows)
+        statistic_lines = {
+            row.line for row in rows[:MAX_HEADER_ROW] + last_rows if self._is_statistic(row, rows)
         }
-        ends = rows[:MAX_HEADER_ROW] + rows[max(end - MAX_HEADER_ROW, 0) : end]
-        statistics = {row.line for row in ends if self._is_statistic(row, rows)}
-        is_other = False
-        for row in rows[:end]:
-            if row.line in statistics and self._how.weight and not is_other and _may_be_option(row):
-                statistics.remove(row.line)
-            is_other = row.cells[0] in totals or (row.cells == header and any(header[1:]))
-            is_other = is_other or row.line in statistics or _is_ruler(row)
-            (self._remarks if is_other else ballots).append(row)
+
+        headings = self._header.cells
+        ballots = list[Row]()
+        follows_remark = False
+        for row in body:
+            is_statistic = row.line in statistic_lines
+            if (
+                is_statistic
+                and self._read_options.weight
+                and not follows_remark
+                and _may_be_option(row)
+            ):
+                is_statistic = False
+            is_total_row = row.cells[0] in total_labels
+            repeats_header = row.cells == headings and any(headings[1:])
+            follows_remark = is_total_row or repeats_header or is_statistic or _is_ruler(row)
+            if follows_remark:
+                self._remarks.append(row)
+            else:
+                ballots.append(row)
         return ballots
+
+    def _find_footer(self, rows: Sequence[Row]) -> int:
+        """Return the index at which the remarks and totals below the last ballot begin."""
+        start = len(rows)
+        while start > 0 and len(rows) - start < MAX_HEADER_ROW:
+            if not is_remark(rows[start - 1]) and not self._is_sentence(rows, start - 1):
+                break
+            start -= 1
+        if start > 0 and self._is_unlabelled_total(rows[start - 1], rows[: start - 1]):
+            start -= 1
+        return start
+
+    def _find_total_labels(
+        self, body: Sequence[Row], outer_rows: Sequence[Row], rows: Sequence[Row]
+    ) -> set[str]:
+        """Return the first cells that make a row of `body` a total or a summary.
+
+        A total can stand anywhere. A summary is one of `outer_rows`, and its label is unique.
+        """
+        label_counts = Counter(row.cells[0] for row in body)
+        total_labels = {
+            label for label in label_counts if _is_total_label(label) and not self._is_kept(label)
+        }
+        for row in outer_rows:
+            if label_counts[row.cells[0]] == 1 and self._is_summary(row, rows):
+                total_labels.add(row.cells[0])
+        return total_labels
 
     def _is_summary(self, row: Row, rows: Sequence[Row]) -> bool:
         """Return whether a row has a label such as `Average`, and a figure for each candidate."""
         if row.cells[0] in _SUM_OR_NAME and not self._may_be_sum(row, rows):
             return False
         figures = row.filled[1:]
-        are_figures = all(_FIGURE.fullmatch(c) or self._cells[c] for c in figures)
+        are_figures = all(_FIGURE.fullmatch(cell) or self._cells[cell] for cell in figures)
         return len(figures) > 1 and are_figures and row.cells[0] in _SUMMARY
 
     def _is_statistic(self, row: Row, rows: Sequence[Row]) -> bool:
-        """Return whether a row has figures and a label such as `Valid votes`, as no other."""
+        """Return whether a row has figures, and a unique label such as `Valid votes`."""
         texts = [cell for cell in row.filled if not _FIGURE.fullmatch(cell)]
-        if not 0 < len(texts) < len(row.filled) or self._is_kept(label := texts[0]):
+        has_figures = len(texts) < len(row.filled)
+        if not texts or not has_figures:
             return False
-        is_abstention = _ABSTENTIONS.search(label)
-        if is_abstention and self._cells.question.counting_method.is_motion:
+        label = texts[0]
+        if self._is_kept(label):
             return False
-        if texts != row.filled[:1] and not self._how.weight:  # a remark or an answer on a ballot
-            return False
+        if _ABSTENTIONS.search(label) and self._cells.question.counting_method.is_motion:
+            return False  # in a motion, abstentions are votes
+        is_label_alone_and_first = texts == row.filled[:1]
+        if not is_label_alone_and_first and not self._read_options.weight:
+            return False  # the text is a remark or an answer on a ballot
         if label in _SUM_OR_NAME and not self._may_be_sum(row, rows):
             return False
-        is_label = label in _STATISTIC or is_total(Row(0, [label]))
-        return is_label and sum(label in other.cells for other in rows) == 1
+        if label not in _STATISTIC and not _is_total_label(label):
+            return False
+        rows_with_label = [other for other in rows if label in other.cells]
+        return len(rows_with_label) == 1
 
     def _may_be_sum(self, row: Row, rows: Sequence[Row]) -> bool:
         """Return whether each whole number in a row adds up the first rows, or those above it."""
         others = [other for other in rows if other is not row]
-        for place, total in enumerate(map(_whole_number, row.cells)):
+        for place, total in enumerate(map(_parse_whole_number, row.cells)):
             if total is None:
                 continue
             cells = [other.text([place]) for other in others]
             if any(map(_DECIMALS.search, cells)):
                 continue  # they can be read in two ways
-            figures = [_whole_number(cell) or self._cells.first_mark(cell) for cell in cells]
-            above = figures[: rows.index(row)]
-            from_top = list(accumulate(figures))
-            upwards = list(accumulate(reversed(above)))
-            if total not in from_top[1:] + upwards[1:]:  # a sum has two parts or more
+            figures = [_parse_whole_number(cell) or self._cells.first_mark(cell) for cell in cells]
+            figures_above = figures[: rows.index(row)]
+            sums_from_top = list(accumulate(figures))
+            sums_upwards = list(accumulate(reversed(figures_above)))
+            if total not in sums_from_top[1:] + sums_upwards[1:]:  # a sum has two parts or more
                 return False
         return True
 
     def _is_kept(self, name: str) -> bool:
-        return fold(name) in map(fold, self._how.keep)
+        """Return whether the user has named this label with --keep."""
+        return fold(name) in map(fold, self._read_options.keep)
 
     def _check_sum_rows(self, layout: Layout) -> Iterator[str]:
         """Look for a sum with an unknown label, where each row has one candidate's votes.
@@ -309,130 +396,171 @@ class _SheetReader:
         warning, since a winner can have exactly half.
         """
         column = layout.columns[0]
-        if not layout.weight or layout.shape != "list" or len(column.cells) < column.cells.total():
+        has_repeated_names = len(column.cells) < column.cells.total()
+        if not layout.weight or layout.shape != "list" or has_repeated_names:
             return
         if self._cells.question.kind == "ranking":
             return
-        mark = self._how.decimal_mark
-        parsed = [_parse_weight(row.text([layout.weight.at]), mark) for row in self._rows]
-        weights = [Fraction(digits, 10**decimals) for digits, decimals in parsed]
-        sums = list(accumulate(weights))
-        for at, (row, weight) in enumerate(zip(self._rows, weights, strict=True)):
-            name = row.text([column.at])
-            is_sum = at > 1 and 2 * weight == sums[at]
-            is_half = not at and 2 * weight in sums[2:]
-            if not (is_sum or is_half) or self._is_kept(name) or meaning_of(name):
+
+        weights = list[Fraction]()
+        for row in self._rows:
+            digits, decimals = _parse_weight(
+                row.text([layout.weight.index]), self._read_options.decimal_mark
+            )
+            weights.append(Fraction(digits, 10**decimals))
+        running_sums = list(accumulate(weights))
+
+        for index, (row, weight) in enumerate(zip(self._rows, weights, strict=True)):
+            # A row that equals the sum of two or more others is half of the sum with them.
+            name = row.text([column.index])
+            sums_rows_above = index > 1 and 2 * weight == running_sums[index]
+            sums_rows_below = index == 0 and 2 * weight in running_sums[2:]
+            if not (sums_rows_above or sums_rows_below) or self._is_kept(name) or meaning_of(name):
                 continue
+            direction = "above" if sums_rows_above else "below"
             doubt = (
-                f"{excerpt(name)} has as many votes as the rows {'above' if at else 'below'} "
+                f"{excerpt(name)} has as many votes as the rows {direction} "
                 f"together; delete the row if it is their sum, or else add --keep {quote(name)}"
             )
-            below = [each.text([column.at]) for each in self._rows[at + 1 :]]
-            is_last = all(label in NO_MARK or label in SPOILT for label in below)
-            if at >= _MIN_TELLING_ROWS and weight >= _MIN_TELLING_SUM and is_last:
+            labels_below = [later_row.text([column.index]) for later_row in self._rows[index + 1 :]]
+            is_last = all(label in NO_MARK or label in SPOILT for label in labels_below)
+            if index >= _MIN_TELLING_ROWS and weight >= _MIN_TELLING_SUM and is_last:
                 raise refusal(row.line, doubt)
             yield f"line {row.line}: {doubt}"
 
-    def _is_sentence(self, rows: Sequence[Row], at: int) -> bool:
+    def _is_sentence(self, rows: Sequence[Row], index: int) -> bool:
         """Return whether a row is one new text of several words, unlike the ballots above it."""
-        row = rows[at]
-        text = rows[at].cells[0]
-        if not at or len(row.filled) > 1 or len(self._header.filled) == 1:
+        row = rows[index]
+        text = row.cells[0]
+        if index == 0 or len(row.filled) > 1 or len(self._header.filled) == 1:
             return False
         if len(text.split()) < _MIN_SENTENCE_WORDS or self._cells[text] is not None:
             return False
-        is_apart = row.line > rows[at - 1].line + 1
-        are_marks = any(map(self._cells.__getitem__, rows[0].cells))
-        return (is_apart or are_marks) and all(text not in other.cells for other in rows[:at])
+        # Where ballots name candidates, a long name could be a vote, unless a gap sets it apart.
+        follows_gap = row.line > rows[index - 1].line + 1
+        ballots_have_marks = any(self._cells[cell] for cell in rows[0].cells)
+        is_new = all(text not in other.cells for other in rows[:index])
+        return (follows_gap or ballots_have_marks) and is_new
 
-    def _is_unlabelled_total(self, last: Row, rows: Sequence[Row]) -> bool:
+    def _is_unlabelled_total(self, last_row: Row, rows: Sequence[Row]) -> bool:
         """Return whether the last row has the sums of the columns, and cannot be a ballot."""
-        label = last.cells[0]
+        cells = last_row.cells
+        label = cells[0]
         is_text = not _FIGURE.fullmatch(label) and self._cells[label] is None
         if is_text and not any(re.match(r"\D\D", row.cells[0]) for row in rows):
-            last = last._replace(cells=["", *last.cells[1:]])  # in a word that we do not know
-        if len(rows) <= 1 or not all(re.fullmatch("[0-9]{0,9}", cell) for cell in last.cells):
+            cells = ["", *cells[1:]]  # the only word in its column: a label that we do not know
+        if len(rows) <= 1 or not all(re.fullmatch("[0-9]{0,9}", cell) for cell in cells):
             return False
+
         is_ranked = self._cells.question.kind == "ranking"
-        most = len(last.cells) if is_ranked else MAX_CANDIDATES
-        fits = all(self._cells[cell] is not None and int(cell or 0) <= most for cell in last.cells)
-        if fits and (last.cells[0] or not is_identifier(self._header.cells[0])):
+        highest_mark = len(cells) if is_ranked else MAX_CANDIDATES
+        are_marks = all(
+            self._cells[cell] is not None and int(cell or 0) <= highest_mark for cell in cells
+        )
+        lacks_identifier = not cells[0] and is_identifier(self._header.cells[0])
+        if are_marks and not lacks_identifier:
+            return False  # it can be a ballot
+
+        totals = {index: int(cell) for index, cell in enumerate(cells) if cell}
+        if len(totals) <= 1:
             return False
-        totals = [(at, int(cell)) for at, cell in enumerate(last.cells) if cell]
-        return len(totals) > 1 and all(self._adds_up(rows, at, total) for at, total in totals)
+        return all(self._adds_up(rows, index, total) for index, total in totals.items())
 
-    def _adds_up(self, rows: Sequence[Row], at: int, total: int) -> bool:
+    def _adds_up(self, rows: Sequence[Row], column_index: int, total: int) -> bool:
         """Return whether a column's marks add up to `total`."""
+        remainder = total
         for row in rows:
-            total -= sum(self._cells[row.text([at])] or ())
-            if total < 0:
+            remainder -= sum(self._cells[row.text([column_index])] or ())
+            if remainder < 0:
                 return False
-        return total == 0
+        return remainder == 0
 
-    def _answers(self, layout: Layout, ballots: Sequence[list[str]]) -> Answers:
+    def _prepare_answers(self, layout: Layout, ballots: Sequence[list[str]]) -> Answers:
+        """Return the reader for this layout's ballots. Raises BallotFileError."""
         line = self._header.line
-        how = self._how
+        read_options = self._read_options
         has_numbers = layout.shape == "candidates" and self._cells.question.kind == "ranking"
-        if how.best and not has_numbers:
-            raise refusal(0, "--best is for ranks that are numbers in a column for each candidate")
+        if read_options.best and not has_numbers:
+            raise refusal(
+                WHOLE_FILE, "--best is for ranks that are numbers in a column for each candidate"
+            )
         if layout.shape != "candidates":
-            kept = (*how.keep, *ranked_namesakes(layout, ballots))
-            return NamedAnswers(layout, self._cells, replace(how, keep=kept), line)
-        answers = MarkedAnswers(layout, self._cells, how)
-        step = len(ballots) // 1000 + 1
-        sample = [[row[c.at] for c in layout.columns] for row in ballots[::step]]
+            kept_names = (*read_options.keep, *ranked_namesakes(layout, ballots))
+            return NamedAnswers(layout, self._cells, replace(read_options, keep=kept_names), line)
+
+        answers = MarkedAnswers(layout, self._cells, read_options)
+        step = len(ballots) // _SAMPLE_ROWS + 1  # which spreads the sample over the whole table
+        sample = [[row[column.index] for column in layout.columns] for row in ballots[::step]]
         labels = [" ".join(row.filled) for row in self._remarks]
-        answers.check_sample(sample, [*labels, *(c.heading for c in layout.columns)], line)
+        labels += [column.heading for column in layout.columns]
+        answers.check_sample(sample, labels, line)
         return answers
 
     def _add_ballots(
         self, layout: Layout, answers: Answers, ballots: Sequence[list[str]], width: int
     ) -> None:
         """Parse each different ballot once. Raises BallotFileError."""
-        places = [column.at for column in layout.columns]
-        if layout.overvote_rank and layout.shape == "candidates":
-            places.append(layout.overvote_rank.at)
-        key = itemgetter(*places, layout.weight.at if layout.weight else places[0])
-        equal = dict[tuple[str, ...], list[int]]()
-        unreadable = dict[str, list[int]]()
-        for row, cells in zip(self._rows, ballots, strict=True):
-            texts = key(cells)
-            if layout.spoiling and any(cells[at] in each for at, each in layout.spoiling.items()):
-                texts = ("spoilt",) * len(places) + texts[-1:]
-            equal.setdefault(texts, []).append(row.line)
-        mark = self._how.decimal_mark
         problems = self._check_widths(layout, width, answers.report)
-        for texts, lines in equal.items():
+        unreadable = dict[str, list[int]]()  # the lines for each reason
+        for texts, lines in self._group_equal_ballots(layout, ballots).items():
+            vote_cells = texts[:-1]
+            weight_cell = texts[-1]
             try:
-                digits, decimals = _parse_weight(texts[-1], mark) if layout.weight else (1, 0)
+                weight = _ONE_VOTE
+                if layout.weight:
+                    weight = _parse_weight(weight_cell, self._read_options.decimal_mark)
                 try:
-                    packed = answers.parse(texts[:-1], lines)
+                    packed = answers.parse(vote_cells, lines)
                 except UnreadableError as error:
                     packed = VOID
                     unreadable.setdefault(str(error), []).extend(lines)
             except ValueError as error:
                 problems.append(LineError(lines[0], str(error)))
             else:
-                answers.content.weighted.add(packed, digits * len(lines), decimals)
+                answers.content.weighted.add(packed, weight.digits * len(lines), weight.decimals)
+
         problems += self._judge_unreadable(unreadable, layout, ballots, answers.report)
         if problems:
-            raise BallotFileError(*sorted(problems, key=attrgetter("line"))[:MAX_ERRORS])
+            problems.sort(key=attrgetter("line"))
+            raise BallotFileError(*problems[:MAX_ERRORS])
+
+    def _group_equal_ballots(
+        self, layout: Layout, ballots: Sequence[list[str]]
+    ) -> dict[tuple[str, ...], list[int]]:
+        """Return the lines of each different ballot, by its votes' cells and then its weight's."""
+        vote_indexes = [column.index for column in layout.columns]
+        if layout.overvote_rank and layout.shape == "candidates":
+            vote_indexes.append(layout.overvote_rank.index)
+        # Without weights, any cell fills that place. `itemgetter` needs two to return a tuple.
+        weight_index = layout.weight.index if layout.weight else vote_indexes[0]
+        select_cells = itemgetter(*vote_indexes, weight_index)
+        spoilt_votes = ("spoilt",) * len(vote_indexes)
+
+        lines_by_ballot = dict[tuple[str, ...], list[int]]()
+        for row, cells in zip(self._rows, ballots, strict=True):
+            texts = select_cells(cells)
+            if layout.spoiling and layout.marks_as_spoilt(cells):
+                texts = (*spoilt_votes, cells[weight_index])
+            lines_by_ballot.setdefault(texts, []).append(row.line)
+        return lines_by_ballot
 
     def _check_widths(self, layout: Layout, width: int, report: LineReport) -> list[LineError]:
         """Return errors for rows whose cells may have slipped into other columns.
 
-        Several short rows are a habit of the file: CIVS writes them before a write-in is added.
+        Several short rows are how the file was written: CIVS has them before a write-in is added.
         """
-        least = layout.columns[-1].at + 1 if layout.shape == "candidates" else 0
-        odd = [row for row in self._rows if len(row.cells) != width]
-        short = [row for row in odd if len(row.cells) < least]
-        if len(short) > 1:
-            report.add("the last cells are missing, and are read as empty", (r.line for r in short))
-            short = []
-        wrong = f"there should be {width} cells, as in the header on line {self._header.line}"
+        min_cells = layout.columns[-1].index + 1 if layout.shape == "candidates" else 0
+        uneven_rows = [row for row in self._rows if len(row.cells) != width]
+        short_rows = [row for row in uneven_rows if len(row.cells) < min_cells]
+        long_rows = [row for row in uneven_rows if any(row.cells[width:])]
+        if len(short_rows) > 1:
+            lines = [row.line for row in short_rows]
+            report.add("the last cells are missing, and are read as empty", lines)
+            short_rows = []
+        reason = f"there should be {width} cells, as in the header on line {self._header.line}"
         return [
-            LineError(row.line, f"{excerpt(', '.join(row.cells))}: {wrong}")
-            for row in short + [row for row in odd if any(row.cells[width:])][:MAX_ERRORS]
+            LineError(row.line, f"{excerpt(', '.join(row.cells))}: {reason}")
+            for row in short_rows + long_rows[:MAX_ERRORS]
         ]
 
     def _judge_unreadable(
@@ -446,52 +574,60 @@ class _SheetReader:
         if not unreadable:
             return []
         if self._may_void(sum(map(len, unreadable.values()))):
-            offer = empty_option(layout.columns, ballots, self._cells)
-            outcome = "the ballot is void (see --unreadable)" + (f"; {offer}" if offer else "")
-            for at, (text, lines) in enumerate(unreadable.items()):
-                reason = text if at < MAX_ERRORS else "another cell cannot be read"
+            outcome = "the ballot is void (see --unreadable)"
+            if offer := empty_option(layout.columns, ballots, self._cells):
+                outcome += f"; {offer}"
+            for index, (text, lines) in enumerate(unreadable.items()):
+                reason = text if index < MAX_ERRORS else "another cell cannot be read"
                 report.add(f"{reason}; {outcome}", lines)
             return []
-        errors = [
-            LineError(lines[0], text + f" ({len(lines):,} times)" * (len(lines) > 1))
-            for text, lines in islice(unreadable.items(), MAX_ERRORS)
-        ]
-        hint = f"; {advise(layout.columns, ballots, self._cells)}"
-        return [LineError(each.line, each.text + hint) for each in errors[:1]] + errors[1:]
 
-    def _may_void(self, unreadable: int) -> bool:
-        if self._how.unreadable:
-            return self._how.unreadable == "void"
-        ballots = len(self._rows)
-        return 2 * unreadable < ballots and unreadable <= max(1, ballots // _UNREADABLE_ONE_IN)
+        errors = list[LineError]()
+        for reason, lines in islice(unreadable.items(), MAX_ERRORS):
+            text = reason
+            if len(lines) > 1:
+                text += f" ({len(lines):,} times)"
+            if not errors:  # the advice is given once
+                text += f"; {advise(layout.columns, ballots, self._cells)}"
+            errors.append(LineError(lines[0], text))
+        return errors
+
+    def _may_void(self, unreadable_count: int) -> bool:
+        """Return whether so many unreadable ballots may be void, and the file still be counted."""
+        if self._read_options.unreadable:
+            return self._read_options.unreadable == "void"
+        ballot_count = len(self._rows)
+        is_minority = 2 * unreadable_count < ballot_count
+        return is_minority and unreadable_count <= max(1, ballot_count // _UNREADABLE_ONE_IN)
 
     def _add_empty_rows(self, layout: Layout, weighted: WeightedBallots) -> Iterator[str]:
         """Count an empty row between ballots as blank, if nothing else could show a blank one."""
-        if layout.weight or any(
-            column.cells.total() == len(self._rows) for column in layout.left_out
-        ):
+        # Beside a weight, or a number that every ballot has, a blank ballot's row is not empty.
+        is_always_filled = [column.cells.total() == len(self._rows) for column in layout.left_out]
+        if layout.weight or any(is_always_filled):
             return
-        empty = self._table.empty_lines
-        last = self._rows[-1].line
-        if between := [line for line in empty if self._header.line < line < last]:
-            weighted.add(b"", len(between))
-            yield f"{name_lines(between)}: the row is empty, and is counted as a blank ballot"
-        if after := sum(line > last for line in empty):
-            yield f"empty lines at the end ({after}) are not counted, not even as blank"
+        empty_lines = self._table.empty_lines
+        last_line = self._rows[-1].line
+        lines_between = [line for line in empty_lines if self._header.line < line < last_line]
+        if lines_between:
+            weighted.add(b"", len(lines_between))
+            yield f"{name_lines(lines_between)}: the row is empty, and is counted as a blank ballot"
+        lines_after = [line for line in empty_lines if line > last_line]
+        if lines_after:
+            yield f"empty lines at the end ({len(lines_after)}) are not counted, not even as blank"
 
     def _check_titles(self, layout: Layout) -> Iterator[str]:
         """Warn of lines above the header that may matter to the count."""
         for row in self._titles:
-            found = _SEATS.search(" ".join(row.filled))
-            if found and (seats := int(found[1] or found[2])) > 1 and not self._options.seats:
+            match = _SEATS.search(" ".join(row.filled))
+            seats = int(match[1] or match[2]) if match else 0
+            if seats > 1 and not self._options.seats:
                 yield f"line {row.line} speaks of {seats} seats, but 1 is filled; add --seats N"
+
         if not self._titles or layout.shape != "candidates":
             return
         above = self._titles[-1]
-        cells = [above.text([column.at]) for column in layout.columns]
-        words = [cell for cell in cells if cell and not re.search("[0-9]|:$", cell)]
-        is_spread = all(cells) or "" in cells[: cells.index(words[-1]) if words else 0]
-        if above.line + 1 == self._header.line and len(words) > 1 and is_spread:
+        if above.line + 1 == self._header.line and _has_group_headings(above, layout):
             yield (
                 f"line {above.line} also has headings, which are not read; keep one line of names, "
                 "and leave out the candidates of another question with --ignore"
@@ -501,46 +637,55 @@ class _SheetReader:
         self, layout: Layout, ballots: Sequence[list[str]], weighted: WeightedBallots
     ) -> Iterator[str]:
         """Compare what titles and footers say with the ballots."""
-        counts = {len(ballots), sum(weighted.whole.values())}
-        totals = [row for row in self._remarks if is_total(row) and stated_count(row) is None]
+        # A stated number may be that of the rows, or that of the votes.
+        actual_counts = {len(ballots), sum(weighted.whole.values())}
         for row in self._remarks:
-            if (stated := stated_count(row)) is not None and stated not in counts:
+            stated = stated_count(row)
+            if stated is not None and stated not in actual_counts:
                 yield (
                     f"line {row.line} says {stated:,}, but there are {len(ballots):,} rows of "
                     "ballots; check that the file is complete"
                 )
+
+        totals = [row for row in self._remarks if is_total(row) and stated_count(row) is None]
         if len(totals) != 1 or layout.weight or layout.shape != "candidates":
             return
         for column in layout.columns:
-            cell = totals[0].text([column.at])
-            found = sum(sum(self._cells[c] or ()) * times for c, times in column.cells.items())
-            if re.fullmatch("[0-9]{1,9}", cell) and int(cell) != found:
+            cell = totals[0].text([column.index])
+            column_sum = sum(
+                sum(self._cells[text] or ()) * times for text, times in column.cells.items()
+            )
+            if re.fullmatch("[0-9]{1,9}", cell) and int(cell) != column_sum:
                 yield (
                     f"line {totals[0].line} gives {excerpt(column.title)} a total of {cell}, but "
-                    f"the column adds up to {found}; check that the file is complete"
+                    f"the column adds up to {column_sum}; check that the file is complete"
                 )
                 return
 
-    def _unsubmitted_rows(self, layout: Layout) -> Iterator[str]:
+    def _check_unsubmitted_rows(self, layout: Layout) -> Iterator[str]:
         """Warn of the rows that a survey exports although their voters never sent them."""
         for column in layout.left_out:
-            signs = _signs_of_unsubmitted(column)
-            if signs and (lines := [r.line for r in self._rows if r.text([column.at]) in signs]):
+            signs = _find_unsubmitted_signs(column)
+            if not signs:
+                continue
+            lines = [row.line for row in self._rows if row.text([column.index]) in signs]
+            if lines:
                 yield (
                     f"{name_lines(lines)}: by the column {excerpt(column.title)}, the response was "
                     "never submitted, but it is counted; delete such rows unless they are votes"
                 )
 
-    def _repeated_identifiers(
+    def _check_repeated_identifiers(
         self, columns: Sequence[Column], ballots: Sequence[list[str]]
     ) -> Iterator[str]:
+        """Warn if a voter's number, name or address is on several ballots."""
         for column in columns:
-            times = Counter(map(str.casefold, column.cells.elements()))
-            if len(times) < times.total():
+            ballots_by_identifier = Counter(map(str.casefold, column.cells.elements()))
+            if len(ballots_by_identifier) < ballots_by_identifier.total():
                 lines = [
                     row.line
                     for row, cells in zip(self._rows, ballots, strict=True)
-                    if times[cells[column.at].casefold()] > 1
+                    if ballots_by_identifier[cells[column.index].casefold()] > 1
                 ]
                 yield (
                     f"{name_lines(lines)}: the same {excerpt(column.title)} is on several ballots, "
@@ -548,51 +693,68 @@ class _SheetReader:
                 )
 
 
-def _meaning_of_zero(header: Row, how: ReadOptions) -> Marks | None:
+def _meaning_of_zero(header: Row, read_options: ReadOptions) -> Marks | None:
     """Return what 0 is among ranks. It is the lowest mark if, and only if, the highest is best."""
     keys = set(map(heading_key, header.cells))
-    if how.best:
-        return (0,) if how.best == "highest" else ()
+    if read_options.best:
+        return (0,) if read_options.best == "highest" else ()
     if {"voterid", "votetime", "pollid"} <= keys:  # star.vote has only scores
         return (0,)
     return () if {"ballotid", "precinct"} <= keys else None  # BetterVoting fills gaps with 0
+
+
+def _is_total_label(label: str) -> bool:
+    return is_total(Row(0, [label]))
+
+
+def _has_group_headings(row: Row, layout: Layout) -> bool:
+    """Return whether a row above the header has headings for the candidates' columns too."""
+    cells = [row.text([column.index]) for column in layout.columns]
+    words = [cell for cell in cells if cell and not re.search("[0-9]|:$", cell)]
+    if len(words) <= 1:
+        return False
+    # The words of a mere title stand together on the left.
+    cells_before_last_word = cells[: cells.index(words[-1])]
+    return all(cells) or "" in cells_before_last_word
 
 
 def _may_be_option(row: Row) -> bool:
     return any(cell in _ALSO_OPTIONS for cell in row.cells)
 
 
-def _whole_number(cell: str) -> int | None:
+def _parse_whole_number(cell: str) -> int | None:
     digits = plain_digits(cell)
     return int(digits) if re.fullmatch("[0-9]{1,15}", digits) else None
 
 
 def _is_ruler(row: Row) -> bool:
+    """Return whether a row is a line of dashes, as in a Markdown table."""
     return len(row.cells) > 1 and all(map(_RULER.fullmatch, row.cells))
 
 
-def _signs_of_unsubmitted(column: Column) -> set[str]:
+def _find_unsubmitted_signs(column: Column) -> set[str]:
     """Return the cells of a column beside the votes which say that a response was never sent."""
     if column.heading in _SUBMITTED and column.cells:
-        return {""} | {
-            cell
-            for cell in column.cells
-            if cell in _UNFINISHED or fold(cell) in {"0", "n/a"} or is_ticked(cell) is False
-        }
+        signs = {""}
+        for cell in column.cells:
+            if cell in _UNFINISHED or fold(cell) in {"0", "n/a"} or is_ticked(cell) is False:
+                signs.add(cell)
+        return signs
     if column.heading in _STATUS:
         return {cell for cell in column.cells if cell in _UNFINISHED}
     return set()
 
 
-def _parse_weight(cell: str, decimal_mark: str | None) -> tuple[int, int]:
+def _parse_weight(cell: str, decimal_mark: str | None) -> Weight:
     """Parse a weight as a spreadsheet writes it. Raises ValueError."""
     text = plain_digits(cell)
     if isinstance(cell, NumberCell):
         decimal_mark = "point"
     if decimal_mark:
-        grouping = "," if decimal_mark == "point" else "."
-        text = re.sub(rf"(?<=[0-9])(?<!^0)[{grouping}](?=[0-9]{{3}}\b)", "", text)
-        if grouping in text:
+        # Remove the marks between thousands. After a leading 0 there can be none.
+        thousands_mark = "," if decimal_mark == "point" else "."
+        text = re.sub(rf"(?<=[0-9])(?<!^0)[{thousands_mark}](?=[0-9]{{3}}\b)", "", text)
+        if thousands_mark in text:
             raise ValueError(f"the weight {excerpt(cell)} should have a decimal {decimal_mark}")
     elif _THOUSANDS.fullmatch(text.replace(",", ".")) and "," in text:
         raise ValueError(
@@ -605,12 +767,15 @@ def _parse_weight(cell: str, decimal_mark: str | None) -> tuple[int, int]:
     return weight
 
 
-def _ambiguous_weight(weights: Column) -> str:
+def _find_ambiguous_weight(weights: Column) -> str:
     """Return a weight such as 1.200 if every point could mark thousands, or else ""."""
-    pointed = [cell for cell in weights.cells if "." in cell and type(cell) is str]
-    if not pointed or not all(map(_THOUSANDS.fullmatch, pointed)):
+    # A workbook's `NumberCell` is never ambiguous.
+    cells_with_point = [cell for cell in weights.cells if "." in cell and type(cell) is str]
+    if not cells_with_point or not all(map(_THOUSANDS.fullmatch, cells_with_point)):
         return ""
     if any("," in cell for cell in weights.cells):
-        reason = f"the weights have decimal commas, so write {pointed[0]} without its point"
-        raise refusal(0, f"{reason}, or add --decimal-mark comma")
-    return pointed[0]
+        reason = (
+            f"the weights have decimal commas, so write {cells_with_point[0]} without its point"
+        )
+        raise refusal(WHOLE_FILE, f"{reason}, or add --decimal-mark comma")
+    return cells_with_point[0]

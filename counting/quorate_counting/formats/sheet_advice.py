@@ -1,7 +1,8 @@
-"""What to do about a sheet with cells that cannot be read.
+"""Advice for the user about a sheet with cells that cannot be read.
 
-Many such cells mean something that we do not know. Voiding their ballots, or leaving out a
-candidate's column, would change the winner. So an option is named only if the cells bear it out.
+Many such cells have a meaning that we do not know. Voiding their ballots, or leaving out a
+candidate's column, would change the winner. So the advice names an option only if the cells support
+it.
 """
 
 from collections.abc import Sequence
@@ -12,19 +13,23 @@ from quorate_counting.formats.sheet_cells import SPOILT, CellReader, is_rank, pl
 from quorate_counting.formats.sheet_layout import Column
 
 _MAX_SIGN_CHARS = 3
+"""A cell up to this length is a sign, such as `*` or `n/v`. A longer one is a word."""
 _SAMPLE_ROWS = 1000
 _BY_HAND = "correct such cells, or write spoilt in a ballot that is spoilt"
 
 
 def advise(columns: Sequence[Column], ballots: Sequence[list[str]], cells: CellReader) -> str:
     """Return the advice for the unreadable cells in the candidates' columns."""
-    texts = {cell for column in columns for cell in _unreadable(column, cells)}
     if option := empty_option(columns, ballots, cells):
         return f"{option}; otherwise {_BY_HAND}"
-    affected = [column for column in columns if _unreadable(column, cells)]
-    if len(affected) == 1 < len(columns) and _has_only_words(affected[0], cells):
-        title = affected[0].title
+
+    affected_columns = [column for column in columns if _find_unreadable([column], cells)]
+    is_one_of_several = len(affected_columns) == 1 and len(columns) > 1
+    if is_one_of_several and _has_only_words(affected_columns[0], cells):
+        title = affected_columns[0].title
         return f"if {excerpt(title)} is not a candidate, add --ignore {quote(title)}"
+
+    texts = _find_unreadable(columns, cells)
     kind = cells.question.kind
     if kind != "ranking" and all(map(is_rank, texts)):
         return "if these are ranks, choose a --method for rankings"
@@ -35,29 +40,39 @@ def advise(columns: Sequence[Column], ballots: Sequence[list[str]], cells: CellR
 
 def empty_option(columns: Sequence[Column], ballots: Sequence[list[str]], cells: CellReader) -> str:
     """Return the offer to read a sign as an empty cell, or "" if it may stand for a vote."""
-    texts = {cell for column in columns for cell in _unreadable(column, cells)}
+    texts = _find_unreadable(columns, cells)
     if len(texts) != 1:
         return ""
     sign = texts.pop()
-    is_word = len(sign) > _MAX_SIGN_CHARS or bool(cells.question.grades and sign.isalpha())
-    if any(map(str.isdigit, sign)) or (is_word and cells.question.kind != "choosing"):
+    if any(map(str.isdigit, sign)):
         return ""
-    rows = ([ballot[column.at] for column in columns] for ballot in ballots)
-    signed = [row for row in rows if sign in row and set(row) != {sign}][:_SAMPLE_ROWS]
-    if not signed or not all(_is_complete(row, cells) for row in signed):
+    may_be_grade = bool(cells.question.grades) and sign.isalpha()
+    is_word = len(sign) > _MAX_SIGN_CHARS or may_be_grade
+    if is_word and cells.question.kind != "choosing":
+        return ""
+
+    # A row that has nothing but the sign does not show what the sign means.
+    rows = ([ballot[column.index] for column in columns] for ballot in ballots)
+    mixed_rows = [row for row in rows if sign in row and set(row) != {sign}]
+    if not mixed_rows or not all(_has_favourite(row, cells) for row in mixed_rows[:_SAMPLE_ROWS]):
         return ""
     return f"if {excerpt(sign)} stands for no mark, add --empty {quote(sign)}"
 
 
-def _is_complete(row: Sequence[str], cells: CellReader) -> bool:
-    """Return whether a ballot has a favourite without its sign, which then is no tick."""
+def _has_favourite(row: Sequence[str], cells: CellReader) -> bool:
+    """Return whether a ballot's readable cells show a favourite. The sign then is no tick."""
     marks = [mark for cell in row for mark in cells[cell] or ()]
-    counts_from_one = cells.question.kind == "ranking" and cells.zero != (0,)
-    return 1 in marks if counts_from_one else bool(marks)
+    if cells.question.kind == "ranking" and not cells.highest_is_best:
+        return 1 in marks
+    return bool(marks)
 
 
-def _unreadable(column: Column, cells: CellReader) -> list[str]:
-    return [cell for cell in column.cells if cells[cell] is None and cell not in SPOILT]
+def _find_unreadable(columns: Sequence[Column], cells: CellReader) -> set[str]:
+    """Return the texts in these columns that are neither marks nor words for a spoilt ballot."""
+    texts = set[str]()
+    for column in columns:
+        texts.update(cell for cell in column.cells if cells[cell] is None and cell not in SPOILT)
+    return texts
 
 
 def _has_only_words(column: Column, cells: CellReader) -> bool:

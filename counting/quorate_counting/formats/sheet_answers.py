@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from itertools import chain, pairwise
 from shlex import quote
@@ -46,16 +46,23 @@ from quorate_counting.formats.sheet_cells import (
     stated_best,
 )
 from quorate_counting.formats.sheet_layout import Layout
-from quorate_counting.formats.sheet_lists import COMMA, split_cells
+from quorate_counting.formats.sheet_lists import COMMA, Entries, split_cells
 from quorate_counting.formats.table import SPREADSHEET_ERROR, fold
+from quorate_counting.questions import Question
 from quorate_counting.vocabulary import Words
 
 _MAX_COMPARED_NAMES = 100
-_SAMPLE = 1000
+"""With more candidates, their names are not compared pair by pair for misspellings."""
+_MIN_NAME_SIMILARITY = 0.8
+_SAMPLE_BALLOTS = 1000
 """The ballots that are examined for signs of a misreading."""
+# With fewer candidates or ballots than these, the signs of a misreading also arise by chance.
 _MIN_CANDIDATES_FOR_DIRECTION = 4
+_MIN_CANDIDATES_FOR_RANKINGS = 3
 _MIN_BALLOTS_FOR_STRAY = 5
 _NAMESAKE_ONE_IN = 4
+"""A word for spoilt is a candidate if one ballot in so many ranks it among others."""
+_PADDED_NUMBER_DIGITS = 9
 _DASHES = re.compile("[-\u2013\u2014]+")
 _ABOUT_POINTS = Words(r"\b<ranks.points>\b")
 _ABOUT_RANKS = Words(r"\b<ranks.rank>")
@@ -66,7 +73,7 @@ class UnreadableError(ValueError):
 
 
 class Answers:
-    """What the layouts share. `content` collects the result."""
+    """The base class of the readers of ballots, one for each layout. They fill `content`."""
 
     _HOW_TO_OMIT = "leave it out with --ignore"
     _CELLS_NAME_CANDIDATES = False
@@ -76,7 +83,7 @@ class Answers:
         self.report = LineReport()
         self._cells = cells
         self._options = options
-        self._kept = set(map(fold, options.keep))
+        self._kept_names = set(map(fold, options.keep))
         self._packing = sample_question(content.kind, len(content.candidates))
         self._rules = RankRules(options, equal_ranks=cells.question.counting_method.equal_ranks)
 
@@ -87,19 +94,25 @@ class Answers:
     def finish(self) -> None:
         """Add the remarks about single ballots to the content."""
         self._rules.report_to(self.content)
-        names = [candidate.name for candidate in self.content.candidates]
-        if not all(map(meaning_of, names)):
-            self.content.warnings += (
-                f"{excerpt(name)} is counted as a candidate; if it is none, {self._HOW_TO_OMIT}"
-                for name in names
-                if (is_placeholder(name) or (name == "0" and not "".join(names).isdigit()))
-                and fold(name) not in self._kept
-            )
+        self.content.warnings += self._warn_of_placeholders()
         self.content.warnings += self.report.messages()
 
-    def _ranked(self, ranks: Sequence[Rank], lines: Sequence[int]) -> bytes:
-        kept = self._rules.apply(ranks, lines)
-        return VOID if kept is None else pack(self._packing, kept)
+    def _warn_of_placeholders(self) -> Iterator[str]:
+        """Warn of candidates with names such as `none`, which more likely stand for no vote."""
+        names = [candidate.name for candidate in self.content.candidates]
+        if all(map(meaning_of, names)):
+            return  # Abstain is a real choice beside Yes and No
+        are_all_numbers = "".join(names).isdigit()
+        for name in names:
+            is_lone_zero = name == "0" and not are_all_numbers
+            if (is_placeholder(name) or is_lone_zero) and fold(name) not in self._kept_names:
+                advice = f"if it is none, {self._HOW_TO_OMIT}"
+                yield f"{excerpt(name)} is counted as a candidate; {advice}"
+
+    def _pack_ranks(self, ranks: Sequence[Rank], lines: Sequence[int]) -> bytes:
+        """Return a ranking after the rules for irregular ranks, or VOID."""
+        counted_ranks = self._rules.apply(ranks, lines)
+        return VOID if counted_ranks is None else pack(self._packing, counted_ranks)
 
     def _note_dashes(self, cells: Sequence[str], lines: Sequence[int]) -> None:
         if len(cells) > 1 and all(map(_DASHES.fullmatch, cells)):
@@ -110,7 +123,7 @@ class Answers:
         """Return whether a cell calls its ballot spoilt. Raises ValueError for lost content."""
         if SPREADSHEET_ERROR.fullmatch(cell):
             raise ValueError(f"{excerpt(cell)} is a spreadsheet's error or formula; correct it")
-        if cell not in SPOILT or fold(cell) in self._kept:
+        if cell not in SPOILT or fold(cell) in self._kept_names:
             return False
         text = "the ballot is marked as spoilt, and is void"
         if cell in SPOILT_OR_NAME and self._CELLS_NAME_CANDIDATES:
@@ -120,17 +133,22 @@ class Answers:
 
 
 class MarkedAnswers(Answers):
-    """Ballots with a column for each candidate. The last cell may be BetterVoting's overvote."""
+    """Reads ballots with a column for each candidate.
+
+    A further cell after the candidates' is BetterVoting's column with the rank of an overvote.
+    """
 
     def __init__(self, layout: Layout, cells: CellReader, options: ReadOptions) -> None:
         content = FileContent(tuple(map(Candidate, layout.names)), cells.question.kind)
         super().__init__(content, cells, options)
-        self._count = len(layout.names)
-        self._highest_first = cells.zero == (0,)
-        self._ranks = self._count + len(options.ignore)
+        self._candidate_count = len(layout.names)
+        self._highest_first = cells.highest_is_best
+        self._highest_rank = self._candidate_count + len(options.ignore)
         self._texts = {cell for column in layout.columns for cell in column.cells}
         content.notes.append(f"each column is a candidate: {listing(layout.names)}")
-        content.notes.append(self._scale())
+        content.notes.append(self._describe_scale())
+
+        # The words that are read as empty cells. A lone dash or 0 needs no note.
         unmarked = sorted(
             cell
             for cell in self._texts
@@ -139,6 +157,7 @@ class MarkedAnswers(Answers):
         if content.kind == "ranking":
             content.no_opinion = any(cell in NO_OPINION for cell in unmarked)
             unmarked = [cell for cell in unmarked if cell not in NO_OPINION]
+        # CIVS writes "No opinion" for no rank, and leaves the last rank empty.
         self._empty_is_last = (
             content.no_opinion
             and not options.no_opinion
@@ -154,94 +173,145 @@ class MarkedAnswers(Answers):
 
         `labels` are the titles and headings, which may explain the scale.
         """
-        sample = [
-            [(self._cells[cell] or (0,))[0] for cell in ballot[: self._count]]
-            for ballot in ballots[:_SAMPLE]
-            if all(self._cells[cell] is not None for cell in ballot[: self._count])
-        ]
+        sample = list[list[int]]()
+        for ballot in ballots[:_SAMPLE_BALLOTS]:
+            cells = ballot[: self._candidate_count]
+            if all(self._cells[cell] is not None for cell in cells):
+                sample.append([self._cells.first_mark(cell) for cell in cells])
         if not sample:
             return
-        stated = set(map(stated_best, chain(labels, self._texts)))
-        if self.content.kind == "ranking":
-            self._check_direction(line)
+
+        stated_ends = set(map(stated_best, chain(labels, self._texts)))
         if self.content.kind == "scoring" and not self._cells.question.grades:
-            self._check_scores(sample, is_stated_lowest="lowest" in stated)
-        if self.content.kind != "ranking" or self._highest_first:
+            self._check_scores(sample, is_stated_lowest="lowest" in stated_ends)
+        if self.content.kind != "ranking":
             return
-        is_open = not self._options.best and not self._is_worded()
-        if is_open and ("highest" in stated or _is_upside_down(sample)):
+        self._check_direction(line)
+        if self._highest_first:
+            return
+        if not self._options.best and not self._is_worded():
+            self._check_one_is_best(sample, labels, stated_ends, line)
+        self._check_stray_column(sample)
+
+    def parse(self, cells: Sequence[str], lines: Sequence[int]) -> bytes:
+        """Return the answer in the cells of equal ballots, or VOID. Raises ValueError."""
+        candidate_cells = cells[: self._candidate_count]
+        readings = list(map(self._cells.__getitem__, candidate_cells))
+        if None in readings:
+            return self._handle_unreadable(candidate_cells, readings.index(None), lines)
+        marks_by_choice = cast("list[Marks]", readings)
+        self._note_dashes(candidate_cells, lines)
+
+        if self.content.kind == "ranking":
+            return self._parse_ranking(cells, marks_by_choice, lines)
+        if self.content.kind == "choosing":
+            chosen = [choice for choice, marks in enumerate(marks_by_choice) if marks]
+            return pack(self._packing, chosen)
+        if not any(marks_by_choice):
+            return b""  # blank
+        return pack(self._packing, [marks[0] if marks else -1 for marks in marks_by_choice])
+
+    def _parse_ranking(
+        self, cells: Sequence[str], marks_by_choice: Sequence[Marks], lines: Sequence[int]
+    ) -> bytes:
+        # Pairs of a rank's number and a choice. A cell can give its candidate several ranks.
+        pairs = [
+            (number, choice) for choice, marks in enumerate(marks_by_choice) for number in marks
+        ]
+        if pairs and not self._highest_first:
+            highest_number, _ = max(pairs)
+            if highest_number > self._highest_rank:
+                self.report.add(
+                    f"a rank is above {self._highest_rank}, the number of candidates; its order "
+                    "counts (for points, add --best highest)",
+                    lines,
+                )
+
+        if self._empty_is_last and pairs and "" in cells[: self._candidate_count]:
+            self.report.add("an empty cell is the last rank, as in CIVS (see --no-opinion)", lines)
+            numbers = [number for number, _ in pairs]
+            if self._highest_first:
+                last_number = min(*numbers, 1)
+            else:
+                last_number = max(*numbers, self._candidate_count)
+            pairs += [
+                (last_number, choice)
+                for choice in range(self._candidate_count)
+                if not cells[choice]
+            ]
+
+        has_overvote_column = len(cells) > self._candidate_count
+        overvoted_rank = plain_number(cells[-1]) if has_overvote_column else None
+        if overvoted_rank:
+            pairs = [(number, choice) for number, choice in pairs if number != overvoted_rank]
+            pairs.append((overvoted_rank, OVERVOTE[0]))
+        return self._pack_ranks(ranks_by_number(pairs, highest_first=self._highest_first), lines)
+
+    def _check_one_is_best(
+        self,
+        sample: Sequence[Sequence[int]],
+        labels: Sequence[str],
+        stated_ends: Collection[str | None],
+        line: int,
+    ) -> None:
+        """Look for signs that the highest number is the best, where 1 is only assumed to be."""
+        if "highest" in stated_ends or _is_upside_down(sample):
             raise refusal(
                 line,
                 "these ballots seem to give the favourite the highest number, as proportional "
                 "polls of CIVS do; add --best highest, or --best lowest if 1 is the favourite",
             )
+
         titles = set(labels).difference(candidate.name for candidate in self.content.candidates)
-        if is_open and "lowest" not in stated and any(map(_asks_for_points, titles)):
+        if "lowest" not in stated_ends and any(map(_asks_for_points, titles)):
             self.content.warnings.append(
                 "the headings speak of points, but 1 is counted as the best rank; if the highest "
                 "number is the best, add --best highest"
             )
-        filled = list(filter(any, sample))
-        if is_open and 2 * sum(1 not in ballot for ballot in filled) > len(filled) > 1:
+
+        marked_ballots = [ballot for ballot in sample if any(ballot)]
+        without_first_rank = [ballot for ballot in marked_ballots if 1 not in ballot]
+        if len(marked_ballots) > 1 and 2 * len(without_first_rank) > len(marked_ballots):
             self.content.warnings.append(
                 "most ballots have no rank 1; if the numbers are points, add --best highest"
             )
-        if (stray := _stray_column(sample)) is not None:
-            name = self.content.candidates[stray].name
-            if fold(name) not in map(fold, self._options.keep):
-                self.content.warnings.append(
-                    f"the column {excerpt(name)} repeats ranks that are complete without it; if "
-                    "it is not a candidate, leave it out with --ignore"
-                )
 
-    def parse(self, cells: Sequence[str], lines: Sequence[int]) -> bytes:
-        """Return the answer in the cells of equal ballots, or VOID. Raises ValueError."""
-        found = list(map(self._cells.__getitem__, cells[: self._count]))
-        if None in found:
-            return self._unreadable(cells[: self._count], found.index(None), lines)
-        marks = cast("list[Marks]", found)
-        self._note_dashes(cells[: self._count], lines)
-        if self.content.kind == "choosing":
-            return pack(self._packing, [at for at, mark in enumerate(marks) if mark])
-        if self.content.kind == "scoring":
-            return pack(self._packing, [m[0] if m else -1 for m in marks] if any(marks) else [])
-        numbers = [(number, at) for at, mark in enumerate(marks) for number in mark]
-        if numbers and not self._highest_first and max(numbers)[0] > self._ranks:
-            text = f"a rank is above {self._ranks}, the number of candidates; its order counts"
-            self.report.add(f"{text} (for points, add --best highest)", lines)
-        if self._empty_is_last and numbers and "" in cells[: self._count]:
-            self.report.add("an empty cell is the last rank, as in CIVS (see --no-opinion)", lines)
-            last = (
-                min(*numbers, (1, 0))[0]
-                if self._highest_first
-                else max(*numbers, (self._count, 0))[0]
+    def _check_stray_column(self, sample: Sequence[Sequence[int]]) -> None:
+        """Warn of a column whose numbers only spoil rankings that are complete without it."""
+        stray_index = _find_stray_column(sample)
+        if stray_index is None:
+            return
+        name = self.content.candidates[stray_index].name
+        if fold(name) not in self._kept_names:
+            self.content.warnings.append(
+                f"the column {excerpt(name)} repeats ranks that are complete without it; if "
+                "it is not a candidate, leave it out with --ignore"
             )
-            numbers += [(last, at) for at in range(self._count) if not cells[at]]
-        if overvote := len(cells) > self._count and plain_number(cells[-1]):
-            numbers = [*(pair for pair in numbers if pair[0] != overvote), (overvote, OVERVOTE[0])]
-        return self._ranked(ranks_by_number(numbers, highest_first=self._highest_first), lines)
 
     def _check_direction(self, line: int) -> None:
         """Raise BallotFileError if the cells' words contradict each other, or --best."""
-        points = sorted(filter(has_points, self._texts))
-        worded = filter(self._is_worded_rank, sorted(self._texts))
-        ranks = list(filter(is_rank, worded))
-        if points and ranks and self._options.best != "lowest" and self._highest_first:
-            both = f"{excerpt(points[0])} and {excerpt(ranks[0])}"
+        point_cells = sorted(filter(has_points, self._texts))
+        rank_cells = sorted(
+            text for text in self._texts if self._is_worded_rank(text) and is_rank(text)
+        )
+        if point_cells and rank_cells and self._options.best != "lowest" and self._highest_first:
+            examples = f"{excerpt(point_cells[0])} and {excerpt(rank_cells[0])}"
             raise refusal(
-                line, f"the cells mix points and ranks, as in {both}; write only one kind"
+                line, f"the cells mix points and ranks, as in {examples}; write only one kind"
             )
-        if ranks and self._options.best == "highest":
-            raise refusal(line, f"{excerpt(ranks[0])} says which rank is the best; omit --best")
-        if points and self._options.best == "lowest":
+        if rank_cells and self._options.best == "highest":
+            reason = f"{excerpt(rank_cells[0])} says which rank is the best; omit --best"
+            raise refusal(line, reason)
+        if point_cells and self._options.best == "lowest":
             self.content.warnings.append(
-                f"the cells have points, such as {excerpt(points[0])}, and with --best lowest the "
-                "fewest points are the best"
+                f"the cells have points, such as {excerpt(point_cells[0])}, and with --best lowest "
+                "the fewest points are the best"
             )
 
     def _check_scores(self, sample: Sequence[Sequence[int]], *, is_stated_lowest: bool) -> None:
+        """Warn if the scores look like ranks, where 1 would be the best."""
         are_rankings = (
-            self._count > 2  # noqa: PLR2004 - two scores are often 1 and 2
+            self._candidate_count >= _MIN_CANDIDATES_FOR_RANKINGS  # two scores are often 1 and 2
             and len(sample) >= _MIN_BALLOTS_FOR_STRAY
             and "0" not in self._texts
             and all(map(is_regular, sample))
@@ -255,21 +325,23 @@ class MarkedAnswers(Answers):
 
     def _is_header(self, cells: Sequence[str]) -> bool:
         """Return whether a row has a different name in each column."""
-        are_names = all(
-            self._cells[cell] is None and not meaning_of(cell) and re.match(r"[^\W\d]", cell)
-            for cell in cells
-        )
-        return are_names and len(set(cells)) == len(cells) > 1
+        for cell in cells:
+            begins_with_letter = re.match(r"[^\W\d]", cell)
+            if self._cells[cell] is not None or meaning_of(cell) or not begins_with_letter:
+                return False
+        return len(cells) > 1 and len(set(cells)) == len(cells)
 
-    def _unreadable(self, cells: Sequence[str], at: int, lines: Sequence[int]) -> bytes:
-        if self._is_spoilt(cell := cells[at], lines):
+    def _handle_unreadable(self, cells: Sequence[str], choice: int, lines: Sequence[int]) -> bytes:
+        """Return VOID if this choice's cell calls the ballot spoilt. Otherwise raise ValueError."""
+        cell = cells[choice]
+        if self._is_spoilt(cell, lines):
             return VOID
         if self._is_header(cells) and self._options.unreadable != "void":
             raise ValueError(
                 f"{excerpt(', '.join(cells))} looks like another header; keep one table in a "
                 "sheet, or write spoilt in this row if it is a spoilt ballot"
             )
-        name = self.content.candidates[at].name
+        name = self.content.candidates[choice].name
         hint = ""
         if cell == "0" and self.content.kind == "ranking":
             hint = (
@@ -287,24 +359,25 @@ class MarkedAnswers(Answers):
     def _is_worded_rank(self, cell: str) -> bool:
         return bool(self._cells[cell]) and plain_number(cell) is None
 
-    def _scale(self) -> str:
+    def _describe_scale(self) -> str:
+        """Return the note that tells the user how the marks are read."""
         question = self._cells.question
         if question.kind == "choosing":
             return "a mark such as 1, x or yes chooses the candidate"
+        if question.kind == "scoring" and question.grades:
+            return f"the cells are grades; {excerpt(question.grades[-1])} is the best"
         if question.kind == "scoring":
-            best = excerpt(question.grades[-1]) if question.grades else question.best
-            return f"the cells are {'grades' if question.grades else 'scores'}; {best} is the best"
+            return f"the cells are scores; {question.best} is the best"
         if self._highest_first and any(map(has_points, self._texts)):
             return "the cells are points, so the highest number is the best rank"
         if self._highest_first:
             return "the highest number is the best rank"
-        zero = ", and 0 means not ranked" if "0" in self._texts else ""
-        hint = (
-            ""
-            if self._options.best or self._is_worded()
-            else "; if the highest number is, add --best highest"
-        )
-        return f"1 is the best rank{zero}{hint}"
+        note = "1 is the best rank"
+        if "0" in self._texts:
+            note += ", and 0 means not ranked"
+        if not self._options.best and not self._is_worded():
+            note += "; if the highest number is, add --best highest"
+        return note
 
 
 def _asks_for_points(label: str) -> bool:
@@ -319,37 +392,46 @@ def _is_upside_down(ballots: Sequence[Sequence[int]]) -> bool:
     Voters tell their favourites apart, and leave the rest level or unranked. So the end at which
     many candidates share a number, or which is missing, is the bottom.
     """
-    count = len(ballots[0])
-    upside_down = upright = 0
+    candidate_count = len(ballots[0])
+    upright = 0
+    upside_down = 0
     for ballot in ballots:
-        given = sorted(filter(None, ballot))
-        if given and len(given) < count:
-            upright += given[0] == 1
-            upside_down += given[0] > 1 and given[-1] == count
-        elif given:
-            low = given.count(given[0])
-            high = given.count(given[-1])
-            upright += high > low
-            upside_down += low > max(high, 2) and given[-1] >= count
-    is_common = 5 * upside_down >= len(ballots) and upside_down > max(2 * upright, 1)
-    return is_common and (count >= _MIN_CANDIDATES_FOR_DIRECTION or not upright)
+        numbers = sorted(number for number in ballot if number)
+        if not numbers:
+            continue
+        lowest = numbers[0]
+        highest = numbers[-1]
+        if len(numbers) < candidate_count:  # a partial ranking lacks its bottom
+            if lowest == 1:
+                upright += 1
+            elif highest == candidate_count:
+                upside_down += 1
+        elif numbers.count(highest) > numbers.count(lowest):
+            upright += 1
+        elif numbers.count(lowest) > max(numbers.count(highest), 2) and highest >= candidate_count:
+            upside_down += 1
+
+    is_common = 5 * upside_down >= len(ballots)  # at least a fifth of the ballots
+    is_prevalent = upside_down > max(2 * upright, 1)
+    is_reliable = candidate_count >= _MIN_CANDIDATES_FOR_DIRECTION or upright == 0
+    return is_common and is_prevalent and is_reliable
 
 
-def _stray_column(ballots: Sequence[Sequence[int]]) -> int | None:
+def _find_stray_column(ballots: Sequence[Sequence[int]]) -> int | None:
     """Return the one column without which all ballots, most of them with ties, are regular."""
-    odd = [ballot for ballot in ballots if not is_regular(ballot)]
-    if len(odd) < _MIN_BALLOTS_FOR_STRAY or 2 * len(odd) < len(ballots):
+    irregular_ballots = [ballot for ballot in ballots if not is_regular(ballot)]
+    if len(irregular_ballots) < _MIN_BALLOTS_FOR_STRAY or 2 * len(irregular_ballots) < len(ballots):
         return None
-    found = [
-        at
-        for at in range(len(ballots[0]))
-        if all(is_regular([*ballot[:at], *ballot[at + 1 :]]) for ballot in odd)
+    culprits = [
+        index
+        for index in range(len(ballots[0]))
+        if all(is_regular([*ballot[:index], *ballot[index + 1 :]]) for ballot in irregular_ballots)
     ]
-    return found[0] if len(found) == 1 else None
+    return culprits[0] if len(culprits) == 1 else None
 
 
 class NamedAnswers(Answers):
-    """Ballots whose cells name candidates: a cell for each rank, or one cell with a list."""
+    """Reads ballots whose cells name candidates: a cell for each rank, or one cell with a list."""
 
     _HOW_TO_OMIT = "write blank or spoilt in its cells, or name it with --empty"
     _CELLS_NAME_CANDIDATES = True
@@ -360,45 +442,44 @@ class NamedAnswers(Answers):
         if question.kind == "scoring":
             reason = f"the cells under {titles} name candidates, but {question.method} needs scores"
             raise refusal(line, f"{reason} in a column for each; choose another --method")
-        texts = sum((column.cells for column in layout.columns), Counter[str]())
+
         self._is_list = layout.shape == "list"
         self._empty = cells.empty
-        self._names = dict[str, bool]()  # few texts occur on many ballots
-        self._kept = set(map(fold, options.keep))
+        self._is_name_cache = dict[str, bool]()  # few texts occur on many ballots
+        self._kept_names = set(map(fold, options.keep))
         self._is_motion = question.counting_method.is_motion
-        has_seats = question.seats > 1 and not question.counting_method.one_choice
-        several = self._is_list and (
-            question.kind == "ranking" or has_seats or is_approval(question)
+
+        # The candidates are the names that the cells have.
+        texts = sum((column.cells for column in layout.columns), Counter[str]())
+        expects_several = self._is_list and _allows_several_names(question)
+        self._entries_by_text, self._separators = split_cells(
+            texts, expects_several=expects_several
         )
-        self._parts, self._separators = split_cells(texts, expects_several=several)
-        spellings = Counter[str]()
-        for text, times in texts.items():
-            for name in filter(self._is_name, chain.from_iterable(self._parts[text])):
-                spellings[name] += times
+        spellings = self._count_spellings(texts)
         names = _merge_spellings(spellings)
         if not 0 < len(names) <= MAX_CANDIDATES:
             reason = f"the cells under {titles} should name 1 to {MAX_CANDIDATES} candidates"
             raise refusal(line, f"{reason}, not {len(names):,}")
-        self._numbers = {_name_key(name): at for at, name in enumerate(names)}
-        heading = re.split("[;|>]", layout.columns[0].heading)
-        if len(heading) > 1 and all(_name_key(part) in self._numbers for part in heading if part):
-            raise refusal(line, "this line looks like a ballot; add a line above it: Ranking")
+        self._numbers = {_name_key(name): number for number, name in enumerate(names)}
+        self._check_is_heading(layout.columns[0].heading, line)
+
         is_ordered = not self._is_list or question.kind == "ranking" or self._are_rankings()
         content = FileContent(tuple(map(Candidate, names)), "ranking" if is_ordered else "choosing")
         super().__init__(content, cells, options)
+
         if not self._is_list:
             content.notes.append(f"each column is a rank, the best first: {titles}")
         else:
             order = "from the best down" if is_ordered else "whom the voter chose"
             content.notes.append(f"the column {titles} lists the candidates {order}")
         content.notes.append(f"the cells name the candidates {listing(names)}")
-        if unmarked := sorted(
-            text for text in texts if self._is_empty(text) and text not in spellings
-        ):
+        unmarked = sorted(text for text in texts if self._is_empty(text) and text not in spellings)
+        if unmarked:
             content.notes.append(f"read as an empty cell: {listing(unmarked)}")
-        content.warnings += _spelling_warnings(names, spellings)
-        if several and self._separators in {"", ","}:
-            content.warnings += _comma_warnings(self._parts)
+
+        content.warnings += _warn_of_spellings(names, spellings)
+        if expects_several and self._separators in {"", ","}:
+            content.warnings += _warn_of_commas(self._entries_by_text)
         if self._is_list and question.kind == "ranking" and self._are_ticked_boxes():
             content.warnings.append(
                 "every list is in the same order, as a form writes ticked boxes; if voters did "
@@ -412,14 +493,33 @@ class NamedAnswers(Answers):
         for cell in cells:
             if not self._is_name(cell) and self._is_spoilt(cell, lines):
                 return VOID
-            levels = [self._rank(level) for level in self._parts.get(cell, ())]
-            ranks += levels if self._is_list or len(levels) == 1 else [sum(levels, ())]
+            levels = [self._parse_rank(names) for names in self._entries_by_text.get(cell, ())]
+            if self._is_list or len(levels) == 1:
+                ranks += levels
+            else:  # the cell is one rank, which its names share
+                ranks.append(tuple(chain.from_iterable(levels)))
+
         if self.content.kind == "ranking":
-            return self._ranked(ranks, lines)
+            return self._pack_ranks(ranks, lines)
         if OVERVOTE in ranks:
             self.report.add("too many candidates are chosen; the ballot is void", lines)
             return VOID
         return pack(self._packing, sorted(set(chain.from_iterable(ranks))))
+
+    def _count_spellings(self, texts: Counter[str]) -> Counter[str]:
+        """Return how often the cells have each name, as it is spelt."""
+        spellings = Counter[str]()
+        for text, times in texts.items():
+            for name in chain.from_iterable(self._entries_by_text[text]):
+                if self._is_name(name):
+                    spellings[name] += times
+        return spellings
+
+    def _check_is_heading(self, heading: str, line: int) -> None:
+        """Raise BallotFileError if the heading is a list of candidates, as the ballots are."""
+        parts = re.split("[;|>]", heading)
+        if len(parts) > 1 and all(_name_key(part) in self._numbers for part in parts if part):
+            raise refusal(line, "this line looks like a ballot; add a line above it: Ranking")
 
     def _is_empty(self, text: str) -> bool:
         """Return whether a text stands for no vote. Nobody is called Blanc in a motion."""
@@ -427,87 +527,134 @@ class NamedAnswers(Answers):
         return is_blank or fold(text) in self._empty
 
     def _is_name(self, text: str) -> bool:
-        if text not in self._names:
-            self._names[text] = self._names_a_choice(text)
-        return self._names[text]
+        if text not in self._is_name_cache:
+            self._is_name_cache[text] = self._names_a_choice(text)
+        return self._is_name_cache[text]
 
     def _names_a_choice(self, text: str) -> bool:
-        if fold(text) in self._kept:
+        """Return whether a text is a choice, and no word for an empty or spoilt ballot."""
+        if fold(text) in self._kept_names:
             return True
         if self._is_empty(text):
             return self._is_motion and meaning_of(text) == "Abstain"
         return not (text in OVERVOTES or text in SPOILT or SPREADSHEET_ERROR.fullmatch(text))
 
-    def _rank(self, names: Sequence[str]) -> Rank:
+    def _parse_rank(self, names: Sequence[str]) -> Rank:
         if any(not self._is_name(name) and name in OVERVOTES for name in names):
             return OVERVOTE
         return tuple(self._numbers[_name_key(name)] for name in names if self._is_name(name))
 
     def _are_rankings(self) -> bool:
         """Return whether every list has all candidates, as a form's ranking question gives."""
-        lists = [parts for text, parts in self._parts.items() if not self._is_empty(text)]
-        is_marked = ">" in self._separators
-        return is_marked or all(len(parts) == len(self._numbers) > 1 for parts in lists)
+        if ">" in self._separators:
+            return True
+        lists = [
+            entries for text, entries in self._entries_by_text.items() if not self._is_empty(text)
+        ]
+        candidate_count = len(self._numbers)
+        return all(len(entries) > 1 and len(entries) == candidate_count for entries in lists)
 
     def _are_ticked_boxes(self) -> bool:
-        lists = [tuple(parts) for parts in self._parts.values() if len(parts) > 1]
-        pairs = {pair for parts in lists for pair in pairwise(parts)}
-        is_consistent = not any((b, a) in pairs for a, b in pairs)
+        """Return whether no two lists have a pair of neighbours in opposite order."""
+        lists = [entries for entries in self._entries_by_text.values() if len(entries) > 1]
+        neighbours = {pair for entries in lists for pair in pairwise(entries)}
+        is_consistent = not any((second, first) in neighbours for first, second in neighbours)
         return len(lists) > 1 and is_consistent and not self._are_rankings()
+
+
+def _allows_several_names(question: Question) -> bool:
+    """Return whether a ballot for this question can name more than one candidate."""
+    has_several_seats = question.seats > 1 and not question.counting_method.one_choice
+    return question.kind == "ranking" or has_several_seats or is_approval(question)
 
 
 def ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[str]:
     """Return the words for spoilt, such as Nulla, that ballots rank among other candidates."""
     among_others = Counter[str]()
     alone = Counter[str]()
-    for ballot in ballots[:_SAMPLE]:
-        ranking = ";".join(ballot[column.at] for column in layout.columns)
+    for ballot in ballots[:_SAMPLE_BALLOTS]:
+        ranking = ";".join(ballot[column.index] for column in layout.columns)
         entries = dict.fromkeys(entry.strip() for entry in re.split("[;>]", ranking))
         names = [entry for entry in entries if entry not in NO_MARK]
         tally = among_others if len(names) > 1 else alone
         tally.update(name for name in names if name in SPOILT_OR_NAME)
     # A teller may also write the word into one rank of a spoilt paper, but only now and then.
-    least = max(2, min(len(ballots), _SAMPLE) // _NAMESAKE_ONE_IN)
-    return [name for name, times in among_others.items() if times >= least and times > alone[name]]
+    min_ballots = max(2, min(len(ballots), _SAMPLE_BALLOTS) // _NAMESAKE_ONE_IN)
+    return [
+        name for name, times in among_others.items() if times >= min_ballots and times > alone[name]
+    ]
 
 
-def _comma_warnings(parts: Mapping[str, Sequence[tuple[str, ...]]]) -> Iterator[str]:
+def _warn_of_commas(entries_by_text: Mapping[str, Entries]) -> Iterator[str]:
     """Warn if the commas in lists may have been taken for the wrong thing."""
     advice = "put semicolons between the candidates, and none inside a name"
-    names = Counter(entry[0] for entries in parts.values() for entry in entries)
-    pairs = Counter((a[0], b[0]) for entries in parts.values() for a, b in pairwise(entries))
-    if whole := [name for name in names if re.search(COMMA, name)]:
-        yield f"{excerpt(whole[0])} is counted as one candidate; if it is a list, {advice}"
-    elif joined := [
-        (a, b)
-        for (a, b), times in pairs.items()
-        if times == names[b] and (times == names[a] or (b.islower() and not a.islower()))
-    ]:
-        first, second = map(excerpt, joined[0])
-        yield f"{first} and {second} always stand together; if they are one name, {advice}"
+    name_counts = Counter[str]()
+    pair_counts = Counter[tuple[str, str]]()
+    for entries in entries_by_text.values():
+        names = [entry[0] for entry in entries]
+        name_counts.update(names)
+        pair_counts.update(pairwise(names))
+
+    # A comma that was left in a name may have separated two.
+    for name in name_counts:
+        if re.search(COMMA, name):
+            yield f"{excerpt(name)} is counted as one candidate; if it is a list, {advice}"
+            return
+
+    # A comma that separated two names may have been part of one.
+    for (first, second), times in pair_counts.items():
+        second_always_follows = times == name_counts[second]
+        first_always_precedes = times == name_counts[first]
+        continues_sentence = second.islower() and not first.islower()
+        if second_always_follows and (first_always_precedes or continues_sentence):
+            yield (
+                f"{excerpt(first)} and {excerpt(second)} always stand together; if they are one "
+                f"name, {advice}"
+            )
+            return
 
 
 def _name_key(name: str) -> str:
-    return re.sub(r"^([0-9]+)\.0$", r"\1", fold(name)).replace("\u2019", "'").removesuffix(".")
+    """Return the form that all spellings of a name share. A spreadsheet may write 7 as `7.0`."""
+    key = re.sub(r"^([0-9]+)\.0$", r"\1", fold(name))
+    return key.replace("\N{RIGHT SINGLE QUOTATION MARK}", "'").removesuffix(".")
 
 
 def _merge_spellings(spellings: Counter[str]) -> list[str]:
     """Return each name in its commonest spelling, sorted, so that the rows' order has no effect."""
-    names = dict[str, str]()
+    names_by_key = dict[str, str]()
     for name in sorted(spellings, key=lambda name: (-spellings[name], name)):
-        names.setdefault(_name_key(name), " ".join(name.split()))
-    return [names[key] for key in sorted(names, key=lambda key: key.zfill(9 * key.isdigit()))]
+        names_by_key.setdefault(_name_key(name), " ".join(name.split()))
+    return [names_by_key[key] for key in sorted(names_by_key, key=_pad_number)]
 
 
-def _spelling_warnings(names: Sequence[str], spellings: Counter[str]) -> Iterator[str]:
-    if merged := sorted({" ".join(name.split()) for name in spellings} - set(names)):
-        yield f"read as another spelling of a candidate: {listing(merged)}"
-    words = [name for name in names if not re.search(r"[0-9]|\b\w$", name)]  # not "Plan B"
-    parts = {name: set(re.findall(r"\w+", fold(name))) or {name} for name in words}
-    for at, name in enumerate(words if len(words) <= _MAX_COMPARED_NAMES else ()):
-        nested = [o for o in words[:at] if parts[o] <= parts[name] or parts[name] <= parts[o]]
-        for other in get_close_matches(name, words[:at], 1, 0.8) or nested[:1]:
+def _pad_number(key: str) -> str:
+    """Return a number with leading zeros, so that 9 sorts before 10. Other texts stay."""
+    return key.zfill(_PADDED_NUMBER_DIGITS) if key.isdigit() else key
+
+
+def _warn_of_spellings(names: Sequence[str], spellings: Counter[str]) -> Iterator[str]:
+    """Warn of spellings that were merged, and of similar names that were not."""
+    merged_spellings = sorted({" ".join(name.split()) for name in spellings} - set(names))
+    if merged_spellings:
+        yield f"read as another spelling of a candidate: {listing(merged_spellings)}"
+
+    # Names such as "Plan A" and "Plan B" are similar on purpose.
+    compared_names = [name for name in names if not re.search(r"[0-9]|\b\w$", name)]
+    if len(compared_names) > _MAX_COMPARED_NAMES:
+        return
+    words = {name: set(re.findall(r"\w+", fold(name))) or {name} for name in compared_names}
+    for index, name in enumerate(compared_names):
+        earlier_names = compared_names[:index]
+        similar_names = get_close_matches(name, earlier_names, n=1, cutoff=_MIN_NAME_SIMILARITY)
+        # One name may also be part of the other, as "Alder" is of "Ann Alder".
+        similar_names += [
+            other
+            for other in earlier_names
+            if words[other] <= words[name] or words[name] <= words[other]
+        ]
+        if similar_names:
             yield (
-                f"{excerpt(other)} and {excerpt(name)} are counted as two candidates; if they are "
-                "one, correct the spelling"
+                f"{excerpt(similar_names[0])} and {excerpt(name)} are counted as two candidates; "
+                "if they are one, correct the spelling"
             )

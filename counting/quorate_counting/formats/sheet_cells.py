@@ -1,4 +1,4 @@
-"""What the cells and headings of a ballot sheet mean."""
+"""The meaning of single cells and headings in a ballot sheet: marks, ranks, scores and ticks."""
 
 import re
 from collections.abc import Collection, Iterable
@@ -11,6 +11,7 @@ from quorate_counting.naming import contains_digits
 from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_counting.vocabulary import FIRST_LANGUAGES, Words, position_in
 
+# A list `..._or_name` has words that are also names, as Blanc and Nulla are.
 NO_OPINION = Words("<marks.no_opinion>")
 NO_MARK = Words("|--?|\u2013|\u2014|<marks.blank>|<marks.no_opinion>|<answers.abstain>")
 BLANK_OR_NAME = Words("<marks.blank_or_name>")
@@ -26,12 +27,16 @@ _NAMED_RANK = (
     rf"(?<![^\W_])(?:({_ORDINAL})[ _-]?{_RANK}"
     rf"|{_RANK}[ _#-]*(?:<ranks.number_sign> ?)?([0-9]{{1,4}}))(?![^\W_])"
 )
+"""A rank in words. The first group matches as in `2nd choice`, the second as in `Rank 2`."""
 _RANK_HEADING = Words(_NAMED_RANK)
 _SURE_RANK = Words(rf"{_ORDINAL}|<ranks.rank>")
 _OPTION = Words("<ranks.option>")
 _ANY_ORDINAL = Words(_ORDINAL)
 _SURE_ORDINAL = Words(_ORDINAL, FIRST_LANGUAGES)
-"""Alone, those of other languages are also classes and days of the week: 1a, 2e, Segunda."""
+"""The ordinals of English and German.
+
+Those of other languages, when they stand alone, are also classes and weekdays: 1a, 2e, Segunda.
+"""
 _LABEL = r"(?: ?\(.*\)| ?[-=:\u2013] ?[^\W\d].*)?"  # as in "1 (best)" and "5 - excellent"
 _POINTS = "(?:<ranks.points>|[\u2605\u2b50])"
 _NUMBER = Words(rf"([0-9]{{1,4}})( ?{_POINTS})?{_LABEL}")
@@ -41,6 +46,7 @@ _SCALE_END = Words(
     r"(?: ?[-=:(\u2013] ?| <ranks.means> )(?:<ranks.article> )?"
     r"(?:(<ranks.best>)|<ranks.worst>)\b(?! <ranks.towards>\b)"
 )
+"""A label such as `5 = best`. The groups are the number, and the word if it means the best."""
 _NO_CANDIDATE = Words(
     r'[-?"*./]+|<marks.placeholder>|<marks.blank_or_name>|<marks.blank>|<answers.abstain>'
     "|<marks.spoilt>|<marks.spoilt_or_name>|<results.sum_or_name>"
@@ -54,8 +60,8 @@ class RankHeading(NamedTuple):
     """The rank that a heading names, and the rest of the heading.
 
     Attributes:
-        is_sure: it can only be a rank. `Choice 2` and `2` could also be the names of candidates.
-        is_weak: it is a candidate if its column has marks, as with `Opción 2`.
+        is_sure: the heading can only be a rank. `Choice 2` and `2` could also name candidates.
+        is_weak: the heading names a candidate if its column has marks, as `Opción 2` may.
     """
 
     number: int
@@ -65,13 +71,14 @@ class RankHeading(NamedTuple):
 
 
 class CellReader(dict[str, Marks | None]):
-    """The marks in each cell of a column for a candidate, or None if the cell has no meaning.
+    """A mapping from a cell below a candidate to its marks, or to None if it has no meaning.
 
     A sheet has many cells and few texts, so each text is parsed once.
 
     Args:
         question: the method and its scale.
-        zero: what a 0 among ranks is: no mark, the lowest number, or None for a mistake.
+        zero: the marks of a 0 among ranks: `()` if it means not ranked, `(0,)` if it is the lowest
+            number, and None if it is a mistake.
         empty: further texts that stand for no mark.
     """
 
@@ -82,13 +89,19 @@ class CellReader(dict[str, Marks | None]):
         self.empty = set(map(fold, empty))
         self.question = question
         self.zero = zero
-        self._grades = {fold(grade): at for at, grade in enumerate(question.grades)}
+        self._grades = {fold(grade): number for number, grade in enumerate(question.grades)}
         if question.counting_method.yes_or_no and question.grades:
-            self._grades |= {word.lower(): at for at, word in enumerate(YES_NO_GRADES)}
+            self._grades |= {word.lower(): number for number, word in enumerate(YES_NO_GRADES)}
 
     def __missing__(self, cell: str) -> Marks | None:
-        self[cell] = marks = self._parse(cell)
+        marks = self._parse(cell)
+        self[cell] = marks
         return marks
+
+    @property
+    def highest_is_best(self) -> bool:
+        """Whether ranks are points. Only then is 0 a mark, the lowest."""
+        return self.zero == (0,)
 
     def first_mark(self, cell: str) -> int:
         """Return the first number in a cell, or 0 if it has none."""
@@ -97,7 +110,7 @@ class CellReader(dict[str, Marks | None]):
 
     @property
     def expected(self) -> str:
-        """What a cell should hold, for messages."""
+        """A phrase for messages, which says what a cell should hold."""
         question = self.question
         if question.kind == "choosing":
             return "1 or x if it is chosen, else 0 or nothing"
@@ -113,43 +126,70 @@ class CellReader(dict[str, Marks | None]):
         text = fold(cell)
         if text in self.empty:
             return ()
-        if cell in question.grades:
-            return (question.grades.index(cell),)
-        if (
-            grade := self._grades.get(text, self._grades.get(meaning_of(text).lower()))
-        ) is not None:
+        grade = self._find_grade(cell, text)
+        if grade is not None:
             return (grade,)
         if text in NO_MARK or text in BLANK_OR_NAME:
             return ()
-        number = plain_number(text)
+
         if question.kind == "choosing":
-            return {0: (), 1: (1,)}.get(_tick_or_number(text, number))
+            return _parse_tick(text)
         if question.kind == "scoring":
-            has_numbers = not contains_digits(question.grades) and not question.required_majority
-            is_score = has_numbers and number in range(question.best + 1)
-            return (number or 0,) if is_score else None
+            return self._parse_score(text)
+        return self._parse_ranks(text)
+
+    def _find_grade(self, cell: str, text: str) -> int | None:
+        """Return the grade that a cell names: exactly, as the folded `text`, or by its meaning."""
+        if cell in self.question.grades:
+            return self.question.grades.index(cell)
+        if text in self._grades:
+            return self._grades[text]
+        return self._grades.get(meaning_of(text).lower())
+
+    def _parse_score(self, text: str) -> Marks | None:
+        # A number is no position on the scale where grades have digits, or are yes and no.
+        if contains_digits(self.question.grades) or self.question.required_majority:
+            return None
+        number = plain_number(text)
+        if number is None or number > self.question.best:
+            return None
+        return (number,)
+
+    def _parse_ranks(self, text: str) -> Marks | None:
+        number = plain_number(text)
         if number == 0:
             return (0,) if has_points(text) else self.zero
-        ranks = [number] if number else _named_ranks(text)
+        ranks = [number] if number else _parse_named_ranks(text)
         return tuple(ranks) if all(0 < rank <= MAX_CANDIDATES for rank in ranks) else None
 
 
 def is_ticked(text: str) -> bool | None:
     """Return whether a text such as `x` or `no` ticks a box, or None if it is neither."""
     is_yes = text in _TICKED
-    return None if is_yes == (text in _UNTICKED) else is_yes
+    is_no = text in _UNTICKED
+    if is_yes == is_no:  # a word can mean yes in one language and no in another
+        return None
+    return is_yes
 
 
-def _tick_or_number(text: str, number: int | None) -> int:
-    """Return the number in a cell, 1 or 0 for a tick or none, and otherwise -1."""
-    found = is_ticked(text) if number is None else number
-    return -1 if found is None else int(found)
+def _parse_tick(text: str) -> Marks | None:
+    """Return `(1,)` for a 1 or a tick, `()` for a 0 or a no, and None for anything else."""
+    number = plain_number(text)
+    if number is None:
+        is_chosen = is_ticked(text)
+    elif number in (0, 1):
+        is_chosen = number == 1
+    else:
+        return None
+    if is_chosen is None:
+        return None
+    return (1,) if is_chosen else ()
 
 
 def has_points(text: str) -> bool:
     """Return whether a number has a unit of which more is better, as in `3 points`."""
-    found = _NUMBER.fullmatch(plain_digits(text))
-    return found is not None and found[2] is not None
+    match = _NUMBER.fullmatch(plain_digits(text))
+    return match is not None and match[2] is not None
 
 
 def is_rank(text: str) -> bool:
@@ -159,16 +199,18 @@ def is_rank(text: str) -> bool:
 
 def plain_number(text: str) -> int | None:
     """Return the number in a text such as `3`, `3.0` or `3 stars`."""
-    found = _NUMBER.fullmatch(plain_digits(text))
-    return int(found[1]) if found else None
+    match = _NUMBER.fullmatch(plain_digits(text))
+    return int(match[1]) if match else None
 
 
 def stated_best(text: str) -> Literal["lowest", "highest"] | None:
     """Return the best end of the scale, if a text has a label such as `1 (worst)` or `5 = best`."""
-    found = _SCALE_END.search(text)
-    if found is None:
+    match = _SCALE_END.search(text)
+    if match is None:
         return None
-    return "lowest" if (int(found[1]) <= 1) == bool(found[2]) else "highest"
+    labels_low_end = int(match[1]) <= 1
+    says_best = bool(match[2])
+    return "lowest" if labels_low_end == says_best else "highest"
 
 
 def is_placeholder(name: str) -> bool:
@@ -178,8 +220,8 @@ def is_placeholder(name: str) -> bool:
 
 def is_regular(ranks: Iterable[int]) -> bool:
     """Return whether ranks run from 1 without a tie or a gap. 0 is no rank."""
-    given = sorted(filter(None, ranks))
-    return given == list(range(1, len(given) + 1))
+    used_ranks = sorted(filter(None, ranks))
+    return used_ranks == list(range(1, len(used_ranks) + 1))
 
 
 def rank_in_heading(title: str) -> RankHeading | None:
@@ -189,27 +231,42 @@ def rank_in_heading(title: str) -> RankHeading | None:
         return RankHeading(int(text))
     if text in _ANY_ORDINAL:
         is_sure = text in _SURE_ORDINAL
-        return RankHeading(_ordinal_number(text), is_sure=is_sure, is_weak=not is_sure)
-    found = _RANK_HEADING.search(text)
-    if found is None:
+        return RankHeading(_parse_ordinal(text), is_sure=is_sure, is_weak=not is_sure)
+
+    match = _RANK_HEADING.search(text)
+    if match is None:
         return None
     # The rest keeps its accents, unless dropping them has moved the positions.
-    whole = fold(title) if len(fold(title)) == len(text) else text
-    rest = f"{whole[: found.start()].strip()} {whole[found.end() :].strip()}".strip(" :-_")
-    is_sure = _SURE_RANK.match(found[0]) is not None
-    is_weak = not is_sure and _OPTION.match(found[0]) is not None
-    return RankHeading(_ordinal_number(found[1] or found[2]), rest, is_sure, is_weak)
+    heading = fold(title) if len(fold(title)) == len(text) else text
+    before = heading[: match.start()].strip()
+    after = heading[match.end() :].strip()
+    rest = f"{before} {after}".strip(" :-_")
+    is_sure = _SURE_RANK.match(match[0]) is not None
+    is_weak = not is_sure and _OPTION.match(match[0]) is not None
+    return RankHeading(_parse_ordinal(match[1] or match[2]), rest, is_sure, is_weak)
 
 
-def _named_ranks(text: str) -> list[int]:
-    """Return the ranks in `2nd choice` or `1st;3rd`, with 0 for anything else."""
-    whole = _RANK_CELL.fullmatch(text)
-    if whole is None and ";" in text and all(map(plain_number, text.split(";"))):
-        return [plain_number(part) or 0 for part in text.split(";")]
-    parts = [whole] if whole else [_RANK_CELL.fullmatch(part) for part in re.split("[;,] ?", text)]
-    return [_ordinal_number(next(filter(None, part.groups()))) if part else 0 for part in parts]
+def _parse_named_ranks(text: str) -> list[int]:
+    """Return the ranks in `2nd choice`, `1;3` or `1st;3rd`, with 0 for anything else."""
+    if is_rank(text):
+        return [_parse_named_rank(text)]
+    if ";" in text:
+        numbers = [plain_number(part) or 0 for part in text.split(";")]
+        if all(numbers):
+            return numbers
+    return [_parse_named_rank(part) for part in re.split("[;,] ?", text)]
 
 
-def _ordinal_number(text: str) -> int:
+def _parse_named_rank(text: str) -> int:
+    """Return the rank in a text such as `2nd choice`, or 0."""
+    match = _RANK_CELL.fullmatch(text)
+    if match is None:
+        return 0
+    ordinal = next(group for group in match.groups() if group)  # each form has its own group
+    return _parse_ordinal(ordinal)
+
+
+def _parse_ordinal(text: str) -> int:
+    """Return the number of `2nd` or `second`, or 0 if the word is not known."""
     digits = re.match("[0-9]+", text)
     return int(digits[0]) if digits else position_in("numbers.ordinals", text)

@@ -9,6 +9,9 @@ A sheet has one of three layouts:
 Other columns stand beside them: ballot numbers, timestamps, a form's other questions. A column is
 left out only if its heading or its cells show that it holds no votes, and the user is told. Where
 it could be either, the file is refused with the options that settle it.
+
+Two terms recur. A "form" is the export of an online form, which shows in its column of times.
+"Bookkeeping" is a column about the ballot and not its votes: its number, time, voter or a comment.
 """
 
 import re
@@ -72,25 +75,29 @@ _VALID = Headings("<ballot_headings.valid>")
 _INVALID = Headings("<ballot_headings.invalid>")
 _STATUS = Headings("<ballot_headings.status>")
 _NUMBERED_BALLOT = Headings("<ballot_headings.ballot>[0-9]+")
-_RULES_BALLOT = "<ballot_headings.weight>|<ballot_headings.valid>|<ballot_headings.invalid>"
-_MAY_RULE_BALLOT = Headings(_RULES_BALLOT)
-_SURELY_RULES_BALLOT = Headings(_RULES_BALLOT, FIRST_LANGUAGES)
-"""In other languages, such a heading may be a candidate, as it was up to 0.5: Peso, Nulla."""
-_FIRST_ANSWERS = Words("<answers.yes>|<answers.no>", FIRST_LANGUAGES)
+_WEIGHT_OR_VALIDITY = "<ballot_headings.weight>|<ballot_headings.valid>|<ballot_headings.invalid>"
+_MAYBE_WEIGHT_OR_VALIDITY = Headings(_WEIGHT_OR_VALIDITY)
+_SURELY_WEIGHT_OR_VALIDITY = Headings(_WEIGHT_OR_VALIDITY, FIRST_LANGUAGES)
+"""The headings in English and German. In other languages they may be candidates: Peso, Nulla."""
+_ENGLISH_OR_GERMAN_ANSWERS = Words("<answers.yes>|<answers.no>", FIRST_LANGUAGES)
 _TIMESTAMP = re.compile(
     r"(?:[0-9]{1,4}[-./][0-9]{1,2}[-./][0-9]{1,4},?[ t])?"
     r"[0-9]{1,2}[:h](?P<minutes>[0-9]{2})(?::(?P<seconds>[0-9]{2})(?:[.,][0-9]+)?)?"
     r"(?: ?[ap]\.? ?m\.?)?(?: ?[a-z]{1,5})?(?: ?[-+][0-9:]{1,5})?"
 )
 _NUMBERED_HEADING = re.compile(r"([0-9]{1,3})(?:[a-zè]{1,3}|\.)? (.+)|([pr]) ?([0-9]{1,3})")
+"""A heading with a number and a word, as in `1. Stimme`, or a letter and a number, as in `P1`."""
 _QUIZ = Words("<ballot_headings.quiz> [-\u2013] ")  # Microsoft Forms adds two a question
-# Google Forms, BetterVoting
 _GROUPED = re.compile(r"([^\[]*[^\[\s]|)\s*\[(.+)\]|(.+)!!(.+)", re.DOTALL)
+"""A heading `Question [Candidate]` of Google Forms, or `Question!!Candidate` of BetterVoting."""
 _NUMERIC = re.compile(r"[-+]?[0-9][0-9.,]*(?:[eE][-+][0-9]+)?")
 _WITH_UNIT = re.compile(r"([0-9]{1,4}) [^\W\d]")
 _MAX_SIGN_CHARS = 2
 _RESULT_COLUMNS = 2  # the candidates, and their votes
+_ROWS_WITH_TITLE = 3  # a title, the header and a ballot
+_ROUND_MINUTES = 5
 _SAMPLE_ROWS = 1000
+_SAMPLE_HEADINGS = 3
 _MIN_SERIAL_ROWS = 4
 _MIN_DISTINCT_ROWS = 12
 """With fewer rows, real marks could run 1, 2, 3, or all differ, by chance."""
@@ -100,21 +107,27 @@ Shape = Literal["candidates", "ranks", "list"]
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Column:
-    """A column, and how often it has each cell that is not empty."""
+    """A column: its position from 0, its heading, and how often it has each non-empty cell."""
 
-    at: int
+    index: int
     heading: str
     cells: Counter[str]
 
     @property
     def title(self) -> str:
         """The name for messages and options."""
-        return self.heading or f"column {self.at + 1}"
+        return self.heading or f"column {self.index + 1}"
 
     @property
     def key(self) -> str:
         """The heading for comparing with known ones."""
         return heading_key(self.heading)
+
+    @property
+    def name(self) -> str:
+        """The heading without any question: `Alder` for `Who shall chair? [Alder]`."""
+        _, name = _split_heading(self)
+        return name
 
 
 class _Question(NamedTuple):
@@ -126,11 +139,23 @@ class _Question(NamedTuple):
     names: tuple[str, ...] = ()
 
 
+class _RankColumn(NamedTuple):
+    """A column whose heading names a rank."""
+
+    column: Column
+    rank: RankHeading
+
+
 @dataclass(slots=True)
 class Layout:
     """The columns that hold the votes, in order, and those that say more about each ballot.
 
-    `spoiling` has, by the column's place, the cells that mark a ballot as invalid.
+    Attributes:
+        names: the candidates' names, if the columns stand for them.
+        overvote_rank: BetterVoting's column with the rank at which a ballot has an overvote.
+        identifiers: the columns in which no two ballots should agree, such as a voter's number.
+        left_out: all columns that hold neither votes nor weights.
+        spoiling: the cells that mark a ballot as invalid, by their column's index.
     """
 
     shape: Shape
@@ -143,6 +168,10 @@ class Layout:
     warnings: list[str] = field(default_factory=list[str])
     spoiling: dict[int, set[str]] = field(default_factory=dict[int, set[str]])
 
+    def marks_as_spoilt(self, ballot: Sequence[str]) -> bool:
+        """Return whether a column beside the votes says that this ballot is invalid."""
+        return any(ballot[index] in cells for index, cells in self.spoiling.items())
+
 
 def find_header(rows: Sequence[Row], cells: CellReader) -> int:
     """Return the index of the header, below any titles."""
@@ -150,31 +179,41 @@ def find_header(rows: Sequence[Row], cells: CellReader) -> int:
     def has_marks(row: Row) -> bool:
         return any(cells[cell] or cell == "0" for cell in row.cells)
 
-    head = rows[: MAX_HEADER_ROW + 1]
-    wide = [at for at, row in enumerate(head) if len(row.filled) > 1]
-    if not wide:  # one column: a title stands apart
-        return int(len(head) > 2 and head[1].line > head[0].line + 1 == head[1].line - 1)  # noqa: PLR2004
-    found = wide[0]
-    for at in range(found + 1, len(head) - 1):
-        header = head[found]
-        row = head[at]
-        if _has_known_headings(header) or _begin_with_ranks(row, head[at + 1]):
+    first_rows = rows[: MAX_HEADER_ROW + 1]
+    wide_indexes = [index for index, row in enumerate(first_rows) if len(row.filled) > 1]
+    if not wide_indexes:
+        return 1 if _has_title_above_list(first_rows) else 0
+
+    # Begin with the first row of several cells, and move down while a later one suits better.
+    header_index = wide_indexes[0]
+    for index in range(header_index + 1, len(first_rows) - 1):
+        header = first_rows[header_index]
+        row = first_rows[index]
+        next_row = first_rows[index + 1]
+        if _has_known_headings(header) or _begin_with_ranks(row, next_row):
             break
-        width = len(header.filled)
         filled = row.filled
-        marks_follow = has_marks(head[at + 1])
-        if _has_known_headings(row) and (is_remark(header) or (len(filled) > width)):
-            return at
+        is_wider = len(filled) > len(header.filled)
+        if _has_known_headings(row) and (is_remark(header) or is_wider):
+            return index
         if has_marks(row) and not is_remark(row):
-            break
-        has_figures = any(map(str.isdecimal, filled))  # "Cedar, 3" above a candidate called Sim
-        is_better = len(filled) > width or (
-            len(filled) == width and marks_follow and not has_figures
-        )
+            break  # the ballots have begun
+
         are_names = len(set(filled)) > 1 and all(cells[cell] is None for cell in filled)
-        if are_names and (is_better or (is_remark(header) and not is_remark(row))):
-            found = at
-    return found
+        has_figures = any(map(str.isdecimal, filled))  # "Cedar, 3" above a candidate called Sim
+        is_as_wide = len(filled) == len(header.filled)
+        heads_marks = is_as_wide and has_marks(next_row) and not has_figures
+        replaces_remark = is_remark(header) and not is_remark(row)
+        if are_names and (is_wider or heads_marks or replaces_remark):
+            header_index = index
+    return header_index
+
+
+def _has_title_above_list(rows: Sequence[Row]) -> bool:
+    """Return whether a table of one column has a title, which one empty line sets apart."""
+    if len(rows) < _ROWS_WITH_TITLE:
+        return False
+    return rows[1].line == rows[0].line + 2
 
 
 def _begin_with_ranks(first: Row, second: Row) -> bool:
@@ -185,12 +224,16 @@ def _begin_with_ranks(first: Row, second: Row) -> bool:
 
 
 def _has_known_headings(row: Row) -> bool:
-    patterns = (_WEIGHT, _IDENTIFIER, _TIME)
-    return not is_remark(row) and any(
-        (rank_in_heading(cell) and not cell.isdigit())
-        or any(pattern.fullmatch(heading_key(cell)) for pattern in patterns)
-        for cell in row.filled
-    )
+    """Return whether a row has a usual heading: of a rank, a weight, an identifier or a time."""
+    if is_remark(row):
+        return False
+    for cell in row.filled:
+        if rank_in_heading(cell) and not cell.isdigit():
+            return True
+        key = heading_key(cell)
+        if key in _WEIGHT or key in _IDENTIFIER or key in _TIME:
+            return True
+    return False
 
 
 class LayoutFinder:
@@ -203,60 +246,96 @@ class LayoutFinder:
         self._ballots = ballots
         self._cells = cells
         self._options = options
-        self._all = [
-            Column(at, heading, Counter(filter(None, map(itemgetter(at), ballots))))
-            for at, heading in enumerate(header.cells)
+        self._all_columns = [
+            Column(index, heading, _count_cells(ballots, index))
+            for index, heading in enumerate(header.cells)
         ]
-        self._kept = self._named("--keep", filter(self._is_no_row, options.keep))
-        self._times = [column for column in self._all if self._has_times(column)]
-        self.is_form = bool(self._times)
+        # --keep can also name a row, which is not this class's concern.
+        kept_titles = [name for name in options.keep if not self._names_row(name)]
+        self._kept_columns = self._find_named("--keep", kept_titles)
+        """The columns that are candidates, whatever they look like."""
+        self._time_columns = [column for column in self._all_columns if self._has_times(column)]
+        self.is_form = bool(self._time_columns)
         self._warnings = list[str]()
 
     def find(self) -> Layout:
         """Return the layout. Raises BallotFileError."""
-        ignored = self._named("--ignore", self._options.ignore)
-        columns = [c for c in self._all if (c.heading or c.cells) and c not in ignored]
+        ignored = self._find_named("--ignore", self._options.ignore)
+        used_columns = [column for column in self._all_columns if column.heading or column.cells]
+        columns = [column for column in used_columns if column not in ignored]
         self._keep_namesakes(columns)
-        weight = self._weight_column(columns)
-        columns = [c for c in columns if c is not weight and not self._is_bookkeeping(c)]
-        self._check_unclaimed_weights([] if weight else columns)
+
+        weight = self._find_weight_column(columns)
+        columns = [
+            column
+            for column in columns
+            if column is not weight and not self._is_bookkeeping(column)
+        ]
+        if weight is None:
+            self._check_unclaimed_weights(columns)
+
         question = self._choose_question(columns)
         if question.shape == "candidates":
             self._check_candidates(question, len(ignored))
-        used = {weight, *question.columns}
-        left_out = [c for c in self._all if (c.heading or c.cells) and c not in used]
-        beside = [column for column in left_out if column not in ignored]
-        spoiling = {column: _spoiling_cells(column) for column in beside}
-        self._warnings += (
-            f"the column {excerpt(column.title)} is not read, so ballots that it marks as invalid "
-            "are counted; delete their rows"
-            for column in beside
-            if any(pattern.fullmatch(column.key) for pattern in (_VALID, _INVALID, _STATUS))
-            and len(column.cells) - len(spoiling[column]) > 1
-        )
-        following = self._all[question.columns[-1].at + 1 :][:1]
+
+        counted_columns = {weight, *question.columns}
+        left_out = [column for column in used_columns if column not in counted_columns]
+        side_columns = [column for column in left_out if column not in ignored]
+        spoiling = self._find_spoiling(side_columns)
         return Layout(
-            question.shape,
-            question.columns,
-            question.names,
-            weight,
-            next((c for c in following if c.key == "overvoterank" and c not in ignored), None),
-            list(filter(_identifies_ballots, beside)),
-            left_out,
-            self._warnings,
-            {column.at: cells for column, cells in spoiling.items() if cells},
+            shape=question.shape,
+            columns=question.columns,
+            names=question.names,
+            weight=weight,
+            overvote_rank=self._find_overvote_column(question, ignored),
+            identifiers=[column for column in side_columns if _identifies_ballots(column)],
+            left_out=left_out,
+            warnings=self._warnings,
+            spoiling=spoiling,
         )
 
-    def _named(self, option: str, titles: Iterable[str]) -> list[Column]:
+    def _find_spoiling(self, side_columns: Sequence[Column]) -> dict[int, set[str]]:
+        """Return `Layout.spoiling`. Warn of a column about validity that is not understood."""
+        spoiling = dict[int, set[str]]()
+        for column in side_columns:
+            spoiling_cells = _find_spoiling_cells(column)
+            if spoiling_cells:
+                spoiling[column.index] = spoiling_cells
+            # One other text is the word for a valid ballot. A second may mean anything.
+            is_about_validity = any(column.key in words for words in (_VALID, _INVALID, _STATUS))
+            if is_about_validity and len(column.cells) - len(spoiling_cells) > 1:
+                self._warnings.append(
+                    f"the column {excerpt(column.title)} is not read, so ballots that it marks as "
+                    "invalid are counted; delete their rows"
+                )
+        return spoiling
+
+    def _find_overvote_column(
+        self, question: _Question, ignored: Sequence[Column]
+    ) -> Column | None:
+        """Return BetterVoting's column for overvotes, which follows the question's last one."""
+        next_index = question.columns[-1].index + 1
+        if next_index == len(self._all_columns):
+            return None
+        column = self._all_columns[next_index]
+        return column if column.key == "overvoterank" and column not in ignored else None
+
+    def _find_named(self, option: str, titles: Iterable[str]) -> list[Column]:
         """Return the columns that an option names, by their whole heading or a candidate's name."""
-        found = list[Column]()
+        named_columns = list[Column]()
         for title in titles:
-            matching = [c for c in self._all if fold(title) in (fold(c.title), fold(_split(c)[1]))]
+            matching = [
+                column
+                for column in self._all_columns
+                if fold(title) in (fold(column.title), fold(column.name))
+            ]
             if not matching:
-                known = listing(c.title for c in self._all if c.heading or c.cells)
-                raise self._error(f"{option}: there is no column {excerpt(title)}, only {known}")
-            found += matching
-        return found
+                existing = listing(
+                    column.title for column in self._all_columns if column.heading or column.cells
+                )
+                raise self._error(f"{option}: there is no column {excerpt(title)}, only {existing}")
+            named_columns += matching
+        return named_columns
 
     def _keep_namesakes(self, columns: Sequence[Column]) -> None:
         """Keep a candidate who is called like a column of weights or of spoilt ballots.
@@ -266,20 +345,22 @@ class LayoutFinder:
         marked = [
             column
             for column in columns
-            if self._readable(column) == column.cells.total() and not is_identifier(column.heading)
+            if self._is_all_readable(column) and not is_identifier(column.heading)
         ]
         if len(marked) <= 1:
             return  # the votes are not marks below candidates
         for column in marked:
             title = column.title
-            is_settled = column in self._kept or fold(title) == fold(self._options.weight)
-            is_ambiguous = title in _MAY_RULE_BALLOT and title not in _SURELY_RULES_BALLOT
+            is_settled = column in self._kept_columns or fold(title) == fold(self._options.weight)
+            is_ambiguous = (
+                title in _MAYBE_WEIGHT_OR_VALIDITY and title not in _SURELY_WEIGHT_OR_VALIDITY
+            )
             if is_settled or not is_ambiguous or not column.cells:
                 continue
             if self._has_candidates_marks(column, marked):
-                self._kept.append(column)
-                self._warnings.append(_counted_as_candidate(column))
-            elif not self._beyond(column, len(marked)):
+                self._kept_columns.append(column)
+                self._warnings.append(_describe_as_candidate(column))
+            elif not self._find_too_high(column, len(marked)):
                 self._warnings.append(
                     f"the column {excerpt(title)} is not counted as a candidate, because of its "
                     f"heading; if it is one, add --keep {quote(title)}"
@@ -287,12 +368,13 @@ class LayoutFinder:
 
     def _has_candidates_marks(self, column: Column, marked: Sequence[Column]) -> bool:
         """Return whether a column's marks cannot be the weights or ticks of its heading."""
-        if column in self._needed_for_ranks(marked):
+        if column in self._find_needed_for_ranks(marked):
             return True
-        marks = [self._cells.first_mark(ballot[column.at]) for ballot in self._ballots]
+        marks = [self._cells.first_mark(ballot[column.index]) for ballot in self._ballots]
         if column.heading in _WEIGHT:
-            # One missing weight is a slip, which is refused with its line.
+            # One missing weight is a mistake, which is refused with its line.
             return self._cells.question.kind != "ranking" and marks.count(0) > 1
+        # A column about validity has only ticks.
         return not self._cells.question.grades and max(marks) > 1
 
     def _has_times(self, column: Column) -> bool:
@@ -304,196 +386,254 @@ class LayoutFinder:
             return True
         times = list[re.Match[str]]()
         for cell in islice(column.cells, _SAMPLE_ROWS):
-            if (time := _TIMESTAMP.fullmatch(fold(cell))) is None:
+            time = _TIMESTAMP.fullmatch(fold(cell))
+            if time is None:
                 return False
             times.append(time)
         if not times or rank_in_heading(column.heading):
             return False
-        is_odd = any(int(time["seconds"] or 0) or int(time["minutes"]) % 5 for time in times)
-        if is_odd:
-            return 2 * len(column.cells) > column.cells.total()
-        may_be_time = column.at == 0 and len(self._all) > 1 and not self._options.weight
-        return may_be_time and self._all_differ(column) and column not in self._sharing(self._all)
+        if not all(map(_is_round_time, times)):
+            return 2 * len(column.cells) > column.cells.total()  # most of them differ
 
-    def _sharing(self, columns: Sequence[Column]) -> list[Column]:
+        # Round times are a form's only in the first of several columns, and if nothing repeats.
+        may_be_time = column.index == 0 and len(self._all_columns) > 1 and not self._options.weight
+        if not may_be_time or not self._all_differ(column):
+            return False
+        return column not in self._find_sharing_columns(self._all_columns)
+
+    def _find_sharing_columns(self, columns: Sequence[Column]) -> list[Column]:
         """Return the columns that name something which another one names on another ballot."""
-        naming = defaultdict[str, set[Column]](set)
+        columns_by_cell = defaultdict[str, set[Column]](set)
         for row in self._ballots[:_SAMPLE_ROWS]:
-            first_mentions = {row[column.at]: column for column in reversed(columns)}
+            # A text that one ballot has twice counts only for its first column.
+            first_mentions = {row[column.index]: column for column in reversed(columns)}
             for cell, column in first_mentions.items():
-                naming[cell].add(column)
-        shared = set[Column]()
-        for cell, owners in naming.items():
+                columns_by_cell[cell].add(column)
+        sharing_columns = set[Column]()
+        for cell, owners in columns_by_cell.items():
             if len(owners) > 1 and cell not in NO_MARK:
-                shared |= owners
-        return [column for column in columns if column in shared]
+                sharing_columns |= owners
+        return [column for column in columns if column in sharing_columns]
 
     def _all_differ(self, column: Column) -> bool:
-        return len(column.cells) == column.cells.total() >= _MIN_SERIAL_ROWS - 1
+        """Return whether a column has at least three cells, and no two of them are equal."""
+        cell_count = column.cells.total()
+        return cell_count >= _MIN_SERIAL_ROWS - 1 and len(column.cells) == cell_count
 
-    def _is_no_row(self, name: str) -> bool:
-        """Return whether an option's value is not the label of a row."""
-        is_heading = any(fold(name) == fold(_split(column)[1]) for column in self._all)
+    def _names_row(self, name: str) -> bool:
+        """Return whether an option's value is the label of a row, and not a heading."""
+        if any(fold(name) == fold(column.name) for column in self._all_columns):
+            return False
         cells = (cell for row in self._ballots[:_SAMPLE_ROWS] for cell in row)
-        return is_heading or fold(name) not in map(fold, cells)
+        return fold(name) in map(fold, cells)
 
-    def _weight_column(self, columns: Sequence[Column]) -> Column | None:
+    def _find_weight_column(self, columns: Sequence[Column]) -> Column | None:
+        """Return the column that --weight names, or else the one with a heading for weights."""
         if self._options.weight:
-            return self._named("--weight", [self._options.weight])[0]
-        found = [c for c in columns if _WEIGHT.fullmatch(c.key) and c not in self._kept]
-        if len(found) > 1:
-            titles = listing(c.title for c in found)
+            return self._find_named("--weight", [self._options.weight])[0]
+        weight_columns = [
+            column
+            for column in columns
+            if column.key in _WEIGHT and column not in self._kept_columns
+        ]
+        if len(weight_columns) > 1:
+            titles = listing(column.title for column in weight_columns)
             raise self._error(f"the columns {titles} all look like weights; delete all but one")
-        return found[0] if found else None
+        return weight_columns[0] if weight_columns else None
 
     def _check_unclaimed_weights(self, columns: Sequence[Column]) -> None:
+        """Raise BallotFileError for a column of numbers whose heading may mean weights."""
         for column in columns:
-            is_open = column not in self._kept and _MAYBE_WEIGHT.fullmatch(column.key)
-            is_asked = fold(column.title) == fold(self._options.question)
-            if is_open and not is_asked and any(map(_NUMERIC.fullmatch, column.cells)):
+            if self._is_claimed(column) or column.key not in _MAYBE_WEIGHT:
+                continue
+            if any(map(_NUMERIC.fullmatch, column.cells)):
                 is_table_of_results = len(columns) == _RESULT_COLUMNS
                 doubt = "may say how many voters cast each ballot"
-                raise self._doubtful(column, doubt, may_ignore=not is_table_of_results)
+                raise self._ask_about_column(column, doubt, may_ignore=not is_table_of_results)
+
+    def _is_claimed(self, column: Column) -> bool:
+        """Return whether a column is known to hold votes: it is kept, or it is the --question."""
+        return column in self._kept_columns or fold(column.title) == fold(self._options.question)
 
     def _is_bookkeeping(self, column: Column) -> bool:
         """Return whether a column surely holds no votes."""
-        if column in self._kept or fold(column.title) == fold(self._options.question):
+        if self._is_claimed(column):
             return False
         key = column.key
         if is_identifier(column.heading):
             return not self._has_repeated_marks(column)
-        if column in self._times or any(key in known for known in (_BOOKKEEPING, _VALID, _INVALID)):
+        if column in self._time_columns or key in _BOOKKEEPING or key in _VALID or key in _INVALID:
             return True
         if key in _PERSON and key in _MAYBE_WEIGHT and all(map(_NUMERIC.fullmatch, column.cells)):
             return not column.cells  # "Nombre" is a name in Spanish, and a number in French
         if self.is_form and _QUIZ.match(column.heading):
             return True
-        if _MAYBE_BOOKKEEPING.fullmatch(key):
-            has_no_votes = not column.cells and _ALSO_A_NAME.fullmatch(key)
-            return not has_no_votes and 2 * self._readable(column) <= column.cells.total()
-        beyond = len(self._ballots) > max(len(self._all), self._cells.question.best + 1)
-        return (beyond or not column.heading) and self._numbers_the_rows(column)
+        if key in _MAYBE_BOOKKEEPING:
+            if not column.cells and key in _ALSO_A_NAME:
+                return False  # it may be a candidate without votes
+            return 2 * self._count_readable(column) <= column.cells.total()
+
+        # Serial numbers are sure only if they run past any rank or score, or have no heading.
+        highest_mark = max(len(self._all_columns), self._cells.question.best + 1)
+        exceeds_marks = len(self._ballots) > highest_mark
+        return (exceeds_marks or not column.heading) and self._numbers_the_rows(column)
 
     def _has_repeated_marks(self, column: Column) -> bool:
         """Return whether a column's cells suit a candidate called Paper better than an ID."""
-        most = len(self._all) if self._cells.question.kind == "ranking" else MAX_CANDIDATES
         if not column.cells:
-            return _ALSO_A_NAME.fullmatch(column.key) is not None
+            return column.key in _ALSO_A_NAME
         is_sparse = 2 * column.cells.total() <= len(self._ballots)
-        return (is_sparse or len(column.cells) < column.cells.total()) and all(
-            (marks := self._cells[cell]) is not None and max(marks, default=0) <= most
-            for cell in column.cells
-        )
+        has_repetitions = len(column.cells) < column.cells.total()
+        if not is_sparse and not has_repetitions:
+            return False
+        is_ranked = self._cells.question.kind == "ranking"
+        highest_mark = len(self._all_columns) if is_ranked else MAX_CANDIDATES
+        for cell in column.cells:
+            marks = self._cells[cell]
+            if marks is None or max(marks, default=0) > highest_mark:
+                return False
+        return True
 
-    def _needed_for_ranks(self, columns: Sequence[Column]) -> set[Column]:
+    def _find_needed_for_ranks(self, columns: Sequence[Column]) -> set[Column]:
         """Return the columns without which regular rankings would have gaps."""
         if self._cells.question.kind != "ranking":
             return set()
-        gaps = Counter[Column]()
-        irregular = 0
+        gaps_without = Counter[Column]()
+        irregular_count = 0
         for row in self._ballots[:_SAMPLE_ROWS]:
-            ranks = {c: (self._cells[row[c.at]] or (0,))[0] for c in columns}
+            ranks = {column: self._cells.first_mark(row[column.index]) for column in columns}
             if is_regular(ranks.values()):
-                last = max(ranks.values())
-                gaps.update(column for column, rank in ranks.items() if 0 < rank < last)
+                last_rank = max(ranks.values())
+                gaps_without.update(
+                    column for column, rank in ranks.items() if 0 < rank < last_rank
+                )
             else:
-                irregular += 1
-        return {column for column, times in gaps.items() if times > 2 * irregular}
+                irregular_count += 1
+        return {column for column, gaps in gaps_without.items() if gaps > 2 * irregular_count}
 
     def _numbers_the_rows(self, column: Column) -> bool:
-        first = self._ballots[0][column.at]
-        if len(column.cells) < max(len(self._ballots), 2) or not re.fullmatch("[0-9]{1,9}", first):
+        """Return whether a column counts up by one in each row, from any number."""
+        first_cell = self._ballots[0][column.index]
+        if len(column.cells) < max(len(self._ballots), 2):
             return False
-        return all(row[column.at] == str(n) for n, row in enumerate(self._ballots, int(first)))
+        if not re.fullmatch("[0-9]{1,9}", first_cell):
+            return False
+        numbered_rows = enumerate(self._ballots, int(first_cell))
+        return all(row[column.index] == str(number) for number, row in numbered_rows)
 
-    def _readable(self, column: Column) -> int:
+    def _count_readable(self, column: Column) -> int:
+        """Return how many of a column's non-empty cells have a meaning below a candidate."""
         return sum(times for cell, times in column.cells.items() if self._cells[cell] is not None)
+
+    def _is_all_readable(self, column: Column) -> bool:
+        return self._count_readable(column) == column.cells.total()
 
     def _is_text(self, column: Column) -> bool:
         """Return whether a column has words, and nothing that is or could have been a mark."""
-        return (
-            bool(column.cells)
-            and not any(
-                self._cells[cell]
-                or _NUMERIC.fullmatch(cell)
-                or SPREADSHEET_ERROR.fullmatch(cell)
-                or cell in SPOILT
-                for cell in column.cells
-            )
-            and self._readable(column) < column.cells.total()
-        )
+        for cell in column.cells:
+            is_mark = self._cells[cell] or _NUMERIC.fullmatch(cell)
+            if is_mark or SPREADSHEET_ERROR.fullmatch(cell) or cell in SPOILT:
+                return False
+        return not self._is_all_readable(column)
 
     def _choose_question(self, columns: list[Column]) -> _Question:
-        groups = self._rank_groups(columns)
-        taken = {column for group in groups for column in group.columns}
-        groups += self._candidate_groups([c for c in columns if c not in taken])
-        taken = {column for group in groups for column in group.columns}
-        plain = [c for c in columns if c not in taken]
-        lists = [_Question(c.title, "list", [c]) for c in plain if c.cells]
+        """Return the columns of the one question that is to be counted. Raises BallotFileError."""
+        # First the questions whose headings show that their columns belong together.
+        groups = self._find_rank_groups(columns)
+        groups += self._find_candidate_groups(_list_ungrouped(columns, groups))
+        ungrouped = _list_ungrouped(columns, groups)
+        lists = [_Question(column.title, "list", [column]) for column in ungrouped if column.cells]
+
         if wanted := fold(self._options.question):
-            every = groups + lists
-            exact = [each for each in every if fold(each.title) == wanted]
-            return self._only(exact or [q for q in every if wanted in fold(q.title)], every)
+            questions = groups + lists
+            exact_matches = [question for question in questions if fold(question.title) == wanted]
+            partial_matches = [question for question in questions if wanted in fold(question.title)]
+            return self._pick_only(exact_matches or partial_matches, questions)
         if groups:
             if len(groups) == 1 and not self.is_form:
-                self._warn_left_out(c for c in plain if c.cells)
-            return self._only(groups, groups)
-        if self._options.columns == "ranks" and plain:
-            return _Question("", "ranks", self._rank_columns(plain))
-        marked = [c for c in plain if c in self._kept or not self._is_text(c)]
+                self._warn_left_out(column for column in ungrouped if column.cells)
+            return self._pick_only(groups, groups)
+        if self._options.columns == "ranks" and ungrouped:
+            return _Question("", "ranks", self._select_rank_columns(ungrouped))
+
+        # Then the cells decide: marks below candidates, or names in one column.
+        candidates = self._find_candidate_columns(ungrouped)
+        if candidates is None:
+            if self.is_form or len(lists) <= 1 or not self._have_unknown_marks(ungrouped):
+                return self._choose_list(lists)
+            candidates = ungrouped
+        names = tuple(column.heading for column in candidates)
+        return _Question("", "candidates", candidates, names)
+
+    def _find_candidate_columns(self, columns: Sequence[Column]) -> list[Column] | None:
+        """Return the columns that have marks for candidates, or None if the ballot is elsewhere."""
+        marked = [
+            column
+            for column in columns
+            if column in self._kept_columns or not self._is_text(column)
+        ]
         marked = self._without_side_questions(marked)
-        if self._are_candidates(marked, plain):
-            # A column of signs such as `o` is more likely a candidate with unknown marks.
-            marked = [c for c in plain if c in marked or max(map(len, c.cells)) <= _MAX_SIGN_CHARS]
-            self._warn_left_out(c for c in plain if c not in marked)
-            return _Question("", "candidates", marked, tuple(c.heading for c in marked))
-        if not self.is_form and len(lists) > 1 and self._have_unknown_marks(plain):
-            return _Question("", "candidates", plain, tuple(column.heading for column in plain))
-        return self._choose_list(lists)
+        if not self._are_candidates(marked, columns):
+            return None
+        # A column of signs such as `o` is more likely a candidate with unknown marks.
+        candidates = [
+            column
+            for column in columns
+            if column in marked or max(map(len, column.cells)) <= _MAX_SIGN_CHARS
+        ]
+        self._warn_left_out(column for column in columns if column not in candidates)
+        return candidates
 
     def _have_unknown_marks(self, columns: Sequence[Column]) -> bool:
         """Return whether columns of text name nobody, but hold marks that we cannot read.
 
         Such marks are signs, numbers with a unit, or words that a ballot repeats.
         """
-        texts = {cell for column in columns for cell in column.cells if self._cells[cell] is None}
+        unreadable = set[str]()
+        for column in columns:
+            unreadable.update(cell for cell in column.cells if self._cells[cell] is None)
         words = [
-            text for text in sorted(texts) if any(map(str.isalnum, text)) and not is_rank(text)
+            text for text in sorted(unreadable) if any(map(str.isalnum, text)) and not is_rank(text)
         ]
-        numbers = [int(found[1]) for word in words if (found := _WITH_UNIT.match(word))]
+        numbers = [int(match[1]) for match in map(_WITH_UNIT.match, words) if match]
         if len(numbers) == len(words) and min(numbers, default=0) <= 1:
-            return True
+            return True  # there are only signs, or numbers on a scale from 0 or 1
         if self._cells.question.counting_method.is_motion:
             return False  # each column may be a motion
-        sample = self._ballots[:_SAMPLE_ROWS]
-        repeating = 0
-        for row in sample:
-            unread = [row[column.at] for column in columns if row[column.at] in texts]
-            repeating += len(set(unread)) < len(unread)
-        return 2 * repeating > len(sample)
 
-    def _rank_columns(self, columns: Sequence[Column]) -> list[Column]:
+        sample = self._ballots[:_SAMPLE_ROWS]
+        repeating_ballots = 0
+        for row in sample:
+            cells = [row[column.index] for column in columns if row[column.index] in unreadable]
+            if len(set(cells)) < len(cells):
+                repeating_ballots += 1
+        return 2 * repeating_ballots > len(sample)
+
+    def _select_rank_columns(self, columns: Sequence[Column]) -> list[Column]:
         """Return those of the columns that are ranks, which name the same few candidates.
 
         Raises BallotFileError for one that could also be something else, such as a branch.
         """
-        shared = self._sharing(columns)
-        apart = [column for column in columns if column not in (*shared, *self._kept)]
-        personal = [column for column in apart if self._all_differ(column)]
+        sharing = self._find_sharing_columns(columns)
+        unrelated = [column for column in columns if column not in (*sharing, *self._kept_columns)]
+        personal = [column for column in unrelated if self._all_differ(column)]  # as names do
         ranks = [column for column in columns if column not in personal]
         if not ranks:
             return list(columns)
         self._warn_left_out(personal)
-        stems = {_stem(column) for column in shared}
+        if not sharing:
+            return ranks
+
+        stems = {_stem(column) for column in sharing}
         # A late rank may name a candidate whom nobody else ranks. It is then used only by ballots
         # that also use the rank before it.
-        for before, column in pairwise([None, *ranks]):
-            if not shared or column not in apart or not column.cells or _stem(column) in stems:
+        for previous, column in pairwise([None, *ranks]):
+            if column not in unrelated or not column.cells or _stem(column) in stems:
                 continue
-            follows = before is not None and all(
-                row[before.at] for row in self._ballots if row[column.at]
+            follows_previous = previous is not None and all(
+                row[previous.index] for row in self._ballots if row[column.index]
             )
-            if not follows:
+            if not follows_previous:
                 title = quote(column.title)
                 raise self._error(
                     f"the column {excerpt(column.title)} names none of the other columns' "
@@ -510,29 +650,35 @@ class LayoutFinder:
         ticked = [column for column in marked if column.cells and column not in worded]
         if self._cells.question.kind != "choosing" or len(ticked) <= 1:
             return marked
-        side = {
-            column
-            for column in worded.difference(self._kept)
-            if all(_is_yes_or_no(cell) and cell not in _FIRST_ANSWERS for cell in column.cells)
-        }
-        return [column for column in marked if column not in side]
+        side_questions = set[Column]()
+        for column in worded.difference(self._kept_columns):
+            if all(map(_is_foreign_yes_or_no, column.cells)):
+                side_questions.add(column)
+        return [column for column in marked if column not in side_questions]
 
-    def _are_candidates(self, marked: Sequence[Column], plain: Sequence[Column]) -> bool:
-        """Return whether the columns with marks are the ballot, and no list in another column."""
-        if self._options.columns == "candidates" or not marked:
-            return bool(marked)
+    def _are_candidates(self, marked: Sequence[Column], columns: Sequence[Column]) -> bool:
+        """Return whether the `marked` ones of these columns are the ballot, and no list is."""
+        if not marked:
+            return False
+        if self._options.columns == "candidates":
+            return True
         if self._cells.question.counting_method.is_motion:
             return any(meaning_of(column.heading) for column in marked)
-        if self._cells.question.kind == "scoring":
-            return any(column.cells for column in marked) or len(marked) == len(plain)
+
+        are_all_marked = len(marked) == len(columns)
         filled = [column for column in marked if column.cells]
-        if len(filled) == 1 and (self.is_form or len(marked) == 1):
-            is_answer = any(
-                _is_yes_or_no(cell) or not (self._cells[cell] or _NUMERIC.fullmatch(cell))
-                for cell in filled[0].cells
-            )
-            return len(marked) == len(plain) and not is_answer
-        return bool(filled) or len(marked) == len(plain)
+        is_lone_column = len(filled) == 1 and (self.is_form or len(marked) == 1)
+        if is_lone_column and self._cells.question.kind != "scoring":
+            return are_all_marked and not self._has_worded_answers(filled[0])
+        return bool(filled) or are_all_marked
+
+    def _has_worded_answers(self, column: Column) -> bool:
+        """Return whether a column has yes, no or another word, as the answers to a question do."""
+        for cell in column.cells:
+            is_mark = self._cells[cell] or _NUMERIC.fullmatch(cell)
+            if _is_yes_or_no(cell) or not is_mark:
+                return True
+        return False
 
     def _choose_list(self, lists: list[_Question]) -> _Question:
         """Return the one column whose cells name candidates."""
@@ -540,28 +686,28 @@ class LayoutFinder:
             raise self._error(
                 "no column holds votes; if one is a candidate, name it with --keep COLUMN"
             )
-        answers = [each for each in lists if _has_answers(each.columns[0])]
-        columns = [each.columns[0] for each in lists]
+        columns = [question.columns[0] for question in lists]
         self._check_is_header(columns)
-        shared = self._sharing(columns)
-        if shared and self._cells.question.kind == "ranking" and not _has_lists(shared):
+        sharing = self._find_sharing_columns(columns)
+        if sharing and self._cells.question.kind == "ranking" and not _has_lists(sharing):
             raise self._error(
-                f"the columns {listing(column.title for column in shared)} name the same "
+                f"the columns {listing(column.title for column in sharing)} name the same "
                 "candidates; if they are the ranks, the best first, add --columns ranks"
             )
-        if self.is_form and (len(lists) == 1 or len(answers) == 1):
-            chosen = (answers or lists)[0]
-            self._warn_left_out(each.columns[0] for each in lists if each is not chosen)
+
+        with_answers = [question for question in lists if _has_answers(question.columns[0])]
+        if self.is_form and (len(lists) == 1 or len(with_answers) == 1):
+            chosen = with_answers[0] if with_answers else lists[0]
+            self._warn_left_out(question.columns[0] for question in lists if question is not chosen)
             return chosen
-        if len(lists) == 1 and (answers or self._options.weight):
+        if len(lists) == 1 and (with_answers or self._options.weight):
             return lists[0]
         if self.is_form:
-            return self._only(lists, lists)
-        if not shared and len(lists) > 1 and len(self._ballots) > 1:
-            named = [
-                each for each in lists if not all(map(_NUMERIC.fullmatch, each.columns[0].cells))
-            ]
-            titles = listing(each.title for each in answers or named or lists)
+            return self._pick_only(lists, lists)
+
+        if not sharing and len(lists) > 1 and len(self._ballots) > 1:
+            with_words = [question for question in lists if not _is_numeric(question.columns[0])]
+            titles = listing(question.title for question in with_answers or with_words or lists)
             raise self._error(
                 f"choose the column with the votes with --question TEXT: there are {titles}"
             )
@@ -572,94 +718,130 @@ class LayoutFinder:
             "column for each rank, or --question COLUMN for one column"
         )
 
-    def _only(self, matching: Sequence[_Question], every: Sequence[_Question]) -> _Question:
+    def _pick_only(
+        self, matching: Sequence[_Question], questions: Sequence[_Question]
+    ) -> _Question:
+        """Return the one matching question. Otherwise raise an error that lists all of them."""
         if len(matching) == 1:
             return matching[0]
         wanted = self._options.question
         start = f"{len(matching)} questions match {excerpt(wanted)}; " if wanted else ""
-        titles = listing(each.title for each in every)
+        titles = listing(question.title for question in questions)
         raise self._error(f"{start}choose a question with --question TEXT: there are {titles}")
 
-    def _rank_groups(self, columns: Sequence[Column]) -> list[_Question]:
+    def _find_rank_groups(self, columns: Sequence[Column]) -> list[_Question]:
         """Return the questions that have a column for each rank."""
         if self._options.columns == "candidates":
             return []
-        found = [(c, rank) for c in columns if (rank := self._rank_of(c))]
-        if len(found) == 1 and any(re.search("[;>]", cell) for cell in found[0][0].cells):
+        rank_columns = list[_RankColumn]()
+        for column in columns:
+            if rank := self._rank_of(column):
+                rank_columns.append(_RankColumn(column, rank))
+        if len(rank_columns) == 1 and _has_lists([rank_columns[0].column]):
             return []  # a list, under a question such as "Put your first choice at the top"
-        is_one = len({rank[0] for _, rank in found}) == len(found)
-        groups = dict[str, list[tuple[int, bool, Column]]]()
-        for column, (number, rest, is_sure, _) in found:
-            title = _split(column)[0] or ("" if is_one else rest)
-            groups.setdefault(title, []).append((number, is_sure, column))
+
+        # If a rank occurs twice, the rest of each heading says which question it belongs to.
+        numbers = {rank.number for _, rank in rank_columns}
+        is_one_question = len(numbers) == len(rank_columns)
+        groups = dict[str, list[_RankColumn]]()
+        for column, rank in rank_columns:
+            title, _ = _split_heading(column)
+            if not title and not is_one_question:
+                title = rank.rest
+            groups.setdefault(title, []).append(_RankColumn(column, rank))
+
         questions = list[_Question]()
         for title, group in groups.items():
-            group.sort(key=itemgetter(0))
-            ranks = [column for _, _, column in group]
-            if [number for number, _, _ in group] != list(range(1, len(group) + 1)):
-                if len(group) > 1 and group[0][1]:
-                    titles = listing(column.title for column in ranks)
-                    raise self._error(f"a rank is missing or repeated among the columns {titles}")
-                continue
-            is_alone = len(group) == 1 and not _has_names(ranks[0])
-            if (is_alone and self._has_marks(columns, ranks[0])) or self._are_ticks_or_scores(
-                ranks
-            ):
-                continue  # candidates, such as First Choice Ltd
-            if not group[0][1] and not self._options.columns and not any(map(_has_names, ranks)):
-                if self._cells.question.kind != "ranking" or title:
-                    continue
-                raise self._error(
-                    f"the header must name the choices: {listing(c.title for c in ranks)} could be "
-                    "candidates or ranks; say which with --columns candidates or --columns ranks"
-                )
-            questions.append(_Question(title or ranks[0].title, "ranks", ranks))
+            group.sort(key=lambda rank_column: rank_column.rank.number)
+            if self._is_ranking(title, group, columns):
+                ranks = [column for column, _ in group]
+                questions.append(_Question(title or ranks[0].title, "ranks", ranks))
         return questions
 
-    def _rank_of(self, column: Column) -> RankHeading | None:
-        rank = rank_in_heading(_split(column)[1])
-        if rank is None or not rank.is_weak or self._options.columns:
-            return rank
-        marks = sum(times for cell, times in column.cells.items() if self._cells[cell])
-        names = column.cells.total() - self._readable(column)
-        return rank if names > marks else None
+    def _is_ranking(
+        self, title: str, group: Sequence[_RankColumn], columns: Sequence[Column]
+    ) -> bool:
+        """Return whether columns that are headed like ranks are ranks, and not candidates.
 
-    def _are_ticks_or_scores(self, columns: Sequence[Column]) -> bool:
-        is_open = not self._options.columns and self._cells.question.kind != "ranking"
-        return (
-            is_open
-            and len(columns) > 1
-            and all(self._readable(c) == c.cells.total() for c in columns)
+        `group` is sorted by rank. Raises BallotFileError where the user must say.
+        """
+        ranks = [column for column, _ in group]
+        titles = listing(column.title for column in ranks)
+        is_sure = group[0].rank.is_sure
+        if [rank.number for _, rank in group] != list(range(1, len(group) + 1)):
+            if len(group) > 1 and is_sure:
+                raise self._error(f"a rank is missing or repeated among the columns {titles}")
+            return False
+
+        have_names = any(map(_has_names, ranks))
+        if len(ranks) == 1 and not have_names and self._has_marks(columns, besides=ranks[0]):
+            return False  # a candidate, such as First Choice Ltd
+        if self._are_ticks_or_scores(ranks):
+            return False
+        if is_sure or self._options.columns or have_names:
+            return True
+
+        # Numbers below `Choice 1` and `Choice 2` could be ranks, or the candidates' numbers.
+        if self._cells.question.kind != "ranking" or title:
+            return False
+        raise self._error(
+            f"the header must name the choices: {titles} could be "
+            "candidates or ranks; say which with --columns candidates or --columns ranks"
         )
 
-    def _has_marks(self, columns: Iterable[Column], besides: Column) -> bool:
-        others = (c for c in columns if c is not besides and c.cells)
-        return any(self._readable(column) == column.cells.total() for column in others)
+    def _rank_of(self, column: Column) -> RankHeading | None:
+        """Return the rank in a column's heading. A weak one needs more names than marks below."""
+        rank = rank_in_heading(column.name)
+        if rank is None or not rank.is_weak or self._options.columns:
+            return rank
+        mark_count = sum(times for cell, times in column.cells.items() if self._cells[cell])
+        name_count = column.cells.total() - self._count_readable(column)
+        return rank if name_count > mark_count else None
 
-    def _candidate_groups(self, columns: Sequence[Column]) -> list[_Question]:
+    def _are_ticks_or_scores(self, columns: Sequence[Column]) -> bool:
+        """Return whether several columns have only the marks of a method without ranks."""
+        if self._options.columns or self._cells.question.kind == "ranking":
+            return False
+        return len(columns) > 1 and all(map(self._is_all_readable, columns))
+
+    def _has_marks(self, columns: Iterable[Column], besides: Column) -> bool:
+        """Return whether any other column has marks, and nothing else."""
+        others = (column for column in columns if column is not besides and column.cells)
+        return any(map(self._is_all_readable, others))
+
+    def _find_candidate_groups(self, columns: Sequence[Column]) -> list[_Question]:
         """Return the questions whose headings have the form `Question [Candidate]`."""
-        groups = dict[str, list[Column]]()
+        columns_by_title = dict[str, list[Column]]()
         for column in columns:
             if _GROUPED.fullmatch(column.heading):
-                groups.setdefault(_split(column)[0], []).append(column)
-        groups = {title: group for title, group in groups.items() if len(group) > 1}
-        taken = {column for group in groups.values() for column in group}
-        has_others = any(c not in taken and c.cells and not self._is_text(c) for c in columns)
-        if has_others and not self.is_form and not any("!!" in c.heading for c in taken):
-            return []  # the brackets are part of the names
-        return [
-            _Question(title, "candidates", group, tuple(_split(column)[1] for column in group))
-            for title, group in groups.items()
+                title, _ = _split_heading(column)
+                columns_by_title.setdefault(title, []).append(column)
+        questions = [
+            _Question(title, "candidates", group, tuple(column.name for column in group))
+            for title, group in columns_by_title.items()
+            if len(group) > 1
         ]
 
+        ungrouped = _list_ungrouped(columns, questions)
+        has_other_marks = any(column.cells and not self._is_text(column) for column in ungrouped)
+        is_better_voting = any(
+            "!!" in column.heading for column in columns if column not in ungrouped
+        )
+        if has_other_marks and not self.is_form and not is_better_voting:
+            return []  # the brackets are part of the names
+        return questions
+
     def _check_is_header(self, columns: Sequence[Column]) -> None:
-        if any(c.heading in other.cells for c in columns[:3] for other in columns):
+        """Raise BallotFileError if a heading also occurs as a cell, as a candidate's name would."""
+        headings = [column.heading for column in columns[:_SAMPLE_HEADINGS]]
+        if any(heading in column.cells for heading in headings for column in columns):
             raise self._error(
                 "this line looks like a ballot, not a header; add a line above it that names the "
                 "columns, such as: Rank 1,Rank 2,Rank 3"
             )
 
-    def _check_candidates(self, question: _Question, ignored: int) -> None:
+    def _check_candidates(self, question: _Question, ignored_count: int) -> None:
+        """Raise BallotFileError if the headings cannot be the names of candidates."""
         names = question.names
         are_marks = all(re.fullmatch(r"[-0-9.xX]*", name) for name in names)
         if are_marks and not self._options.columns and not question.title:
@@ -673,111 +855,135 @@ class LayoutFinder:
             )
         if len(names) > MAX_CANDIDATES:
             raise self._error(f"there may be at most {MAX_CANDIDATES} choices")
-        if twice := [name for name, times in Counter(names).items() if name and times > 1]:
-            raise self._error(f"two choices have the same name, {excerpt(twice[0])}")
-        self._check_doubtful_columns(question, ignored)
+        for name, times in Counter(names).items():
+            if name and times > 1:
+                raise self._error(f"two choices have the same name, {excerpt(name)}")
+        self._check_doubtful_columns(question, ignored_count)
 
-    def _check_doubtful_columns(self, question: _Question, ignored: int) -> None:
+    def _check_doubtful_columns(self, question: _Question, ignored_count: int) -> None:
+        """Refuse, or warn of, each column that may be something other than a candidate."""
         names = question.names
-        if unlikely := _unlikely_names(question.columns):
-            unlikely -= self._needed_for_ranks(question.columns)
+        rank_count = len(names) + ignored_count  # voters may have ranked the ignored ones too
+        unlikely = _find_unlikely_names(question.columns)
+        if unlikely:
+            unlikely -= self._find_needed_for_ranks(question.columns)
         for column in question.columns:
             title = quote(column.title)
             if not column.heading:
                 raise self._error(f"{column.title} has no name; add one, or add --ignore {title}")
-            if column in self._kept:
+            if column in self._kept_columns:
                 continue
-            if doubt := self._doubt(column, len(names) + ignored):
-                self._check_are_ranks(question.columns, len(names) + ignored)
-                raise self._doubtful(column, doubt)
+            if doubt := self._find_doubt(column, rank_count):
+                self._check_are_ranks(question.columns, rank_count)
+                raise self._ask_about_column(column, doubt)
             if column in unlikely:
                 self._check_unlikely(column, question.columns)
+
         if self._cells.question.kind == "ranking" and not self._options.columns:
-            self._warnings += _numbered_headings_warning(names)
+            self._warnings += _warn_of_numbered_headings(names)
         if self._may_number_rows(question.columns):
             self._warnings.append(
                 f"the column {excerpt(names[0])} may number the rows; if it is not a candidate, "
                 "leave it out with --ignore"
             )
 
-    def _check_are_ranks(self, columns: Sequence[Column], ranks: int) -> None:
+    def _check_are_ranks(self, columns: Sequence[Column], rank_count: int) -> None:
         """Raise BallotFileError if most columns have numbers too high for ranks."""
-        high = [cells[0] for column in columns if (cells := self._beyond(column, ranks))]
-        if len(high) > 1 and 2 * len(high) > len(columns):
+        examples = list[str]()  # one from each such column
+        for column in columns:
+            examples += self._find_too_high(column, rank_count)[:1]
+        if len(examples) > 1 and 2 * len(examples) > len(columns):
             raise self._error(
-                f"there are numbers such as {high[0]}, but only {ranks} ranks; if they are points, "
-                "add --best highest"
+                f"there are numbers such as {examples[0]}, but only {rank_count} ranks; if they "
+                "are points, add --best highest"
             )
 
     def _check_unlikely(self, column: Column, columns: Sequence[Column]) -> None:
         """Accept a column with an unlikely heading, with a warning, if its marks suit a candidate.
 
-        Bookkeeping spoils ballots that are in order without it. Where any marks are in order, as
-        with scores, only the heading can tell.
+        Bookkeeping spoils ballots that are valid without it. Where any marks are valid, as with
+        scores, only the heading can tell.
         """
         question = self._cells.question
-        at = columns.index(column)
+        position = columns.index(column)
         is_limited = question.kind == "choosing" and not is_approval(question)
 
-        def is_in_order(marks: list[int]) -> bool:
+        def is_valid(marks: list[int]) -> bool:
             if question.kind == "ranking":
                 return is_regular(marks)
             return not is_limited or sum(marks) <= question.seats
 
-        rows = self._ballots[:_SAMPLE_ROWS]
-        sample = [[(self._cells[row[c.at]] or (0,))[0] for c in columns] for row in rows]
-        marked = [marks for marks in sample if marks[at]]
-        odd = [marks for marks in marked if not is_in_order(marks)]
-        if _ALSO_A_NAME.fullmatch(column.key):
-            is_cause = all(is_in_order(marks[:at] + marks[at + 1 :]) for marks in odd)
-            fits = not (is_cause and len(odd) > 1 and 2 * len(odd) >= len(marked))
+        # Only the ballots that have a mark in this column can tell.
+        marked_ballots = list[list[int]]()
+        for row in self._ballots[:_SAMPLE_ROWS]:
+            marks = [self._cells.first_mark(row[other.index]) for other in columns]
+            if marks[position]:
+                marked_ballots.append(marks)
+        invalid_ballots = [marks for marks in marked_ballots if not is_valid(marks)]
+
+        if column.key in _ALSO_A_NAME:
+            # Such a heading is a candidate, unless its marks alone spoil half of these ballots.
+            is_only_cause = all(
+                is_valid(marks[:position] + marks[position + 1 :]) for marks in invalid_ballots
+            )
+            are_many = len(invalid_ballots) > 1 and 2 * len(invalid_ballots) >= len(marked_ballots)
+            suits_candidate = not (is_only_cause and are_many)
         else:
-            fits = not odd and (question.kind == "ranking" or (is_limited and question.seats == 1))
-        if not fits:
-            raise self._doubtful(column, "may not be a candidate")
-        self._warnings.append(_counted_as_candidate(column))
+            # Any other needs rules so strict that bookkeeping would have broken them.
+            has_strict_rules = question.kind == "ranking" or (is_limited and question.seats == 1)
+            suits_candidate = has_strict_rules and not invalid_ballots
+        if not suits_candidate:
+            raise self._ask_about_column(column, "may not be a candidate")
+        self._warnings.append(_describe_as_candidate(column))
 
     def _may_number_rows(self, columns: Sequence[Column]) -> bool:
         """Return whether the first column runs 1, 2, 3 in a sheet that is too short to be sure."""
         first, *others = columns
-        if first in self._kept or len(self._ballots) != _MIN_SERIAL_ROWS - 1:
+        if first in self._kept_columns or len(self._ballots) != _MIN_SERIAL_ROWS - 1:
             return False
-        has_ties = any(row[first.at] == row[c.at] for row in self._ballots for c in others)
+        has_ties = any(
+            row[first.index] == row[other.index] for row in self._ballots for other in others
+        )
         is_ranked = self._cells.question.kind == "ranking"
         return self._numbers_the_rows(first) and (has_ties or not is_ranked)
 
-    def _doubtful(self, column: Column, doubt: str, *, may_ignore: bool = True) -> BallotFileError:
+    def _ask_about_column(
+        self, column: Column, doubt: str, *, may_ignore: bool = True
+    ) -> BallotFileError:
         """Return the error that asks what a column is. It offers only what the cells allow."""
         title = quote(column.title)
-        answers = list[str]()
+        remedies = list[str]()
         is_serial = len(self._ballots) >= _MIN_SERIAL_ROWS and self._numbers_the_rows(column)
         if any(map(_NUMERIC.fullmatch, column.cells)) and not (is_serial and may_ignore):
-            answers.append(f"if it has the ballots' weights, add --weight {title}")
+            remedies.append(f"if it has the ballots' weights, add --weight {title}")
         if may_ignore:
-            answers.append(f"if it has no part in the count, add --ignore {title}")
-        has_marks = self._readable(column) == column.cells.total()
-        if has_marks and not self._beyond(column, len(self._all)):
-            answers.append(f"if it is a candidate, add --keep {title}")
-        return self._error(f"the column {excerpt(column.title)} {doubt}; {'; '.join(answers)}")
+            remedies.append(f"if it has no part in the count, add --ignore {title}")
+        if self._is_all_readable(column) and not self._find_too_high(
+            column, len(self._all_columns)
+        ):
+            remedies.append(f"if it is a candidate, add --keep {title}")
+        return self._error(f"the column {excerpt(column.title)} {doubt}; {'; '.join(remedies)}")
 
-    def _beyond(self, column: Column, ranks: int) -> list[str]:
+    def _find_too_high(self, column: Column, rank_count: int) -> list[str]:
         """Return the cells that are too high for a rank."""
-        if self._cells.question.kind != "ranking" or self._cells.zero == (0,):
+        if self._cells.question.kind != "ranking" or self._cells.highest_is_best:
             return []
-        numbers = (cell for cell in column.cells if not has_points(cell))
-        return [cell for cell in numbers if max(self._cells[cell] or (0,)) > ranks]
+        rank_cells = (cell for cell in column.cells if not has_points(cell))
+        return [cell for cell in rank_cells if max(self._cells[cell] or (0,)) > rank_count]
 
-    def _doubt(self, column: Column, ranks: int) -> str:
+    def _find_doubt(self, column: Column, rank_count: int) -> str:
         """Return why a column may not be a candidate, or ""."""
-        cells = column.cells
-        total = column.cells.total()
-        if total >= _MIN_SERIAL_ROWS and self._numbers_the_rows(column):
+        cell_count = column.cells.total()
+        ballot_count = len(self._ballots)
+        if cell_count >= _MIN_SERIAL_ROWS and self._numbers_the_rows(column):
             return "seems to number the rows"
-        if len(cells) == total == len(self._ballots) >= max(_MIN_DISTINCT_ROWS, ranks + 1):
+        differs_in_every_row = len(column.cells) == ballot_count
+        if differs_in_every_row and ballot_count >= max(_MIN_DISTINCT_ROWS, rank_count + 1):
             return "has another value in every row"
-        beyond = self._beyond(column, ranks)
-        if len(beyond) > 1 and 4 * sum(map(cells.__getitem__, beyond)) >= total:
-            return f"has numbers such as {beyond[0]}, but there are only {ranks} ranks"
+        too_high = self._find_too_high(column, rank_count)
+        too_high_count = sum(column.cells[cell] for cell in too_high)
+        if len(too_high) > 1 and 4 * too_high_count >= cell_count:  # a quarter of the cells
+            return f"has numbers such as {too_high[0]}, but there are only {rank_count} ranks"
         return ""
 
     def _warn_left_out(self, columns: Iterable[Column]) -> None:
@@ -788,6 +994,7 @@ class LayoutFinder:
             )
 
     def _error(self, text: str) -> BallotFileError:
+        """Return an error about the header's line."""
         return refusal(self._line, text)
 
 
@@ -799,67 +1006,103 @@ def is_identifier(heading: str) -> bool:
 def is_bookkeeping(heading: str) -> bool:
     """Return whether a heading is usual for a ballot's number, its time or its place."""
     key = heading_key(heading)
-    return is_identifier(heading) or any(each.fullmatch(key) for each in (_TIME, _BOOKKEEPING))
+    return is_identifier(heading) or key in _TIME or key in _BOOKKEEPING
 
 
-def _counted_as_candidate(column: Column) -> str:
+def _count_cells(ballots: Sequence[list[str]], index: int) -> Counter[str]:
+    """Return how often a column has each cell that is not empty."""
+    return Counter(filter(None, map(itemgetter(index), ballots)))
+
+
+def _list_ungrouped(columns: Sequence[Column], questions: Sequence[_Question]) -> list[Column]:
+    """Return the columns that belong to none of these questions."""
+    grouped = {column for question in questions for column in question.columns}
+    return [column for column in columns if column not in grouped]
+
+
+def _is_round_time(time: re.Match[str]) -> bool:
+    return int(time["seconds"] or 0) == 0 and int(time["minutes"]) % _ROUND_MINUTES == 0
+
+
+def _describe_as_candidate(column: Column) -> str:
     return (
         f"the column {excerpt(column.title)} is counted as a candidate; if it is none, leave "
         f"it out with --ignore {quote(column.title)}"
     )
 
 
-def _unlikely_names(columns: Sequence[Column]) -> set[Column]:
+def _find_unlikely_names(columns: Sequence[Column]) -> set[Column]:
     """Return the columns whose heading is usual for bookkeeping, or is a question among names."""
     if all(meaning_of(column.heading) for column in columns):
         return set()
-    asked = {column for column in columns if column.heading.endswith("?")}
-    return (asked if 2 * len(asked) <= len(columns) else set[Column]()) | {
+    unlikely_columns = {
         column
         for column in columns
         if is_identifier(column.heading)
-        or _MAYBE_BOOKKEEPING.fullmatch(column.key)
-        or _UNLIKELY_NAME.fullmatch(column.key)
+        or column.key in _MAYBE_BOOKKEEPING
+        or column.key in _UNLIKELY_NAME
     }
+    question_columns = {column for column in columns if column.heading.endswith("?")}
+    if 2 * len(question_columns) <= len(columns):
+        unlikely_columns |= question_columns
+    return unlikely_columns
 
 
-def _numbered_headings_warning(names: Sequence[str]) -> Iterator[str]:
+def _warn_of_numbered_headings(names: Sequence[str]) -> Iterator[str]:
     """Warn of headings such as `1. Stimme` and `P1`, which may be ranks in unknown words."""
-    found = [each for name in names if (each := _NUMBERED_HEADING.fullmatch(fold(name)))]
-    are_counted = [int(each[1] or each[4]) for each in found] == list(range(1, len(names) + 1))
-    are_alike = are_counted and len({each.group(2, 3) for each in found}) == 1
-    ranks = [rank.number for name in names if (rank := rank_in_heading(name)) and rank.is_weak]
-    if len(names) > 1 and (are_alike or ranks == list(range(1, len(names) + 1))):
+    numbers = list[int]()
+    wordings = set[str]()
+    weak_ranks = list[int]()
+    for name in names:
+        if match := _NUMBERED_HEADING.fullmatch(fold(name)):
+            numbers.append(int(match[1] or match[4]))
+            wordings.add(f"N {match[2]}" if match[2] else f"{match[3]}N")
+        rank = rank_in_heading(name)
+        if rank and rank.is_weak:
+            weak_ranks.append(rank.number)
+
+    one_to_last = list(range(1, len(names) + 1))
+    differ_only_in_number = numbers == one_to_last and len(wordings) == 1
+    if len(names) > 1 and (differ_only_in_number or weak_ranks == one_to_last):
         yield (
             f"{excerpt(names[0])} is counted as a candidate; if the columns are ranks, and the "
             "cells are the candidates' numbers, add --columns ranks"
         )
 
 
-def _spoiling_cells(column: Column) -> set[str]:
+def _find_spoiling_cells(column: Column) -> set[str]:
     """Return the cells of a column beside the votes which say that the ballot is invalid."""
     key = column.key
-    is_valid = _VALID.fullmatch(key)
-    is_invalid = _INVALID.fullmatch(key)
-    if not (is_valid or is_invalid or _STATUS.fullmatch(key) or _COMMENT.fullmatch(key)):
+    says_valid = key in _VALID
+    says_invalid = key in _INVALID
+    if not (says_valid or says_invalid or key in _STATUS or key in _COMMENT):
         return set()
-    answers = {
-        cell: plain_number(cell) if is_ticked(cell) is None else is_ticked(cell)
-        for cell in column.cells
-    }
-    return {
-        cell
-        for cell, answer in answers.items()
-        if cell in SPOILT or (is_valid and answer == 0) or (is_invalid and answer)
-    }
+
+    spoiling_cells = set[str]()
+    for cell in column.cells:
+        answer = _parse_flag(cell)
+        if cell in SPOILT or (says_valid and answer is False) or (says_invalid and answer is True):
+            spoiling_cells.add(cell)
+    return spoiling_cells
 
 
-def _split(column: Column) -> tuple[str, str]:
+def _parse_flag(cell: str) -> bool | None:
+    """Return whether a cell says yes, by a tick, a word or a number; None if it says neither."""
+    answer = is_ticked(cell)
+    if answer is not None:
+        return answer
+    number = plain_number(cell)
+    return None if number is None else number != 0
+
+
+def _split_heading(column: Column) -> tuple[str, str]:
     """Return the question in a heading, which may be "", and the rest."""
-    found = _GROUPED.fullmatch(column.heading)
-    if found is None:
+    match = _GROUPED.fullmatch(column.heading)
+    if match is None:
         return "", column.heading
-    return found[1] or found[3] or "", (found[2] or found[4]).strip()
+    question = match[1] or match[3] or ""
+    rest = match[2] or match[4]
+    return question, rest.strip()
 
 
 def _stem(column: Column) -> str:
@@ -872,14 +1115,26 @@ def _is_yes_or_no(cell: str) -> bool:
     return meaning_of(cell) in {"Yes", "No"}
 
 
+def _is_foreign_yes_or_no(cell: str) -> bool:
+    return _is_yes_or_no(cell) and cell not in _ENGLISH_OR_GERMAN_ANSWERS
+
+
+def _is_numeric(column: Column) -> bool:
+    return all(map(_NUMERIC.fullmatch, column.cells))
+
+
 def _has_lists(columns: Iterable[Column]) -> bool:
     return any(re.search("[;>]", cell) for column in columns for cell in column.cells)
 
 
 def _has_names(column: Column) -> bool:
-    return any(len(cell) > 1 and plain_number(cell) is None for cell in column.cells) or any(
-        cell.isalpha() and fold(cell) != "x" for cell in column.cells
-    )
+    """Return whether any cell could name a candidate: a text, or a letter other than x."""
+    for cell in column.cells:
+        is_text = len(cell) > 1 and plain_number(cell) is None
+        is_letter = cell.isalpha() and fold(cell) != "x"
+        if is_text or is_letter:
+            return True
+    return False
 
 
 def _has_answers(column: Column) -> bool:
@@ -888,10 +1143,8 @@ def _has_answers(column: Column) -> bool:
 
 
 def _identifies_ballots(column: Column) -> bool:
+    """Return whether a column has each voter's number, name or e-mail address."""
+    if column.key in _IDENTIFIER or column.heading in _PERSON:
+        return True
     is_address = "email" in column.key or column.heading in _ADDRESS
-    is_person = column.heading in _PERSON
-    return (
-        bool(_IDENTIFIER.fullmatch(column.key))
-        or is_person
-        or (is_address and all("@" in cell for cell in column.cells))
-    )
+    return is_address and all("@" in cell for cell in column.cells)

@@ -15,15 +15,18 @@ COMMA = (
     r"(?!(?<=[0-9],)(?<![0-9]{4},)(?<![:./][0-9]{2},)"  # after a number, but no year or time:
     r"(?:0[0-9]|[0-9]{2,3} ?[^0-9,\s]))"  # "1,000" and "2,50 euros"
 )
+"""A comma that can separate names: not one before a suffix, nor one inside a number."""
 _SEPARATORS = {
     ";": ";",
     "|": r"\|",
     ">": r"(?<=[^\s,<>=-])\s{0,9}>+(?!=)",  # neither "> 50", ">=" nor "->"
     ",": COMMA,
 }
+"""The pattern of each separator, in the order in which they are tried."""
 _EQUALS = r"(?<![<>])=(?!>)"
 _COMPARISON = re.compile(r"[^\W\d]\s*>\s*[$£€]?[0-9]")  # "Age > 65"
 _SAMPLE_ROWS = 1000
+_LONGEST_COMPARISON_PARTS = 2
 
 Entries = list[tuple[str, ...]]
 """The entries of a list, each with the names that share it."""
@@ -34,72 +37,103 @@ def is_one_column(rows: Sequence[Row]) -> bool:
 
     The first row of several cells would then be the header, but other rows have its names too.
     """
-    wide = [index for index, row in enumerate(rows[:MAX_HEADER_ROW]) if len(row.filled) > 1]
-    if not wide or wide[0] == 0:
+    wide_indexes = [index for index, row in enumerate(rows[:MAX_HEADER_ROW]) if len(row.filled) > 1]
+    if not wide_indexes or wide_indexes[0] == 0:
         return False
-    first = rows[wide[0]]
-    if not all(any(map(str.isalpha, cell)) for cell in first.filled):
+    first_wide_row = rows[wide_indexes[0]]
+    names = first_wide_row.filled
+    if not all(any(map(str.isalpha, name)) for name in names):
         return False
-    others = [row for row in rows[1:_SAMPLE_ROWS] if row.cells != first.cells]
-    elsewhere = {cell for row in others for cell in row.filled}
-    recurring = [cell for cell in first.filled if cell in elsewhere]
-    if 2 * len(recurring) > len(first.filled):
+
+    other_rows = [row for row in rows[1:_SAMPLE_ROWS] if row.cells != first_wide_row.cells]
+    other_cells = {cell for row in other_rows for cell in row.filled}
+    recurring_names = [name for name in names if name in other_cells]
+    if 2 * len(recurring_names) > len(names):
         return True
+
     # Short lists may share no name, but a form ends each with its separator.
     end_with_separator = all(len(row.cells) > 1 and not row.cells[-1] for row in rows[1:])
-    have_no_gaps = all(row.cells[: len(row.filled)] == row.filled for row in others)
-    are_ragged = len({len(row.cells) for row in others}) > 1 or not others
-    are_names = all(len(cell) > 1 for cell in elsewhere)
+    have_no_gaps = all(row.cells[: len(row.filled)] == row.filled for row in other_rows)
+    are_ragged = len({len(row.cells) for row in other_rows}) > 1 or not other_rows
+    are_names = all(len(cell) > 1 for cell in other_cells)
     return end_with_separator and have_no_gaps and are_ragged and are_names
 
 
 def split_cells(texts: Collection[str], *, expects_several: bool) -> tuple[dict[str, Entries], str]:
-    """Return the entries of each text, and the signs that separated any."""
-    pieces = {text: [text] for text in texts}
-    used = ""
+    """Return the entries of each text, and the signs that separated any.
+
+    `expects_several` says that the method lets a voter name several candidates.
+    """
+    pieces_by_text = {text: [text] for text in texts}
+    used_signs = ""
     for sign, pattern in _SEPARATORS.items():
-        if (sign == "," and used) or not any(sign in text for text in texts):
+        if sign == "," and used_signs:
+            continue  # beside another separator, commas belong to the names
+        if not any(sign in text for text in texts):
             continue
-        cut = {piece: _cut(piece, pattern) for each in pieces.values() for piece in each}
-        if lists := set(_lists(cut, sign, expects_several=expects_several and not used)):
-            used += sign
-            for text, former in pieces.items():
-                pieces[text] = [name for p in former for name in (cut[p] if p in lists else [p])]
-    entries = {
-        text: [tuple(_cut(name, _EQUALS)) if ">" in used else (name,) for name in names]
-        for text, names in pieces.items()
-    }
-    return entries, used
+        parts_by_piece = {
+            piece: _cut(piece, pattern) for pieces in pieces_by_text.values() for piece in pieces
+        }
+        needs_separator = expects_several and not used_signs
+        lists = set(_find_lists(parts_by_piece, sign, expects_several=needs_separator))
+        if not lists:
+            continue
+        used_signs += sign
+        for text, pieces in pieces_by_text.items():
+            finer_pieces = list[str]()
+            for piece in pieces:
+                finer_pieces += parts_by_piece[piece] if piece in lists else [piece]
+            pieces_by_text[text] = finer_pieces
+
+    entries = dict[str, Entries]()
+    for text, pieces in pieces_by_text.items():
+        if ">" in used_signs:  # only a ranking with `>` has `=` between equal names
+            entries[text] = [tuple(_cut(piece, _EQUALS)) for piece in pieces]
+        else:
+            entries[text] = [(piece,) for piece in pieces]
+    return entries, used_signs
 
 
 def _cut(text: str, pattern: str) -> list[str]:
     """Split a text at each separator that is outside brackets."""
-    marked = re.sub(rf"(\([^()]*\))|{pattern}", lambda found: found[1] or "\0", text)
+    # Brackets match first and stay as they are. A separator becomes a NUL, which no cell has.
+    marked = re.sub(rf"(\([^()]*\))|{pattern}", lambda match: match[1] or "\0", text)
     return [part.strip() for part in marked.split("\0") if part.strip()]
 
 
-def _lists(cut: dict[str, list[str]], sign: str, *, expects_several: bool) -> Iterator[str]:
-    """Yield the texts in which `sign` separates names. `cut` has their parts if it does."""
-    times = Counter(part for parts in cut.values() for part in dict.fromkeys(parts))
-    leading = {parts[0] for parts in cut.values() if parts}
-    split = {text: parts for text, parts in cut.items() if parts != [text]}
-    any_recurs = any(times[part] > 1 for parts in split.values() for part in parts)
-    any_alone = any(part in cut for parts in split.values() for part in parts)
-    only_comparisons = all(map(_COMPARISON.search, split))
-    for text, parts in split.items():
-        recurring = [times[part] > 1 for part in parts]
-        if len(parts) <= 1 or (all(recurring) and not leading.isdisjoint(parts[1:])):
-            is_list = sign != "," or expects_several or any_alone
+def _find_lists(
+    parts_by_text: dict[str, list[str]], sign: str, *, expects_several: bool
+) -> Iterator[str]:
+    """Yield the texts in which `sign` separates names. `parts_by_text` has the names if it does."""
+    texts_with_part = Counter[str]()
+    for parts in parts_by_text.values():
+        texts_with_part.update(dict.fromkeys(parts, 1))
+    first_parts = {parts[0] for parts in parts_by_text.values() if parts}
+    divisible = {text: parts for text, parts in parts_by_text.items() if parts != [text]}
+
+    # The evidence of all cells together that the parts are names.
+    all_parts = [part for parts in divisible.values() for part in parts]
+    any_part_recurs = any(texts_with_part[part] > 1 for part in all_parts)
+    any_part_stands_alone = any(part in parts_by_text for part in all_parts)
+    are_all_comparisons = all(map(_COMPARISON.search, divisible))
+
+    for text, parts in divisible.items():
+        part_recurs = [texts_with_part[part] > 1 for part in parts]
+        is_reordered_elsewhere = all(part_recurs) and not first_parts.isdisjoint(parts[1:])
+        has_space_after_sign = f"{sign} " in text
+        if len(parts) <= 1 or is_reordered_elsewhere:
+            is_list = sign != "," or expects_several or any_part_stands_alone
         elif sign == ">" and _COMPARISON.search(text) and not text[0].isdigit():
-            is_chain = bool(parts[2:]) and "," not in text
-            is_list = is_chain or (any(recurring) and not only_comparisons)
+            # "Age > 65" is one name, unless the chain goes on or other cells are lists.
+            is_chain = len(parts) > _LONGEST_COMPARISON_PARTS and "," not in text
+            is_list = is_chain or (any(part_recurs) and not are_all_comparisons)
         elif expects_several:
-            is_list = sign != "," or any_recurs
-        elif not parts[0].islower() and parts[1][0].islower() and f"{sign} " in text:
-            is_list = False  # a sentence goes on
+            is_list = sign != "," or any_part_recurs
+        elif not parts[0].islower() and parts[1][0].islower() and has_space_after_sign:
+            is_list = False  # a sentence goes on, as in "Yes, with changes"
         elif sign == ">":
-            is_list = any_recurs or len(cut) == 1 or "> " not in text
+            is_list = any_part_recurs or len(parts_by_text) == 1 or not has_space_after_sign
         else:
-            is_list = any_alone or (sign != "," and f"{sign} " not in text)
+            is_list = any_part_stands_alone or (sign != "," and not has_space_after_sign)
         if is_list:
             yield text

@@ -18,13 +18,16 @@ from quorate_counting.vocabulary import Headings
 _CANDIDATE = Headings("<ballot_headings.candidate>(?:<ballot_headings.identifier>s?)?")
 _RANK = Headings("<ranks.rank>|<ranks.choice>|<ranks.option>")
 _NUMBERED_BALLOT = Headings("<ballot_headings.ballot>[0-9]+")
-_OF_VOTERS = Headings("<ballot_headings.identifier>|<ballot_headings.address>")
+_VOTER_COLUMN = Headings("<ballot_headings.identifier>|<ballot_headings.address>")
 _PERSON = Headings("<ballot_headings.person>")
 _MIN_TELLING_CELLS = 6
 """In a smaller table that is upright, the columns often look like ballots by chance."""
+_NAME_COLUMN = 1
+"""The column of the candidates' names, if the first one numbers them."""
 _ADVICE = "add --columns voters, or transpose the table so that each row is a ballot"
 
 Grid = Sequence[Sequence[int]]
+"""The first mark of each cell, or 0, line by line."""
 
 
 def check_upright(
@@ -33,21 +36,24 @@ def check_upright(
     """Raise BallotFileError if the ballots are in the columns. Return a warning if they may be."""
     if len(ballots) > MAX_CANDIDATES:
         return []
-    place = _label_column(ballots)
-    corner = header.text([place])
-    labels = [ballot[place] for ballot in ballots]
-    others = [index for index in range(place + 1, len(header.cells)) if header.cells[index]]
-    if len(others) <= 1 or len(labels) <= 1:
+    label_index = _find_label_column(ballots)
+    corner = header.text([label_index])  # the heading above the rows' labels
+    labels = [ballot[label_index] for ballot in ballots]
+    other_indexes = [
+        index for index in range(label_index + 1, len(header.cells)) if header.cells[index]
+    ]
+    if len(other_indexes) <= 1 or len(labels) <= 1:
         return []
 
-    # Such a corner rules out a refusal. It may still label its row, and not its column.
-    names_voters = corner in _OF_VOTERS
-    headings = [header.cells[index] for index in others]
+    # A corner such as "Voter" rules out a refusal. It may still label its row, and not its column.
+    names_voters = corner in _VOTER_COLUMN
+    headings = [header.cells[index] for index in other_indexes]
     are_numbered = all(heading in _NUMBERED_BALLOT for heading in headings)
     if not names_voters and (are_numbered or _has_ranks_in_rows(header, ballots, cells)):
         raise refusal(header.line, f"each column seems to be a ballot; {_ADVICE}")
 
-    rows = [[ballot[index] for index in others] for ballot in ballots]
+    rows = [[ballot[index] for index in other_indexes] for ballot in ballots]
+    # A transposed table has a different name in each row's label, and marks beside it.
     are_names = len(set(labels)) == len(labels) and all(cells[label] is None for label in labels)
     if not are_names or not _are_mostly_marks(rows, cells):
         return []
@@ -66,13 +72,14 @@ def check_upright(
     # The marks fit either way, as all scores and approvals do. Only the headings can tell.
     is_wide = len(by_column) >= len(by_row)
     is_ranked = cells.question.kind == "ranking"
-    may_be_voters = is_wide and not is_ranked and _suit_voters(headings, ignored)
+    may_be_voters = is_wide and not is_ranked and _may_name_voters(headings, ignored)
     if corner in _CANDIDATE or (may_be_voters and not names_voters):
         raise refusal(
             header.line,
             f"{cause}; if so, add --columns voters; if the rows are voters, write Voter above "
             "their names",
         )
+
     if are_rows_ballots or not all(map(_may_name_candidate, labels)):
         return []
     if is_wide or not (names_voters or corner in _PERSON):
@@ -89,7 +96,7 @@ def _may_name_candidate(label: str) -> bool:
     return has_letters and "@" not in label and label not in _NUMBERED_BALLOT
 
 
-def _suit_voters(headings: Sequence[str], ignored: Collection[str]) -> bool:
+def _may_name_voters(headings: Sequence[str], ignored: Collection[str]) -> bool:
     """Return whether the columns are only numbered, or end with each row's total."""
     last = headings[-1]
     has_total = is_total(Row(0, [last])) and fold(last) not in map(fold, ignored)
@@ -101,28 +108,32 @@ def transposed(header: Row, rows: Sequence[Row]) -> Table:
     width = len(header.cells)
     if len(rows) > MAX_CANDIDATES or width * len(rows) > LIMITS.cells:
         raise refusal(header.line, f"there may be at most {MAX_CANDIDATES} choices")
-    if wide := [row for row in rows if any(row.cells[width:])]:
-        raise refusal(wide[0].line, f"there should be {width} cells, as in the header")
+    for row in rows:
+        if any(row.cells[width:]):
+            raise refusal(row.line, f"there should be {width} cells, as in the header")
+
     grid = [[row.text([place]) for place in range(width)] for row in (header, *rows)]
-    first = _label_column(grid[1:])
-    grid[0][first] = "Voter"
-    turned = Table()
+    label_index = _find_label_column(grid[1:])
+    grid[0][label_index] = "Voter"
+    table = Table()
     for number, column in enumerate(zip(*grid, strict=True), 1):
-        if number > first and any(column):
-            turned.rows.append(Row(number, list(column)))
-    return turned
+        if number > label_index and any(column):
+            table.rows.append(Row(number, list(column)))
+    return table
 
 
-def _label_column(rows: Sequence[list[str]]) -> int:
+def _find_label_column(rows: Sequence[list[str]]) -> int:
     """Return the column that names the rows: the first, unless it only numbers the candidates."""
     is_numbered = all(row[0].rstrip(".").isdecimal() for row in rows)
-    has_names = all(len(row) > 2 and any(map(str.isalpha, row[1])) for row in rows)  # noqa: PLR2004
+    has_names = all(
+        len(row) > _NAME_COLUMN + 1 and any(map(str.isalpha, row[_NAME_COLUMN])) for row in rows
+    )
     if not is_numbered or not has_names:
         return 0
     # If the third column has the same names, both are ballots, and the numbers are ranks.
-    second = {row[1] for row in rows}
-    third = {row[2] for row in rows}
-    return 1 if second.isdisjoint(third) else 0
+    names = {row[_NAME_COLUMN] for row in rows}
+    next_cells = {row[_NAME_COLUMN + 1] for row in rows}
+    return _NAME_COLUMN if names.isdisjoint(next_cells) else 0
 
 
 def _has_ranks_in_rows(header: Row, ballots: Sequence[list[str]], cells: CellReader) -> bool:
@@ -140,17 +151,21 @@ def _has_ranks_in_rows(header: Row, ballots: Sequence[list[str]], cells: CellRea
 
 def _are_mostly_marks(rows: Sequence[Sequence[str]], cells: CellReader) -> bool:
     filled = [cell for row in rows for cell in row if cell]
-    return 2 * sum(cells[cell] is not None or cell.isdecimal() for cell in filled) > len(filled)
+    marks = [cell for cell in filled if cells[cell] is not None or cell.isdecimal()]
+    return 2 * len(marks) > len(filled)
 
 
 def _are_ballots(grid: Grid, cells: CellReader) -> bool:
-    """Return whether most lines obey the method's rules. Any scores and approvals would."""
+    """Return whether over two thirds of the marked lines obey the method's rules.
+
+    Any scores and approvals would, so for those the marks tell nothing, and the result is False.
+    """
     question = cells.question
-    marked = [marks for marks in grid if any(marks)]
+    marked_lines = [marks for marks in grid if any(marks)]
     if question.kind == "ranking":
-        valid = sum(map(is_regular, marked))
+        valid_lines = [marks for marks in marked_lines if is_regular(marks)]
     elif question.kind == "choosing" and not is_approval(question):
-        valid = sum(sum(marks) <= question.seats for marks in marked)
+        valid_lines = [marks for marks in marked_lines if sum(marks) <= question.seats]
     else:
         return False
-    return 3 * valid > 2 * len(marked)
+    return 3 * len(valid_lines) > 2 * len(marked_lines)

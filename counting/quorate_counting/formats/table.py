@@ -31,10 +31,13 @@ SPREADSHEET_ERROR = re.compile(r"#N/?[ADV]|#[^\sa-z]+[!?]|Err:\d+|=\S+")
 
 _SEPARATORS = "\t;,|"
 _NO_SEPARATOR = "\x1f"
+"""A control character that no table has, with which a whole line is one cell."""
 _SEPARATOR_LINE = re.compile(r'"?sep=(.)"?[ ,;\t]*(?:\r\n?|\n)', re.IGNORECASE)  # Excel's
 _SAMPLE_CHARS = 1 << 20
 _SAMPLE_LINES = 200
 _MAX_SHARED_ROWS = 50_000
+_MAX_REMARK_CELLS = 2
+"""A remark is a text, or a label and its value. With a colon in its label it may have more."""
 
 _TOTAL = r"<rows.total>(?: <rows.counted>)?(?:\s*[:=(].*|\s+[0-9].*)?"
 _REMARK = r"<rows.remark>|©|[-=_`*]{3}|# "
@@ -53,9 +56,11 @@ class Row(NamedTuple):
     cells: list[str]
 
     def text(self, places: Iterable[int]) -> str:
-        """Return the non-empty cells of these columns, joined by spaces. One keeps its type."""
-        found = [cell for c in places if c < len(self.cells) and (cell := self.cells[c])]
-        return found[0] if len(found) == 1 else " ".join(found)
+        """Return the non-empty cells of these columns, joined by spaces."""
+        texts = [self.cells[place] for place in places if place < len(self.cells)]
+        texts = [text for text in texts if text]
+        # Joining would turn a `NumberCell` into a plain string.
+        return texts[0] if len(texts) == 1 else " ".join(texts)
 
     @property
     def filled(self) -> list[str]:
@@ -99,15 +104,18 @@ def read_tables(  # noqa: PLR0913 - the file, and how to read it
     if not is_workbook(data):
         if sheet:
             raise InputError("sheet", "it is not a workbook, so it has no sheets; omit --sheet")
-        return [_read_csv(*as_utf8(data, encoding), limits, one_column=one_column)]
+        utf8, guessed_encoding = as_utf8(data, encoding)
+        return [_read_csv(utf8, guessed_encoding, limits, one_column=one_column)]
+
     book = read_workbook(data, limits, leading_zeros=leading_zeros)
     tables = list[Table]()
     for name, rows in book.sheets:
         if not sheet or fold(sheet) == fold(name):
-            tables.append(table := Table(sheet=name, hides_rows=book.hides_rows))
+            table = Table(sheet=name, hides_rows=book.hides_rows)
             _add_rows(table, enumerate(rows, 1))
+            tables.append(table)
     if sheet and not tables:
-        names = ", ".join(repr(each.name) for each in book.sheets)
+        names = ", ".join(repr(worksheet.name) for worksheet in book.sheets)
         raise InputError("sheet", f"there is no sheet {sheet!r}; --sheet takes one of {names}")
     return [table for table in tables if table.rows] or [Table()]
 
@@ -117,12 +125,16 @@ def plain_digits(cell: str) -> str:
 
     An exponent that hides digits stays, and so do marks that could mean thousands or decimals.
     """
-    text = re.sub(r"(?<=[0-9]) (?=[0-9]{3}\b)", "", fold(cell))
-    if found := re.fullmatch(r"([0-9])[.,]?([0-9]*)e\+0([0-9])", text):
-        places = int(found[3])
-        if places <= len(found[2]):
-            text = f"{found[1]}{found[2][:places]}.{found[2][places:].rstrip('0') or 0}"
-    return re.sub(r"(?<=[0-9])[.,]00?$", "", text)
+    text = re.sub(r"(?<=[0-9]) (?=[0-9]{3}\b)", "", fold(cell))  # spaces between thousands
+    scientific = re.fullmatch(r"([0-9])[.,]?([0-9]*)e\+0([0-9])", text)
+    if scientific:
+        first_digit = scientific[1]
+        other_digits = scientific[2]
+        exponent = int(scientific[3])
+        if exponent <= len(other_digits):
+            decimals = other_digits[exponent:].rstrip("0") or "0"
+            text = f"{first_digit}{other_digits[:exponent]}.{decimals}"
+    return re.sub(r"(?<=[0-9])[.,]00?$", "", text)  # decimals that are only zeros
 
 
 class RowLabels:
@@ -135,20 +147,27 @@ class RowLabels:
 
     def is_total(self, row: Row) -> bool:
         """Return whether a row begins with a label such as `Total`."""
-        return next(filter(None, row.cells), "") in self._total
+        first_filled = next((cell for cell in row.cells if cell), "")
+        return first_filled in self._total
 
     def is_remark(self, row: Row) -> bool:
         """Return whether a row is about the table, such as `Exported on ...` or `12 members`."""
         filled = row.filled
         if self.is_total(row) or self.stated_count(row) is not None:
             return True
-        return bool(self._remark.match(filled[0])) and (len(filled) <= 2 or ":" in filled[0])  # noqa: PLR2004
+        label = filled[0]
+        if not self._remark.match(label):
+            return False
+        return len(filled) <= _MAX_REMARK_CELLS or ":" in label
 
     def stated_count(self, row: Row) -> int | None:
         """Return the number of rows that a title or a footer claims, as in `Total: 12 members`."""
         text = " ".join(row.filled)
-        found = self._stated_count.fullmatch(re.sub(r"(?<=[0-9])[,.](?=[0-9]{3}\b)", "", text))
-        return int(found[1] or found[2] or found[3]) if found else None
+        without_thousands_marks = re.sub(r"(?<=[0-9])[,.](?=[0-9]{3}\b)", "", text)
+        match = self._stated_count.fullmatch(without_thousands_marks)
+        if match is None:
+            return None
+        return int(match[1] or match[2] or match[3])  # each form of the phrase has its own group
 
 
 _IN_ANY_LANGUAGE = RowLabels(Words)
@@ -160,19 +179,27 @@ stated_count = _IN_ANY_LANGUAGE.stated_count
 def _read_csv(
     utf8: bytes, guessed_encoding: str, limits: TableLimits, *, one_column: bool
 ) -> Table:
+    """Return the table in a CSV file's text. Raises InputError."""
     refuse_other_formats(utf8)
     if b"\0" in utf8:
         line = utf8.count(b"\n", 0, utf8.index(b"\0")) + 1
         raise InputError("format", "not a text file; save it as CSV", line)
     text = unicodedata.normalize("NFC", utf8.decode())
-    declared = _SEPARATOR_LINE.match(text)
-    separator = _NO_SEPARATOR if one_column else declared[1] if declared else _guess_separator(text)
+    declaration = _SEPARATOR_LINE.match(text)
+    if one_column:
+        separator = _NO_SEPARATOR
+    elif declaration:
+        separator = declaration[1]
+    else:
+        separator = _guess_separator(text)
+
     if max(text.count("\n"), text.count("\r")) > limits.lines:
         raise InputError("size", f"more than {limits.lines:,} lines; is it the right file?")
     if text.count(separator) > limits.cells:
         raise InputError("cells", f"more than {limits.cells:,} cells; delete unused columns")
-    if declared:
-        text = "\n" + text[declared.end() :]
+
+    if declaration:
+        text = "\n" + text[declaration.end() :]  # the empty line keeps the lines' numbers
     if '" ' in text:  # the parser refuses spaces after a closing quote
         text = re.sub(rf'" +(?=[\r\n{re.escape(separator)}]|\Z)', '"', text)
     table = Table(guessed_encoding=guessed_encoding)
@@ -181,17 +208,18 @@ def _read_csv(
 
 
 def _parse_csv(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
-    shared = dict[tuple[str, ...], list[str]]()  # a million ballots have few different rows
+    """Yield each row's trimmed cells, with the line on which it begins. Raises InputError."""
+    shared_rows = dict[tuple[str, ...], list[str]]()  # a million ballots have few different rows
     line = 1
     try:
         reader = csv.reader(
             io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=True, strict=True
         )
-        for raw in reader:
-            cells = list(map(str.strip, raw))
-            if len(shared) == _MAX_SHARED_ROWS:
-                shared.clear()
-            yield line, shared.setdefault(tuple(cells), cells)
+        for raw_cells in reader:
+            cells = list(map(str.strip, raw_cells))
+            if len(shared_rows) == _MAX_SHARED_ROWS:
+                shared_rows.clear()
+            yield line, shared_rows.setdefault(tuple(cells), cells)
             line = reader.line_num + 1
     except (csv.Error, ValueError) as error:  # ValueError: a separator that cannot be one
         reason = f"not CSV ({error}); check for an unmatched quotation mark"
@@ -208,16 +236,30 @@ def _add_rows(table: Table, rows: Iterable[tuple[int, list[str]]]) -> None:
 
 def _guess_separator(text: str) -> str:
     """Return the separator that the most lines have, and have equally often, outside quotes."""
-    bare = re.sub(r'"[^"]*"', "", text[:_SAMPLE_CHARS])
-    lines = list(islice(filter(str.strip, bare.splitlines()), _SAMPLE_LINES))
+    unquoted = re.sub(r'"[^"]*"', "", text[:_SAMPLE_CHARS])
+    lines = list(islice(filter(str.strip, unquoted.splitlines()), _SAMPLE_LINES))
 
-    def evidence(separator: str) -> tuple[int, int, int]:
-        counts = Counter(line.count(separator) for line in lines if separator in line)
-        usual, agreeing = counts.most_common(1)[0] if counts else (0, 0)
-        return counts.total(), agreeing, usual
-
-    best = max(_SEPARATORS, key=evidence)
-    if evidence(best)[0]:
+    best = max(_SEPARATORS, key=lambda separator: _weigh_separator(separator, lines))
+    if any(best in line for line in lines):
         return best
-    are_spaced = all(re.fullmatch(r" *[0-9]{1,4}(?: +[0-9]{1,2})+ *", line) for line in lines[1:])
-    return " " if are_spaced and lines[1:] else ","
+
+    # Without any separator, the lines below the header may be numbers between spaces.
+    body = lines[1:]
+    are_spaced = all(re.fullmatch(r" *[0-9]{1,4}(?: +[0-9]{1,2})+ *", line) for line in body)
+    return " " if body and are_spaced else ","
+
+
+class _SeparatorEvidence(NamedTuple):
+    """The signs that a character is a file's separator, the most important first."""
+
+    lines_with_it: int = 0
+    lines_with_usual_count: int = 0
+    usual_count: int = 0
+
+
+def _weigh_separator(separator: str, lines: Iterable[str]) -> _SeparatorEvidence:
+    lines_by_count = Counter(line.count(separator) for line in lines if separator in line)
+    if not lines_by_count:
+        return _SeparatorEvidence()
+    usual_count, lines_with_usual_count = lines_by_count.most_common(1)[0]
+    return _SeparatorEvidence(lines_by_count.total(), lines_with_usual_count, usual_count)

@@ -4,9 +4,11 @@ from typing import NamedTuple
 
 from quorate_counting.formats.text import InputError
 
+# A workbook may always have this much, however small its file is.
 _SPARE_CELLS = 3_000_000
 _SPARE_TEXT_BYTES = 32 << 20
 _MAX_TEXT_RATIO = 4
+"""The bytes of text that a workbook may have for each byte of its unpacked size."""
 
 
 class TableLimits(NamedTuple):
@@ -28,8 +30,12 @@ class WorkbookBudget:
     def __init__(self, limits: TableLimits, size: int) -> None:
         self._max_lines = limits.lines
         self._max_cells = min(limits.cells, max(_SPARE_CELLS, size // 2))
-        self._max_text = min(limits.text_bytes, max(_SPARE_TEXT_BYTES, _MAX_TEXT_RATIO * size))
-        self._lines = self._cells = self._text = 0
+        self._max_text_bytes = min(
+            limits.text_bytes, max(_SPARE_TEXT_BYTES, _MAX_TEXT_RATIO * size)
+        )
+        self._lines = 0
+        self._cells = 0
+        self._text_bytes = 0
 
     def add_sheet(self, height: int, width: int) -> None:
         """Count the rectangle from A1 to a sheet's last cell."""
@@ -45,9 +51,9 @@ class WorkbookBudget:
 
     def add_text(self, size: int) -> None:
         """Count text that the file stores once for several cells."""
-        self._text += size
-        if self._text > self._max_text:
-            raise too_large(f"has more than {self._max_text >> 20} MiB of text")
+        self._text_bytes += size
+        if self._text_bytes > self._max_text_bytes:
+            raise too_large(f"has more than {self._max_text_bytes >> 20} MiB of text")
 
 
 def too_large(reason: str) -> InputError:

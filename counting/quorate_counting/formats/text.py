@@ -14,10 +14,11 @@ _BYTE_ORDER_MARKS = (
     (codecs.BOM_UTF16_LE, "utf-16-le"),
     (codecs.BOM_UTF16_BE, "utf-16-be"),
 )
-_UNMARKED = (
+_WITHOUT_MARK = (
     (re.compile(rb"(?:[\t-\xff]\0){4}"), "utf-16-le"),
     (re.compile(rb"(?:\0[\t-\xff]){4}"), "utf-16-be"),
 )
+"""UTF-16 without a byte order mark shows in the zero bytes of its first four characters."""
 _WINDOWS_ONLY = re.compile(rb"[\x80-\x9f]")  # control characters in Latin-1, which no name has
 _SAMPLE_BYTES = 4096
 _BINARY_FORMATS = (
@@ -64,21 +65,23 @@ def as_utf8(data: bytes, encoding: str | None = None) -> tuple[bytes, str]:
             raise unsupported(name)
     if encoding is not None:
         return _convert(data, encoding).removeprefix(codecs.BOM_UTF8), ""
-    for mark, marked in _BYTE_ORDER_MARKS:
+    for mark, marked_encoding in _BYTE_ORDER_MARKS:
         if data.startswith(mark):
-            return _convert(data[len(mark) :], marked), ""
-    for pattern, unmarked in _UNMARKED:
+            return _convert(data[len(mark) :], marked_encoding), ""
+    for pattern, unmarked_encoding in _WITHOUT_MARK:
         if pattern.match(data):
-            return _convert(data, unmarked), ""
+            return _convert(data, unmarked_encoding), ""
+    if data.isascii():
+        return data, ""
     try:
-        return data if data.isascii() else _convert(data, "utf-8"), ""
+        return _convert(data, "utf-8"), ""
     except InputError:
         guess = "Windows-1252" if _WINDOWS_ONLY.search(data) else "Latin-1"
         return _convert(data, guess), guess
 
 
 def refuse_other_formats(utf8: bytes) -> None:
-    """Raise InputError if a text is in a known format that is neither a table nor read."""
+    """Raise InputError if a text is in a format that is recognised, but not read."""
     for pattern, name in _TEXT_FORMATS.items():
         if re.match(pattern, utf8[:_SAMPLE_BYTES], re.DOTALL):
             raise unsupported(name)
@@ -95,6 +98,7 @@ def unsupported(name: str) -> InputError:
 
 
 def _convert(data: bytes, encoding: str) -> bytes:
+    """Return text in this encoding as UTF-8. Raises InputError."""
     try:
         return data.decode(encoding).encode()
     except LookupError:

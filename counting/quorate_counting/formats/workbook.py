@@ -15,7 +15,6 @@ import zipfile
 import zlib
 from collections.abc import Generator, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from itertools import chain, pairwise
 from typing import NamedTuple
 
 from quorate_counting.formats.number_formats import (
@@ -30,19 +29,28 @@ from quorate_counting.formats.text import InputError, unsupported
 
 MAX_UNPACKED_BYTES = 256 << 20
 MAX_CELLS = 50_000_000
-"""In the rectangles from A1 to the last cell of each sheet."""
-LIMITS = TableLimits(5_000_000, MAX_CELLS, MAX_UNPACKED_BYTES, 4 * MAX_UNPACKED_BYTES)
+"""The most cells in the rectangles from A1 to the last cell of each sheet, together."""
+LIMITS = TableLimits(
+    lines=5_000_000,
+    cells=MAX_CELLS,
+    unpacked_bytes=MAX_UNPACKED_BYTES,
+    text_bytes=4 * MAX_UNPACKED_BYTES,
+)
 _MAX_KEPT_TEXTS = 4096
 _MAX_PARTS = 10_000
-_SHORT_TEXT_BYTES = 100  # the limit on cells bounds these
+_SHORT_TEXT_BYTES = 100
+"""Shared texts up to this size are not added up, since the limit on cells bounds them."""
 _CHUNK_BYTES = 1 << 20
+_LETTERS_IN_ALPHABET = 26
 _ENCRYPTED = "EncryptedPackage".encode("utf-16-le")
 _ZIP = b"PK\3\4"
 _COMPOUND_FILE = b"\xd0\xcf\x11\xe0"
+"""The container of .xls, and of an .xlsx that has a password."""
 
 _ROW_END = re.compile(rb"</(?:\w+:)?(?:table-)?row>")
 _XLSX_ROW = re.compile(rb"""<(?:\w+:)?row\b(?:[^<>]*?\sr=["']([0-9]{1,12}))?""")
 _UNPLACED_CELL = re.compile(rb"c(?! r=)(?<=[<:]c)(?=[\s>/])(?![^<>]*?\br=)")
+"""A cell without an address such as `r="B7"`. It follows the cell before it."""
 # The last group of these two is empty for a cell without a value. A pattern that failed there would
 # read the rest of the tag again from each further attribute.
 _PLACED_CELL = re.compile(rb"""r=["']([A-Za-z]{1,9})([0-9]{1,12})["'][^<>/]*(>?)""")
@@ -89,34 +97,39 @@ def read_workbook(
     zeros that it shows, and a percentage is a `PercentCell`.
     """
     if data.startswith(_ZIP):
-        copy, hides_rows = _checked_copy(data, limits, leading_zeros=leading_zeros)
+        copy, hides_rows = _copy_within_limits(data, limits, leading_zeros=leading_zeros)
         return Workbook(_read_sheets(copy), hides_rows)
     from quorate_counting.formats.xls import read_xls  # noqa: PLC0415 - slow to import, and rare
 
-    with _library_errors(is_encrypted=_ENCRYPTED in data):
+    with _translate_library_errors(is_encrypted=_ENCRYPTED in data):
         sheets = read_xls(data, WorkbookBudget(limits, len(data)), leading_zeros=leading_zeros)
-        return Workbook([Worksheet(name, _as_rows(rows, 0)) for name, rows in sheets], False)
+        worksheets = [Worksheet(name, _convert_rows(rows, 0)) for name, rows in sheets]
+        return Workbook(worksheets, hides_rows=False)
 
 
 def _read_sheets(file: io.BytesIO) -> list[Worksheet]:
+    """Return the visible worksheets of an .xlsx or .ods file that has been measured."""
     import python_calamine as calamine  # noqa: PLC0415 - auditors and nodes do without it
 
-    with _library_errors(), calamine.CalamineWorkbook.from_filelike(file) as book:
+    with _translate_library_errors(), calamine.CalamineWorkbook.from_filelike(file) as book:
         file.close()  # the library has copied it
-        sheets = (
-            book.get_sheet_by_name(sheet.name)
-            for sheet in book.sheets_metadata
-            if sheet.visible == calamine.SheetVisibleEnum.Visible
-            and sheet.typ == calamine.SheetTypeEnum.WorkSheet
-        )
-        return [
-            Worksheet(each.name, _as_rows(each.iter_rows(), each.start[1]) if each.start else [])
-            for each in sheets
-        ]
+        worksheets = list[Worksheet]()
+        for metadata in book.sheets_metadata:
+            is_visible = metadata.visible == calamine.SheetVisibleEnum.Visible
+            if not is_visible or metadata.typ != calamine.SheetTypeEnum.WorkSheet:
+                continue
+            sheet = book.get_sheet_by_name(metadata.name)
+            rows = list[list[str]]()
+            if sheet.start:  # an empty sheet has no first cell
+                _, first_column = sheet.start
+                rows = _convert_rows(sheet.iter_rows(), empty_columns=first_column)
+            worksheets.append(Worksheet(sheet.name, rows))
+        return worksheets
 
 
 @contextmanager
-def _library_errors(*, is_encrypted: bool = False) -> Generator[None]:
+def _translate_library_errors(*, is_encrypted: bool = False) -> Generator[None]:
+    """Turn whatever a library raises for a workbook into InputError."""
     try:
         yield
     except (InputError, KeyboardInterrupt, SystemExit):
@@ -125,178 +138,229 @@ def _library_errors(*, is_encrypted: bool = False) -> Generator[None]:
         if is_encrypted or re.search("(?i)password|encrypted", repr(error)):
             reason = "the workbook has a password; save it without one"
             raise InputError("workbook", reason) from None
-        raise _damaged() from error
+        raise _damaged_error() from error
 
 
-def _as_rows(rows: Iterable[Sequence[object]], empty_columns: int) -> list[list[str]]:
+def _convert_rows(rows: Iterable[Sequence[object]], empty_columns: int) -> list[list[str]]:
     """Return rows as text, after the empty columns on the left. Equal neighbours share a list."""
     as_text = _Texts().__getitem__
     margin = [""] * empty_columns
-    found = list[list[str]]()
+    text_rows = list[list[str]]()
     for row in rows:
         cells = margin + list(map(as_text, row))
-        found.append(found[-1] if found and found[-1] == cells else cells)
-    return found
+        if text_rows and text_rows[-1] == cells:
+            cells = text_rows[-1]
+        text_rows.append(cells)
+    return text_rows
 
 
 class _Texts(dict[object, str]):
-    """The text of each value. Ballots have many cells and few values, so the first are kept."""
+    """A cache of each value's text. Ballots have many cells, and few different values."""
 
     def __missing__(self, value: object) -> str:
         if type(value) is str:
             text = restore_percent(unicodedata.normalize("NFC", value).strip())
         elif type(value) is float:  # with the digits that a spreadsheet shows
             text = NumberCell(f"{value:.15g}")
+        elif type(value) is bool:
+            text = str(value).upper()
         else:
-            text = str(value).upper() if type(value) is bool else str(value)
-        if len(self) < _MAX_KEPT_TEXTS and value not in (0, 1):  # as keys, these equal booleans
+            text = str(value)
+        # As keys, 0 and 1 equal False and True, which have other texts.
+        if len(self) < _MAX_KEPT_TEXTS and value not in (0, 1):
             self[value] = text
         return text
 
 
-def _checked_copy(
+def _copy_within_limits(
     data: bytes, limits: TableLimits, *, leading_zeros: bool
 ) -> tuple[io.BytesIO, bool]:
     """Return an uncompressed copy for the library, and whether it has hidden rows."""
-    copy = io.BytesIO()
-    hides_rows = False
     parts = dict(_unpack(data, limits.unpacked_bytes))
     budget = WorkbookBudget(limits, sum(map(len, parts.values())))
-    texts = parts.get("xl/sharedStrings.xml", b"")
-    ends = (found.start() for found in _SHARED_END.finditer(texts))
-    spans = enumerate(pairwise(chain([texts.find(b"si>")], ends)))
-    shared = {at: end - start for at, (start, end) in spans if end - start > _SHORT_TEXT_BYTES}
+    shared_text_sizes = _measure_shared_texts(parts.get("xl/sharedStrings.xml", b""))
     widths = xlsx_widths(parts.get("xl/styles.xml", b"")) if leading_zeros else {}
+
+    copy = io.BytesIO()
+    hides_rows = False
     with zipfile.ZipFile(copy, "w") as archive:
         while parts:
-            name, part = parts.popitem()
+            name, part = parts.popitem()  # which frees each part once it is copied
             chunks = _split(part, _ROW_END, _CHUNK_BYTES)
-            sign = b""
-            if name == "content.xml":
+            if name == "content.xml":  # all sheets of an .ods file
                 _measure_ods(part, budget)
+                hides_rows = hides_rows or _has_hidden_row(part, attribute=b"visibility=")
                 chunks = map(_ods_errors_as_text, chunks)
-                sign = b"visibility="
-                chunks = map(pad_ods, chunks) if leading_zeros else chunks
-            elif b"sheetData" in part:
-                _measure_xlsx(part, shared, budget)
+                if leading_zeros:
+                    chunks = map(pad_ods, chunks)
+            elif b"sheetData" in part:  # one sheet of an .xlsx file
+                _measure_xlsx(part, shared_text_sizes, budget)
+                hides_rows = hides_rows or _has_hidden_row(part, attribute=b"hidden=")
                 chunks = (pad_xlsx(_xlsx_errors_as_text(chunk), widths) for chunk in chunks)
-                sign = b"hidden="
-            if sign and sign in part:  # faster than the pattern
-                hides_rows = hides_rows or _HIDDEN_ROW.search(part) is not None
             with archive.open(name, "w") as stream:
                 stream.writelines(chunks)
     copy.seek(0)
     return copy, hides_rows
 
 
-def _split(xml: bytes, end: re.Pattern[bytes], least: int = 0) -> Iterator[bytes]:
-    """Yield pieces of at least `least` bytes that close with `end`, and then the rest."""
+def _has_hidden_row(xml: bytes, attribute: bytes) -> bool:
+    # Looking for the attribute is faster than the pattern, and most sheets lack it.
+    return attribute in xml and _HIDDEN_ROW.search(xml) is not None
+
+
+def _measure_shared_texts(xml: bytes) -> dict[int, int]:
+    """Return the sizes of the long texts in an .xlsx file's table of shared texts, by index."""
+    sizes = dict[int, int]()
+    start = xml.find(b"si>")
+    for index, end_tag in enumerate(_SHARED_END.finditer(xml)):
+        size = end_tag.start() - start
+        if size > _SHORT_TEXT_BYTES:
+            sizes[index] = size
+        start = end_tag.start()
+    return sizes
+
+
+def _split(xml: bytes, end: re.Pattern[bytes], min_bytes: int = 0) -> Iterator[bytes]:
+    """Yield pieces of at least `min_bytes` that close with `end`, and then the rest."""
     start = 0
-    while found := end.search(xml, start + least):
-        yield xml[start : found.end()]
-        start = found.end()
+    while match := end.search(xml, start + min_bytes):
+        yield xml[start : match.end()]
+        start = match.end()
     yield xml[start:]
 
 
-def _unpack(data: bytes, most: int) -> Iterator[tuple[str, bytes]]:
+def _unpack(data: bytes, max_bytes: int) -> Iterator[tuple[str, bytes]]:
     """Yield the parts that can hold cells, each no longer than the archive declares."""
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as archive:
-            parts, names = archive.infolist(), archive.namelist()
-            if sum(part.file_size for part in parts) > most:
-                raise too_large(f"unpacks to more than {most >> 20} MiB")
+            parts = archive.infolist()
+            names = archive.namelist()
+            if sum(part.file_size for part in parts) > max_bytes:
+                raise too_large(f"unpacks to more than {max_bytes >> 20} MiB")
             if len(parts) > _MAX_PARTS:
                 raise too_large(f"has more than {_MAX_PARTS:,} parts")
             if not {"xl/workbook.xml", "content.xml"} & set(names):
-                raise unsupported(_archive_format(names))
+                raise unsupported(_name_archive_format(names))
             for part in parts:
                 if part.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
-                    raise _damaged()
+                    raise _damaged_error()
                 if part.filename.endswith((".xml", ".rels", "mimetype")):
                     with archive.open(part) as stream:
                         yield part.filename, stream.read(part.file_size)
     except InputError:
         raise
     except (zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, ValueError) as error:
-        raise _damaged() from error
+        raise _damaged_error() from error
 
 
-def _archive_format(names: list[str]) -> str:
-    known = {
+def _name_archive_format(names: list[str]) -> str:
+    """Return what a zip archive with these parts is, for a message."""
+    formats_by_part = {
         "word/document.xml": "a Word document",
         "xl/workbook.bin": "a binary workbook (.xlsb)",
         "Index/Document.iwa": "a document of Apple's Numbers",
     }
-    return next((known[name] for name in names if name in known), "an archive (zip)")
+    for name in names:
+        if name in formats_by_part:
+            return formats_by_part[name]
+    return "an archive (zip)"
 
 
-def _measure_xlsx(sheet: bytes, shared: dict[int, int], budget: WorkbookBudget) -> None:
-    """Add a sheet to the budget. `shared` has the sizes of the long shared texts, by index."""
-    height = width = 0
+def _measure_xlsx(sheet: bytes, shared_text_sizes: dict[int, int], budget: WorkbookBudget) -> None:
+    """Add a sheet's rectangle, and the long shared texts in its cells, to the budget."""
+    height = 0
+    width = 0
     for chunk in _split(sheet, _ROW_END, _CHUNK_BYTES):
-        if cells := [cell for cell in _PLACED_CELL.findall(chunk) if cell[2]]:
-            columns = {cell[0] for cell in cells}
-            rows = {cell[1] for cell in cells}
-            height = max(height, *map(int, rows))
-            width = max(width, *map(_column_number, columns))
-        if shared:
+        cells = _PLACED_CELL.findall(chunk)
+        column_names = {column for column, _, has_value in cells if has_value}
+        row_numbers = {row for _, row, has_value in cells if has_value}
+        if row_numbers:
+            last_row = max(map(int, row_numbers))
+            last_column = max(map(_column_number, column_names))
+            height = max(height, last_row)
+            width = max(width, last_column)
+        if shared_text_sizes:
             indexes = filter(None, _SHARED_TEXT.findall(chunk))
-            budget.add_text(sum(shared.get(int(index), 0) for index in indexes))
-    if _UNPLACED_CELL.search(sheet):  # each follows the cell before it
+            budget.add_text(sum(shared_text_sizes.get(int(index), 0) for index in indexes))
+
+    if _UNPLACED_CELL.search(sheet):
+        # At worst, the row with the most such cells has them after the last placed column.
         line = 0
-        for row in _XLSX_ROW.finditer(sheet):
-            line = int(row[1] or line + 1)
+        for row_tag in _XLSX_ROW.finditer(sheet):
+            line = int(row_tag[1]) if row_tag[1] else line + 1
             height = max(height, line)
-        width += max(len(_UNPLACED_CELL.findall(each)) for each in _split(sheet, _ROW_END))
+        width += max(len(_UNPLACED_CELL.findall(row)) for row in _split(sheet, _ROW_END))
     budget.add_sheet(height, width)
 
 
 def _xlsx_errors_as_text(sheet: bytes) -> bytes:
+    """Return a sheet whose errors and uncalculated formulas are text cells."""
     if b"<f" in sheet:
         sheet = _UNCALCULATED.sub(rb'<c \1 t="str"><v>#FORMULA?</v></c>', sheet)
     return sheet.replace(b' t="e"', b' t="str"')
 
 
 def _column_number(letters: bytes) -> int:
+    """Return the number of a column: 1 for A, 27 for AA."""
     number = 0
     for letter in letters.upper():
-        number = number * 26 + letter - ord("A") + 1
+        number = number * _LETTERS_IN_ALPHABET + letter - ord("A") + 1
     return number
 
 
 def _measure_ods(content: bytes, budget: WorkbookBudget) -> None:
     """Add the sheets to the budget, with their repeated rows and cells."""
-    line = height = width = repeated = 0
+    line = 0
+    height = 0
+    width = 0
+    expansion_bytes = 0  # the text that repetitions add to what the file stores
     for piece in _split(content, _ROW_END):
-        if b"<table:table " in piece:
+        if b"<table:table " in piece:  # the next sheet begins
             budget.add_sheet(height, width)
-            line = height = width = 0
-        times = sum(map(int, _ODS_ROWS.findall(piece))) or 1
-        line += times
-        if (last := piece.rfind(b"office:value")) < 0:
+            line = 0
+            height = 0
+            width = 0
+        repetitions = sum(map(int, _ODS_ROWS.findall(piece))) or 1
+        line += repetitions
+
+        # Empty rows, and the empty cells after a row's last value, are never loaded.
+        last_value = piece.rfind(b"office:value")
+        if last_value < 0:
             continue
-        row = piece[piece.find(b"<table:table-row") : piece.find(b"table:table-cell", last)]
-        cells = row.count(b"<table:table-cell") + row.count(b"<table:covered-table-cell")
-        text = len(row) + sum(map(int, _ODS_SPACES.findall(row)))
-        for found in _ODS_COLUMNS.finditer(row):
-            cells += int(found[1]) - 1
-            if not found[0].endswith(b"/>"):
-                end = row.find(b"</table:table-cell>", found.end())
-                text += (int(found[1]) - 1) * len(row[found.end() : end])
+        row = piece[piece.find(b"<table:table-row") : piece.find(b"table:table-cell", last_value)]
+        cell_count, text_bytes = _measure_ods_row(row)
         height = line
-        width = max(width, cells)
-        repeated += times * text - len(row)
+        width = max(width, cell_count)
+        expansion_bytes += repetitions * text_bytes - len(row)
     budget.add_sheet(height, width)
-    budget.add_text(repeated)
+    budget.add_text(expansion_bytes)
+
+
+def _measure_ods_row(row: bytes) -> tuple[int, int]:
+    """Return a row's cells and bytes, once its repeated cells and spaces are written out."""
+    cell_count = row.count(b"<table:table-cell") + row.count(b"<table:covered-table-cell")
+    text_bytes = len(row) + sum(map(int, _ODS_SPACES.findall(row)))
+    for repeated_cell in _ODS_COLUMNS.finditer(row):
+        further_copies = int(repeated_cell[1]) - 1
+        cell_count += further_copies
+        if not repeated_cell[0].endswith(b"/>"):
+            content_end = row.find(b"</table:table-cell>", repeated_cell.end())
+            text_bytes += further_copies * len(row[repeated_cell.end() : content_end])
+    return cell_count, text_bytes
 
 
 def _ods_errors_as_text(content: bytes) -> bytes:
+    """Return sheets whose errors are text cells."""
     if b'value-type="error"' not in content:
         return content
-    as_text = b' office:value-type="string">'
-    return _ODS_ERROR.sub(lambda cell: _ODS_VALUE.sub(b"", cell[0][:-1]) + as_text, content)
+
+    def rewrite_tag(tag: re.Match[bytes]) -> bytes:
+        open_tag = _ODS_VALUE.sub(b"", tag[0].removesuffix(b">"))
+        return open_tag + b' office:value-type="string">'
+
+    return _ODS_ERROR.sub(rewrite_tag, content)
 
 
-def _damaged() -> InputError:
+def _damaged_error() -> InputError:
     reason = "this is a damaged workbook, or another kind of document; save it as CSV or .xlsx"
     return InputError("workbook", reason)

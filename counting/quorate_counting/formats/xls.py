@@ -14,7 +14,8 @@ from xlrd.sheet import Cell, Sheet
 from quorate_counting.formats.number_formats import PERCENT, padded_width, tag_percent
 from quorate_counting.formats.table_limits import WorkbookBudget
 
-_END_OF_DATES = 2_957_000  # in the year 9995
+_END_OF_DATES = 2_957_000
+"""A date is a number of days. This one is in the year 9995, shortly before Python's dates end."""
 
 
 def read_xls(
@@ -30,29 +31,37 @@ def read_xls(
         ignore_workbook_corruption=True,  # PHP's exporters write overlapping sectors
     )
     formats = (book.format_map[style.format_key].format_str for style in book.xf_list)
-    widths = [padded_width(each or "") for each in formats] if leading_zeros else []
-    for at in range(book.nsheets):
-        sheet = book.sheet_by_index(at)
-        book.unload_sheet(at)
+    widths = (
+        [padded_width(number_format or "") for number_format in formats] if leading_zeros else []
+    )
+    for index in range(book.nsheets):
+        sheet = book.sheet_by_index(index)
+        book.unload_sheet(index)
         if not sheet.visibility:
-            yield sheet.name, _rows(sheet, budget, book, widths)
+            yield sheet.name, _read_rows(sheet, budget, book, widths)
 
 
-def _rows(
+def _read_rows(
     sheet: Sheet, budget: WorkbookBudget, book: Book, widths: Sequence[int]
 ) -> Iterator[list[object]]:
-    unfilled = bytes((xlrd.XL_CELL_EMPTY, xlrd.XL_CELL_BLANK))
-    lengths = [len(bytes(sheet.row_types(at)).rstrip(unfilled)) for at in range(sheet.nrows)]
+    """Yield a sheet's rows up to its last value, all of one width, within the budget."""
+    unfilled_types = bytes((xlrd.XL_CELL_EMPTY, xlrd.XL_CELL_BLANK))
+    lengths = [
+        len(bytes(sheet.row_types(index)).rstrip(unfilled_types)) for index in range(sheet.nrows)
+    ]
     height = max((line for line, length in enumerate(lengths, 1) if length), default=0)
     width = max(lengths, default=0)
     budget.add_sheet(height, width)
-    for at, length in enumerate(lengths[:height]):
-        row = [_value(cell, book, widths) for cell in sheet.row_slice(at, 0, length)]
-        budget.add_text(sum(len(each) for each in row if isinstance(each, str)))
-        yield [*row, *[""] * (width - length)]
+
+    for index, length in enumerate(lengths[:height]):
+        row = [_read_value(cell, book, widths) for cell in sheet.row_slice(index, 0, length)]
+        budget.add_text(sum(len(value) for value in row if isinstance(value, str)))
+        padding = [""] * (width - length)
+        yield [*row, *padding]
 
 
-def _value(cell: Cell, book: Book, widths: Sequence[int]) -> object:
+def _read_value(cell: Cell, book: Book, widths: Sequence[int]) -> object:
+    """Return a cell's value. A number becomes text if its format pads it or is a percentage."""
     value = cell.value
     style = cell.xf_index or 0
     if isinstance(value, str):
@@ -62,9 +71,21 @@ def _value(cell: Cell, book: Book, widths: Sequence[int]) -> object:
     if cell.ctype == xlrd.XL_CELL_BOOLEAN:
         return bool(value)
     if cell.ctype == xlrd.XL_CELL_DATE and 0 <= value < _END_OF_DATES:
-        moment = xlrd.xldate_as_datetime(value, book.datemode)
-        return moment.time() if value < 1 else moment if value % 1 else moment.date()
+        return _read_date(value, book)
+
     width = widths[style] if style < len(widths) else 0
     if width == PERCENT:
         return tag_percent(value)
-    return f"{value:0{width}.0f}" if width and not value % 1 else value
+    if width and value % 1 == 0:
+        return f"{value:0{width}.0f}"
+    return value
+
+
+def _read_date(days: float, book: Book) -> object:
+    """Return a time of day, a date, or both. The fraction of `days` is the time."""
+    timestamp = xlrd.xldate_as_datetime(days, book.datemode)
+    if days < 1:
+        return timestamp.time()
+    if days % 1 == 0:
+        return timestamp.date()
+    return timestamp
