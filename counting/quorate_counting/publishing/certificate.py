@@ -19,11 +19,11 @@ class Certificate:
 
     Attributes:
         facts: labels with their values. An empty value is a line to fill in by hand.
-        corrections: what officers have changed since the announcement.
+        corrections: sentences on what officers have changed since the announcement.
         hashes: labels with the values by which anybody can check the result. They are small print
             below the signatures, as are the first two sentences of `about_sealed`.
         signers: the roles of those who sign.
-        blanks: what each signer fills in.
+        blanks: the labels of the lines that each signer fills in.
     """
 
     heading: str
@@ -54,7 +54,7 @@ def certificate(
     return Certificate(
         heading=gettext("Certificate of result"),
         title=publication.title,
-        facts=list(_facts(publication, organisation.strip(), format_time, gettext)),
+        facts=list(_list_facts(publication, organisation.strip(), format_time, gettext)),
         sections=sections(publication, gettext),
         hashes=[(label, value) for label, value in hashes if value],
         corrections=describe_corrections(publication, gettext, format_time),
@@ -66,12 +66,13 @@ def certificate(
     )
 
 
-def _facts(
+def _list_facts(
     publication: Publication,
     organisation: str,
     format_time: Callable[[int], str],
     gettext: Translate,
 ) -> Iterator[tuple[str, str]]:
+    """Yield the labels and values of `Certificate.facts`."""
     definition = publication.definition
     electorate = publication.electorate
     opened_us = publication.opened_us or definition.opens_us
@@ -79,10 +80,12 @@ def _facts(
     yield gettext("Organisation"), isolated(organisation) if organisation else ""
     yield gettext("Voting opened"), format_time(opened_us) if opened_us else ""
     yield gettext("Voting closed"), format_time(closed_us) if closed_us else ""
+
     entitled = join_names([isolated(group) for group in definition.groups], gettext)
     if electorate and electorate.voters:
         entitled = f"{electorate.voters} ({entitled})" if entitled else str(electorate.voters)
     yield gettext("Entitled to vote"), entitled
+
     yield gettext("Turnout"), " ".join(describe_turnout(publication, gettext))
     if publication.tellers:
         yield gettext("Tellers"), join_names(list(map(isolated, publication.tellers)), gettext)

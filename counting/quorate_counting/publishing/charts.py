@@ -6,7 +6,6 @@ chart's width, so a page can draw them as SVG attributes, without scripts or inl
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import accumulate, pairwise
 
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.rule_wording import of_base
@@ -16,9 +15,12 @@ from quorate_counting.publishing.sentences import (
     counts_label,
     round_step,
 )
-from quorate_counting.questions import ABSTAIN, YES
-from quorate_counting.result import Round, sort_by_votes
-from quorate_counting.rules import MORE_THAN_HALF, Majority
+from quorate_counting.questions import ABSTAIN, YES, Question
+from quorate_counting.result import Result, Round, sort_by_votes
+from quorate_counting.rules import MORE_THAN_HALF, Majority, Threshold
+
+_GRADE_FADE_PERCENT = 85
+"""The bar of the best grade is opaque, and that of the worst is so much lighter."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,19 +69,21 @@ def totals_chart(words: CountWording) -> Chart:
     """Return the chart that sums up a count, with the best choice first."""
     result = words.result
     if words.question.counting_method.yes_or_no and result.grades:
-        chart = _yes_votes_chart(words)
+        chart = _build_yes_votes_chart(words)
     elif result.pairs:
-        chart = _head_to_head_chart(words)
+        chart = _build_head_to_head_chart(words)
     elif result.grades:
-        chart = _grades_chart(words)
+        chart = _build_grades_chart(words)
     else:
-        chart = _counts_chart(words)
-    rows = [
-        Row(words.names[choice], marks=marks(words, choice))
-        if choice in result.withdrawn
-        else replace(chart.rows[choice], marks=marks(words, choice), is_winner=_won(words, choice))
-        for choice in best_first(words)
-    ]
+        chart = _build_counts_chart(words)
+
+    rows = list[Row]()
+    for choice in best_first(words):
+        if choice in result.withdrawn:
+            row = Row(words.names[choice])
+        else:
+            row = replace(chart.rows[choice], is_winner=_has_won(words, choice))
+        rows.append(replace(row, marks=marks(words, choice)))
     return replace(chart, rows=rows)
 
 
@@ -89,13 +93,20 @@ def best_first(words: CountWording) -> list[int]:
     choices = range(len(words.names))
     if words.question.counting_method.is_motion:
         return list(choices)
+
+    # Each step adds choices to the end. A choice's first occurrence decides.
     order = [choice for level in result.order for choice in level]
     if result.rounds:
         order += result.elected
-        # Who stayed longest in the count is ahead.
-        order += sorted(choices, key=lambda n: ([-r.votes[n] for r in result.rounds[::-1]], n))
+        order += sorted(choices, key=lambda choice: (_staying_power(result, choice), choice))
     order += sort_by_votes(result.counts, choices) if result.counts else choices
-    return [n for n in dict.fromkeys(order) if n not in result.withdrawn] + list(result.withdrawn)
+    standing = [choice for choice in dict.fromkeys(order) if choice not in result.withdrawn]
+    return standing + list(result.withdrawn)
+
+
+def _staying_power(result: Result, choice: int) -> list[int]:
+    """Return a sort key that puts first the choices that stayed longest in the count."""
+    return [-count_round.votes[choice] for count_round in reversed(result.rounds)]
 
 
 def marks(words: CountWording, choice: int) -> list[str]:
@@ -103,116 +114,152 @@ def marks(words: CountWording, choice: int) -> list[str]:
     question = words.question
     result = words.result
     gettext = words.gettext
-    won = gettext("adopted") if question.default_option else words.winners_mark()
-    dropped = gettext("dropped")
-    if question.counting_method.lists:
-        won = words.seats(result.elected.count(choice))
-        dropped = gettext("below the threshold")
-    cases = (
-        (won, result.elected if choice in question.candidates else ()),
-        (gettext("run-off"), result.runoff),
-        (dropped, result.dropped),
-        (gettext("withdrawn"), result.withdrawn),
-    )
-    return [mark for mark, choices in cases if choice in choices]
+    is_list = question.counting_method.lists
+
+    choice_marks = list[str]()
+    if choice in result.elected and choice in question.candidates:
+        if is_list:
+            choice_marks.append(words.seats(result.elected.count(choice)))
+        elif question.default_option:
+            choice_marks.append(gettext("adopted"))
+        else:
+            choice_marks.append(words.winners_mark())
+    if choice in result.runoff:
+        choice_marks.append(gettext("run-off"))
+    if choice in result.dropped:
+        choice_marks.append(gettext("below the threshold") if is_list else gettext("dropped"))
+    if choice in result.withdrawn:
+        choice_marks.append(gettext("withdrawn"))
+    return choice_marks
 
 
 def round_charts(words: CountWording) -> list[Chart]:
     """Return a chart for each round, all on one scale for each kind of figure."""
     question = words.question
     result = words.result
-    scales: dict[str, int] = {}
-    for each in result.rounds:
-        heading = round_step(question, each).heading
-        scales[heading] = max(scales.get(heading, 1), *each.votes, _needed(words, each), each.lost)
+    scales: dict[str, int] = {}  # the largest figure under each heading
+    for count_round in result.rounds:
+        heading = round_step(question, count_round).heading
+        largest = max(*count_round.votes, _votes_needed_in(words, count_round), count_round.lost)
+        scales[heading] = max(scales.get(heading, 1), largest)
+
     order = best_first(words)
     charts = list[Chart]()
-    for number, each in enumerate(result.rounds, 1):
-        step = round_step(question, each)
-        needed = _needed(words, each)
-        before = result.rounds[number - 2] if step.moves_votes else each
-        rows = list(_round_rows(words, order, each, before, scales[step.heading]))
-        charts.append(Chart(words.round(number, each), rows, _label(words, needed)))
-    if charts and question.none_of_the_above and question.counting_method.transfers_surplus:
+    for index, count_round in enumerate(result.rounds):
+        step = round_step(question, count_round)
+        # A round that moves no votes is compared with itself, so that it shows no changes.
+        previous_round = result.rounds[index - 1] if step.moves_votes else count_round
+        rows = _build_round_rows(words, order, count_round, previous_round, scales[step.heading])
+        threshold = _label_threshold(words, _votes_needed_in(words, count_round))
+        charts.append(Chart(words.round(index + 1, count_round), list(rows), threshold))
+
+    has_copies = question.counting_method.transfers_surplus and question.seats > 1
+    if charts and question.none_of_the_above and has_copies:
         key = words.gettext("“{}” stands once for each seat; its row is the sum")
-        none = words.names[question.choices.index(question.none_of_the_above)]
-        charts[0] = replace(charts[0], key=key.format(none) if question.seats > 1 else "")
+        none_name = words.names[question.choices.index(question.none_of_the_above)]
+        charts[0] = replace(charts[0], key=key.format(none_name))
     return charts
 
 
-def _won(words: CountWording, choice: int) -> bool:
+def _has_won(words: CountWording, choice: int) -> bool:
     if words.question.counting_method.is_motion:
         return choice == YES and words.result.decision == "adopted"
     return choice in words.result.elected
 
 
-def _length(amount: int, scale: int) -> str:
+def _format_length(amount: int, scale: int) -> str:
+    """Return an amount as a percentage of the chart's width, which stands for `scale`."""
     hundredths = amount * 10_000 // max(scale, 1)
     return f"{hundredths // 100}.{hundredths % 100:02}%"
 
 
-def _segments(scale: int, *parts: tuple[str, int]) -> list[Segment]:
-    """Return amounts of some kinds, laid end to end."""
-    starts = accumulate((amount for _, amount in parts), initial=0)
-    return [
-        Segment(kind, _length(start, scale), _length(amount, scale))
-        for (kind, amount), start in zip(parts, starts, strict=False)
-        if amount
-    ]
+def _build_segments(scale: int, *parts: tuple[str, int]) -> list[Segment]:
+    """Return the segments of a bar, end to end. Each part is a segment's kind and its amount."""
+    segments = list[Segment]()
+    start = 0
+    for kind, amount in parts:
+        if amount:
+            length = _format_length(amount, scale)
+            segments.append(Segment(kind, _format_length(start, scale), length))
+        start += amount
+    return segments
 
 
-def _counts_chart(words: CountWording) -> Chart:
+def _build_counts_chart(words: CountWording) -> Chart:
+    """Return the chart of `Result.counts`, in ballot order."""
     question = words.question
     result = words.result
     gettext = words.gettext
     is_motion = question.counting_method.is_motion
     majority = question.required_majority
-    is_scored = question.kind == "scoring"
-    base = 0 if is_scored else result.base if majority else result.valid
-    rule = majority.threshold if majority else question.threshold
-    rule = rule or (MORE_THAN_HALF if question.seats == 1 else None)
-    scale = max(*result.counts, result.needed, base or result.valid * question.best * is_scored)
-    needed, label = _first_threshold(words)
-    of = (majority or Majority()).of
+    base_name = (majority or Majority()).of
+
+    # `base` is what the percentages are of. Points have none.
+    if question.kind == "scoring":
+        base = 0
+        full_bar = result.valid * question.best
+    else:
+        base = result.base if majority else result.valid
+        full_bar = base
+    scale = max(*result.counts, result.needed, full_bar)
+    needed, threshold_label = _find_first_threshold(words)
+
     rows = list[Row]()
     for choice, votes in enumerate(result.counts):
-        is_in_base = not (is_motion and choice == ABSTAIN and of.startswith("yes"))
+        is_outside_base = is_motion and choice == ABSTAIN and base_name.startswith("yes")
+        share = ""
+        if not is_outside_base:
+            share = percentage(votes, base, _list_deciding_thresholds(question), gettext)
         can_win = choice == YES if is_motion else choice in question.candidates
         rows.append(
             Row(
-                words.names[choice],
-                words.figure(votes),
-                percentage(votes, base * is_in_base, filter(None, [rule]), gettext),
-                segments=_segments(scale, ("votes" if can_win else "against", votes)),
-                threshold=_length(needed, scale * result.unit) if needed and can_win else "",
+                name=words.names[choice],
+                figure=words.figure(votes),
+                aside=share,
+                segments=_build_segments(scale, ("votes" if can_win else "against", votes)),
+                threshold=_format_length(needed, scale * result.unit) if needed and can_win else "",
             )
         )
-    percentages = words.measured(of_base(question, of, gettext("Percentages"), gettext))
-    return Chart(
-        capitalized(counts_label(question, gettext)),
-        rows,
-        label,
-        gettext("{} ({} in all)").format(percentages, words.figure(base)) if base else "",
-    )
+
+    key = ""
+    if base:
+        percentages = words.measured(of_base(question, base_name, gettext("Percentages"), gettext))
+        key = gettext("{} ({} in all)").format(percentages, words.figure(base))
+    return Chart(capitalized(counts_label(question, gettext)), rows, threshold_label, key)
 
 
-def _first_threshold(words: CountWording) -> tuple[int, str]:
-    """Return the line for the totals: a majority, a list's threshold or the first quota."""
+def _list_deciding_thresholds(question: Question) -> list[Threshold]:
+    """Return the share, if any, that a percentage must not seem to reach or to miss."""
+    if question.required_majority:
+        return [question.required_majority.threshold]
+    if question.threshold:
+        return [question.threshold]
+    return [MORE_THAN_HALF] if question.seats == 1 else []
+
+
+def _find_first_threshold(words: CountWording) -> tuple[int, str]:
+    """Return the line in the totals, and its label: a majority, a threshold or the first quota."""
     result = words.result
-    needed = _needed(words, result.rounds[0]) if result.rounds else result.needed
-    is_moot = result.decision in {"no-quorum", "undecided"}
-    return (0, "") if is_moot else (needed, _label(words, needed))
+    if result.decision in {"no-quorum", "undecided"}:
+        return 0, ""
+    needed = _votes_needed_in(words, result.rounds[0]) if result.rounds else result.needed
+    return needed, _label_threshold(words, needed)
 
 
-def _label(words: CountWording, needed: int) -> str:
+def _label_threshold(words: CountWording, needed: int) -> str:
+    """Return the label of the line at `needed` units; "" if that is 0."""
+    if not needed:
+        return ""
     is_quota = words.question.counting_method.transfers_surplus
     label = words.gettext("Quota: {}") if is_quota else words.gettext("Needed: {}")
-    is_whole = needed % words.result.unit == 0
-    amount = (needed // words.result.unit, 1) if is_whole else (needed, words.result.unit)
-    return label.format(words.figure(*amount)) if needed else ""
+    unit = words.result.unit
+    if needed % unit == 0:  # whole votes need no decimals
+        return label.format(words.figure(needed // unit))
+    return label.format(words.figure(needed, unit))
 
 
-def _yes_votes_chart(words: CountWording) -> Chart:
+def _build_yes_votes_chart(words: CountWording) -> Chart:
+    """Return the chart of each candidate's yes and no votes, in ballot order."""
     question = words.question
     result = words.result
     gettext = words.gettext
@@ -223,103 +270,130 @@ def _yes_votes_chart(words: CountWording) -> Chart:
     rows = list[Row]()
     for choice, (no, abstain, yes) in enumerate(result.grades):
         needed = result.needed_by_choice[choice]
-        figures = {"yes": yes, "no": no, "abstain": abstain, "needed": needed}
+        base = result.base or (yes + no + invalid)  # which may differ by candidate
         rows.append(
             Row(
-                words.names[choice],
-                words.figure(yes),
-                percentage(yes, result.base or yes + no + invalid, [majority.threshold], gettext),
-                note=note.format(**{key: words.figure(n) for key, n in figures.items()}),
-                segments=_segments(scale, ("votes", yes), ("against", no)),
-                threshold=_length(needed, scale),
+                name=words.names[choice],
+                figure=words.figure(yes),
+                aside=percentage(yes, base, [majority.threshold], gettext),
+                note=note.format(
+                    yes=words.figure(yes),
+                    no=words.figure(no),
+                    abstain=words.figure(abstain),
+                    needed=words.figure(needed),
+                ),
+                segments=_build_segments(scale, ("votes", yes), ("against", no)),
+                threshold=_format_length(needed, scale),
             )
         )
     return Chart(
-        capitalized(counts_label(question, gettext)),
-        rows,
-        gettext("Yes votes needed"),
-        of_base(question, majority.of, gettext("Percentages"), gettext),
+        title=capitalized(counts_label(question, gettext)),
+        rows=rows,
+        threshold=gettext("Yes votes needed"),
+        key=of_base(question, majority.of, gettext("Percentages"), gettext),
     )
 
 
-def _places(words: CountWording) -> list[str]:
+def _describe_places(words: CountWording) -> list[str]:
     """Return each choice's place in words; "" for one that has none."""
     places = map(words.result.place, range(len(words.names)))
     return [words.gettext("Place {}").format(place) if place else "" for place in places]
 
 
-def _head_to_head_chart(words: CountWording) -> Chart:
+def _build_head_to_head_chart(words: CountWording) -> Chart:
+    """Return the chart of how many pairwise comparisons each choice wins, in ballot order."""
     pairs = words.result.pairs
     gettext = words.gettext
-    others = len(pairs) - len(words.result.withdrawn) - 1
+    rival_count = len(pairs) - len(words.result.withdrawn) - 1
     rows = list[Row]()
-    for choice, place in enumerate(_places(words)):
-        wins = sum(pairs[choice][other] > pairs[other][choice] for other in range(len(pairs)))
-        figure = gettext("{} of {}").format(wins, others)
-        segments = _segments(others, ("votes" if place else "against", wins))
+    for choice, place in enumerate(_describe_places(words)):
+        beaten = [
+            rival for rival in range(len(pairs)) if pairs[choice][rival] > pairs[rival][choice]
+        ]
+        figure = gettext("{} of {}").format(len(beaten), rival_count)
+        segments = _build_segments(rival_count, ("votes" if place else "against", len(beaten)))
         rows.append(Row(words.names[choice], figure, place, segments=segments))
     return Chart(gettext("Head-to-head wins"), rows)
 
 
-def _grades_chart(words: CountWording) -> Chart:
+def _build_grades_chart(words: CountWording) -> Chart:
+    """Return the chart of each choice's grades, in ballot order."""
     result = words.result
     gettext = words.gettext
     rows = list[Row]()
-    for choice, place in enumerate(_places(words)):
-        given = result.grades[choice]
-        segments = [
-            Segment(
-                "votes grade",
-                _length(start, result.valid),
-                _length(end - start, result.valid),
-                f"{100 - 85 * step // (len(given) - 1)}%",
-            )
-            for step, (start, end) in enumerate(pairwise(accumulate(given[::-1], initial=0)))
-            if end > start
-        ]
+    for choice, place in enumerate(_describe_places(words)):
+        segments = _build_grade_segments(result.grades[choice], result.valid)
         grade = words.grades[result.middle_grade(choice)]
         rows.append(Row(words.names[choice], grade, place, segments=segments, threshold="50%"))
     key = gettext("Each bar runs from the best grade to the worst")
     return Chart(gettext("Middle grades"), rows, gettext("Half of the votes"), key)
 
 
-def _needed(words: CountWording, each: Round) -> int:
+def _build_grade_segments(votes_by_grade: Sequence[int], valid: int) -> list[Segment]:
+    """Return a segment for each grade that was given, from the best, each lighter than the last."""
+    segments = list[Segment]()
+    start = 0
+    for step, votes in enumerate(reversed(votes_by_grade)):
+        if votes:
+            opacity = 100 - _GRADE_FADE_PERCENT * step // (len(votes_by_grade) - 1)
+            segments.append(
+                Segment(
+                    kind="votes grade",
+                    start=_format_length(start, valid),
+                    length=_format_length(votes, valid),
+                    opacity=f"{opacity}%",
+                )
+            )
+        start += votes
+    return segments
+
+
+def _votes_needed_in(words: CountWording, count_round: Round) -> int:
     """Return the votes that win in a round; 0 if no number does."""
     if words.question.counting_method.transfers_surplus:
-        return each.quota or words.result.quota
-    return sum(each.votes) // 2 + 1 if words.question.kind == "ranking" else 0
+        return count_round.quota or words.result.quota
+    if words.question.kind == "ranking":
+        return sum(count_round.votes) // 2 + 1
+    return 0
 
 
-def _round_rows(
-    words: CountWording, order: Sequence[int], now: Round, before: Round, scale: int
+def _build_round_rows(
+    words: CountWording, order: Sequence[int], count_round: Round, previous_round: Round, scale: int
 ) -> Iterator[Row]:
+    """Yield a row for each choice that is still in a round, and for the votes that nobody has."""
     gettext = words.gettext
     unit = words.result.unit
-    needed = _needed(words, now)
+    needed = _votes_needed_in(words, count_round)
 
-    def row(name: str, votes: int, then: int, kind: str) -> Row:
-        moved = ("gained", votes - then) if votes > then else ("lost", then - votes)
+    def build_row(name: str, votes: int, previous_votes: int, kind: str) -> Row:
+        change = votes - previous_votes
+        unchanged_part = (kind, min(votes, previous_votes))
+        changed_part = ("gained", change) if change > 0 else ("lost", -change)
         return Row(
-            name,
-            words.figure(votes, unit),
-            words.figure(votes - then, unit, "+") if votes != then else "",
-            segments=_segments(scale, (kind, min(votes, then)), moved),
+            name=name,
+            figure=words.figure(votes, unit),
+            aside=words.figure(change, unit, sign="+") if change else "",
+            segments=_build_segments(scale, unchanged_part, changed_part),
         )
 
     for choice in order:
-        mark = words.round_mark(now, choice)
-        keep = now.keep[choice] if now.keep else 0
-        if now.votes[choice] or before.votes[choice] or mark:
-            factor = gettext("Keep factor {}").format(words.factor(keep))
-            yield replace(
-                row(words.names[choice], now.votes[choice], before.votes[choice], "votes"),
-                marks=[mark] if mark else [],
-                note=factor if 0 < keep < unit else "",
-                is_winner=choice in now.elected,
-                threshold=_length(needed, scale) if needed else "",
-            )
-    if now.lost:
-        remainder = gettext(round_step(words.question, now).remainder)
-        yield row(remainder, now.lost, before.lost, "against")
-    if now.cut:
-        yield replace(row(gettext("(decimals cut off)"), now.cut, before.cut, ""), segments=())
+        votes = count_round.votes[choice]
+        previous_votes = previous_round.votes[choice]
+        mark = words.round_mark(count_round, choice)
+        if not (votes or previous_votes or mark):
+            continue
+        keep = count_round.keep[choice] if count_round.keep else 0
+        yield replace(
+            build_row(words.names[choice], votes, previous_votes, "votes"),
+            marks=[mark] if mark else [],
+            note=gettext("Keep factor {}").format(words.factor(keep)) if 0 < keep < unit else "",
+            is_winner=choice in count_round.elected,
+            threshold=_format_length(needed, scale) if needed else "",
+        )
+
+    if count_round.lost:
+        remainder = gettext(round_step(words.question, count_round).remainder)
+        yield build_row(remainder, count_round.lost, previous_round.lost, "against")
+    if count_round.cut:
+        row = build_row(gettext("(decimals cut off)"), count_round.cut, previous_round.cut, "")
+        yield replace(row, segments=())

@@ -17,7 +17,7 @@ from quorate_counting.questions import Question
 from quorate_counting.result import Result
 
 FormatTime = Callable[[int], str]
-"""Takes microseconds since 1970 UTC."""
+"""A function that formats a time, given in microseconds since 1970 UTC."""
 
 
 def describe_corrections(
@@ -28,90 +28,98 @@ def describe_corrections(
 ) -> list[str]:
     """Return a sentence for each kind of correction, and for each notice; often none.
 
-    Only with `format_time` do they have times. `name` formats a notice's text, as in `sections`.
+    The sentences have times only with `format_time`. `name` formats a notice's text, as in
+    `sections`.
     `describe_dispute` compares the disputed ballots with the margin.
     """
-    made = publication.corrections
-    sentences = [*_restore(made, gettext, format_time)]
-    sentences += _counts(made, publication.definition, gettext)
-    sentences += _times(publication, gettext, format_time)
-    for text, at_us in made.notices:
-        sentence = gettext("Notice on the ballot: “{text}”")
+    corrections = publication.corrections
+    sentences = [*_describe_restore(corrections, gettext, format_time)]
+    sentences += _describe_counts(corrections, publication.definition, gettext)
+    sentences += _describe_times(publication, gettext, format_time)
+    for text, at_us in corrections.notices:
+        notice = name(" ".join(text.split()))
         if format_time:
             sentence = gettext("Notice on the ballot since {time}: “{text}”")
-        time = format_time(at_us) if format_time else ""
-        sentences.append(sentence.format(time=time, text=name(" ".join(text.split()))))
+            sentences.append(sentence.format(time=format_time(at_us), text=notice))
+        else:
+            sentences.append(gettext("Notice on the ballot: “{text}”").format(text=notice))
     return sentences
 
 
-def _counts(made: Corrections, definition: Definition, gettext: Translate) -> Iterator[str]:
-    if made.added:
-        one = gettext("1 member was added after the announcement.")
-        several = gettext("{} members were added after the announcement.")
-        yield (one if made.added == 1 else several).format(made.added)
-    if made.rekeyed:
-        one = gettext("1 code was replaced before it had been used to vote.")
-        several = gettext("{} codes were replaced before they had been used to vote.")
-        yield (one if made.rekeyed == 1 else several).format(made.rekeyed)
-    if made.disputed.voters:
-        yield from _disputes(made, gettext)
+def _describe_counts(
+    corrections: Corrections, definition: Definition, gettext: Translate
+) -> Iterator[str]:
+    """Yield how many members were added, codes replaced, and ballots disputed."""
+    if corrections.added:
+        singular = gettext("1 member was added after the announcement.")
+        plural = gettext("{} members were added after the announcement.")
+        yield (singular if corrections.added == 1 else plural).format(corrections.added)
+    if corrections.rekeyed:
+        singular = gettext("1 code was replaced before it had been used to vote.")
+        plural = gettext("{} codes were replaced before they had been used to vote.")
+        yield (singular if corrections.rekeyed == 1 else plural).format(corrections.rekeyed)
+    if corrections.disputed.voters:
+        yield from _describe_disputes(corrections, gettext)
         if definition.uses_weights:
-            weight = format_weight(made.disputed.weight, definition.weight_unit, gettext)
+            weight = format_weight(corrections.disputed.weight, definition.weight_unit, gettext)
             yield gettext("The disputed weight is {}.").format(weight)
 
 
-def _disputes(made: Corrections, gettext: Translate) -> Iterator[str]:
-    if made.disputed_marks is None:
+def _describe_disputes(corrections: Corrections, gettext: Translate) -> Iterator[str]:
+    """Yield the numbers of disputed ballots and marks, or their sum if only that is known."""
+    if corrections.disputed_marks is None:
         yield gettext("Ballots or paper marks that members dispute: {}.").format(
-            made.disputed.voters
+            corrections.disputed.voters
         )
         return
-    if ballots := made.disputed.voters - made.disputed_marks:
-        one = gettext("1 ballot is disputed: the member says that somebody else cast it.")
-        several = gettext("{} ballots are disputed: the members say that somebody else cast them.")
-        yield (one if ballots == 1 else several).format(ballots)
-    if marks := made.disputed_marks:
-        one = gettext(
+    if ballots := corrections.disputed.voters - corrections.disputed_marks:
+        singular = gettext("1 ballot is disputed: the member says that somebody else cast it.")
+        plural = gettext("{} ballots are disputed: the members say that somebody else cast them.")
+        yield (singular if ballots == 1 else plural).format(ballots)
+    if marks := corrections.disputed_marks:
+        singular = gettext(
             "1 paper mark is disputed: the member says that they did not ask to vote on paper. "
             "A marked member cannot vote online."
         )
-        several = gettext(
+        plural = gettext(
             "{} paper marks are disputed: the members say that they did not ask to vote on "
             "paper. A marked member cannot vote online."
         )
-        yield (one if marks == 1 else several).format(marks)
+        yield (singular if marks == 1 else plural).format(marks)
 
 
-def _restore(
-    made: Corrections, gettext: Translate, format_time: FormatTime | None
+def _describe_restore(
+    corrections: Corrections, gettext: Translate, format_time: FormatTime | None
 ) -> Iterator[str]:
-    if made.restored_to_us and format_time:
+    if corrections.restored_to_us and format_time:
         yield gettext(
             "The servers were restored to the state of {}. Later ballots count only if they were "
             "cast again."
-        ).format(format_time(made.restored_to_us))
-    elif made.restored_to_us:
+        ).format(format_time(corrections.restored_to_us))
+    elif corrections.restored_to_us:
         yield gettext(
             "The servers were restored to an earlier state. Ballots that this lost count only if "
             "they were cast again."
         )
 
 
-def _times(
+def _describe_times(
     publication: Publication, gettext: Translate, format_time: FormatTime | None
 ) -> Iterator[str]:
-    made = publication.corrections
+    """Yield how the end of voting was moved."""
+    corrections = publication.corrections
     announced_us = publication.definition.ends_us
-    if made.extensions_us and format_time:
-        ends = (announced_us, *made.extensions_us)
+    if corrections.extensions_us and format_time:
+        ends = (announced_us, *corrections.extensions_us)
         for before, after in pairwise(map(format_time, ends)):
             yield gettext("The end of voting was moved from {} to {}.").format(before, after)
-    elif made.extensions_us:
+    elif corrections.extensions_us:
         yield gettext("Voting was extended.")
-    if made.closed_early and format_time:
-        planned = format_time((announced_us, *made.extensions_us)[-1])
+    if corrections.closed_early and format_time:
+        planned_us = corrections.extensions_us[-1] if corrections.extensions_us else announced_us
+        planned = format_time(planned_us)
         yield gettext("An officer ended the voting early. It was to run until {}.").format(planned)
-    elif made.closed_early:
+    elif corrections.closed_early:
         yield gettext("An officer ended the voting early.")
 
 
@@ -130,12 +138,15 @@ def describe_dispute(
         weighted=definition.is_weighted(question),
         weight_unit=definition.weight_unit,
     )
-    effect = _effect(publication, question, result)
+    effect = _assess_disputes(publication, question, result)
     return describe_effect(words, effect, of_marks=publication.corrections.disputed_marks != 0)
 
 
 def describe_effect(words: CountWording, effect: Effect, *, of_marks: bool) -> str:
-    """Return what disputes mean for a question. A disputed mark need not have a ballot."""
+    """Return what disputes mean for a question.
+
+    `of_marks` says that some of them are about paper marks, which need not have a ballot.
+    """
     gettext = words.gettext
     sentences = {
         True: gettext("Disputed ballots are in the count, and could have changed the outcome."),
@@ -162,33 +173,47 @@ def describe_effect(words: CountWording, effect: Effect, *, of_marks: bool) -> s
 
 def swayed_by_disputes(publication: Publication) -> list[Question]:
     """Return the questions whose outcome disputed ballots may have changed."""
-    counted = publication.counted if publication.corrections.disputed.voters else ()
-    return [it[0] for it in counted if _effect(publication, *it).could_change is not False]
+    if not publication.corrections.disputed.voters:
+        return []
+    return [
+        question
+        for question, result in publication.counted
+        if _assess_disputes(publication, question, result).could_change is not False
+    ]
 
 
-def _effect(publication: Publication, question: Question, result: Result) -> Effect:
-    made = publication.corrections
-    marks = made.disputed.voters if made.disputed_marks is None else made.disputed_marks
-    doubts = Doubts(disputed=made.disputed, disputed_marks=marks)
+def _assess_disputes(publication: Publication, question: Question, result: Result) -> Effect:
+    corrections = publication.corrections
+    marks = corrections.disputed_marks
+    if marks is None:  # any of them may be a mark
+        marks = corrections.disputed.voters
+    doubts = Doubts(disputed=corrections.disputed, disputed_marks=marks)
     weighted = publication.definition.is_weighted(question)
     return assess(question, result, doubts, weighted=weighted).disputes
 
 
 def corrections_json(publication: Publication) -> dict[str, object]:
     """Return the corrections for programs. Times are microseconds since 1970 UTC."""
-    made = publication.corrections
-    effects = {each.id: _effect(publication, each, of) for each, of in publication.counted}
-    optional = {"disputed_marks": made.disputed_marks, "restored_to": made.restored_to_us}
-    return {
-        "added": made.added,
-        "rekeyed": made.rekeyed,
-        "disputed": made.disputed.voters,
-        "disputed_weight": made.disputed.weight,
-        "disputed_could_change": {
-            question_id: effect.could_change if made.disputed.voters else False
-            for question_id, effect in effects.items()
-        },
-        "notices": [{"text": text, "at": at_us} for text, at_us in made.notices],
-        "extensions": list(made.extensions_us),
-        "closed_early": made.closed_early,
-    } | {name: value for name, value in optional.items() if value}
+    corrections = publication.corrections
+    could_change: dict[str, bool | None] = {}
+    for question, result in publication.counted:
+        if corrections.disputed.voters:
+            could_change[question.id] = _assess_disputes(publication, question, result).could_change
+        else:
+            could_change[question.id] = False
+
+    fields: dict[str, object] = {
+        "added": corrections.added,
+        "rekeyed": corrections.rekeyed,
+        "disputed": corrections.disputed.voters,
+        "disputed_weight": corrections.disputed.weight,
+        "disputed_could_change": could_change,
+        "notices": [{"text": text, "at": at_us} for text, at_us in corrections.notices],
+        "extensions": list(corrections.extensions_us),
+        "closed_early": corrections.closed_early,
+    }
+    if corrections.disputed_marks:
+        fields["disputed_marks"] = corrections.disputed_marks
+    if corrections.restored_to_us:
+        fields["restored_to"] = corrections.restored_to_us
+    return fields

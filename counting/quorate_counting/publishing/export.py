@@ -14,10 +14,11 @@ each choice in each round:
 import csv
 import io
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import asdict
 from functools import cache
 from itertools import permutations
+from typing import NamedTuple
 
 import jinja2
 
@@ -31,17 +32,30 @@ from quorate_counting.publishing.corrections import (
     describe_dispute,
 )
 from quorate_counting.publishing.markup import FILTERS
-from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.publication import PaperCount, Publication
 from quorate_counting.publishing.sections import sections as sections  # noqa: PLC0414
 from quorate_counting.publishing.sections import wording
 from quorate_counting.publishing.sentences import CountWording, counts_label
 from quorate_counting.publishing.turnout import describe_counting
 from quorate_counting.publishing.verdict import outcome_json, verdict
 from quorate_counting.questions import Question
-from quorate_counting.result import HeadsCount, Result
+from quorate_counting.result import Result
 
 TEMPLATES = jinja2.PackageLoader("quorate_counting.publishing")
 """The macros and styles of results, which the voting site shares."""
+COLUMNS = ("question", "text", "round", "what", "choice", "amount", "elected")
+"""The header of the CSV."""
+_FORMULA_STARTS = ("=", "+", "-", "@")
+
+
+class _CsvRow(NamedTuple):
+    """A row of the CSV, without the two columns that name its question."""
+
+    what: str
+    choice: str = ""
+    amount: str = "0"
+    elected: str = ""
+    round: str = ""
 
 
 def write_json(publication: Publication) -> bytes:
@@ -60,20 +74,23 @@ def write_json(publication: Publication) -> bytes:
     present if the election allowed paper, and `weight_unit` if its whole weights stand for shares.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
-    has_doubts = any(each.withheld or each.papers for each in publication.results)
-    has_withdrawn = any(each.withdrawn for each in publication.results)
+    has_doubts = any(result.withheld or result.papers for result in publication.results)
+    has_withdrawn = any(result.withdrawn for result in publication.results)
     if publication.about_sealed or publication.paper or has_doubts:
         document["undecided"] = [question.id for question in publication.undecided]
     if publication.definition.version > 1 or has_withdrawn or has_doubts:
         document["outcomes"] = [
-            outcome_json(*each, _wording(publication, *each)) for each in publication.counted
+            outcome_json(question, result, _build_wording(publication, question, result))
+            for question, result in publication.counted
         ]
-    [(question, result), *more] = publication.counted
-    if question.kind == "choosing" and not more:
+
+    first_question, first_result = publication.counted[0]
+    if first_question.kind == "choosing" and len(publication.results) == 1:
         document["counts"] = [
             {"choice": choice, "count": count}
-            for choice, count in zip(question.choices, result.counts, strict=True)
+            for choice, count in zip(first_question.choices, first_result.counts, strict=True)
         ]
+
     document |= {
         "voted": publication.voted,
         "digest": publication.digest or None,
@@ -85,41 +102,44 @@ def write_json(publication: Publication) -> bytes:
         document["weight_unit"] = unit
     if paper := publication.paper:
         numbers = asdict(paper) | {"missing": paper.missing}
-        document["paper"] = {it: n for it, n in numbers.items() if n or it != "uncounted"}
+        if not paper.uncounted:
+            del numbers["uncounted"]
+        document["paper"] = numbers
     if publication.corrections:
         document["corrections"] = corrections_json(publication)
     if publication.about_sealed:
-        first, *others = publication.about_sealed
-        document["about_sealed"] = [_for_programs(first), *others]
+        fingerprint_note, *other_notes = publication.about_sealed
+        document["about_sealed"] = [_reword_for_programs(fingerprint_note), *other_notes]
     return (json.dumps(document, indent=2) + "\n").encode()
 
 
-def _for_programs(fingerprint_note: str) -> str:
-    """Programs find the fingerprint by the words before it, which the formats therefore keep."""
+def _reword_for_programs(fingerprint_note: str) -> str:
+    """Return the note with the words by which programs find the fingerprint in JSON and CSV."""
     return fingerprint_note.replace("Secret ballot", "Sealed election")
 
 
-def _wording(publication: Publication, question: Question, result: Result) -> CountWording:
+def _build_wording(publication: Publication, question: Question, result: Result) -> CountWording:
+    """Return the wording for programs: with plain names, and "is elected" for people."""
     return wording(publication, question, result, name=str, neutral=False)
 
 
 def _result_json(publication: Publication) -> dict[str, object]:
+    """Return the field `result`, and `committed_result` if a casting vote has changed it."""
     if not publication.content:
         return {"result": None}
     committed = json.loads(publication.content)
     if not any(result.casting_vote for result in publication.results):
         return {"result": committed}
+
+    # `content` is parsed again, since `publication.results` also show the doubts.
     decided = list[object]()
-    for (question, shown), written in zip(publication.counted, committed["questions"], strict=True):
+    written_results = committed["questions"]
+    for (question, shown), written in zip(publication.counted, written_results, strict=True):
         result = Result.from_json(question, written)
         if shown.casting_vote:
             result = with_casting_vote(question, result, yes=shown.casting_vote == "yes")
         decided.append(json.loads(result.canonical(question)))
     return {"result": committed | {"questions": decided}, "committed_result": committed}
-
-
-COLUMNS = ("question", "text", "round", "what", "choice", "amount", "elected")
-_FORMULA = ("=", "+", "-", "@")
 
 
 def write_csv(publication: Publication) -> bytes:
@@ -128,146 +148,203 @@ def write_csv(publication: Publication) -> bytes:
     `question`, `round` and `choice` are empty in rows that belong to no single one. `elected` is
     the position among the winners, from 1.
     """
-    text = io.StringIO(newline="")
-    writer = csv.writer(text)
+    output = io.StringIO(newline="")
+    writer = csv.writer(output)
     writer.writerow(COLUMNS)
+
+    def write_row(question_id: str, text: str, row: _CsvRow) -> None:
+        cells = (question_id, text, row.round, row.what, row.choice, row.amount, row.elected)
+        writer.writerow(map(_escape_cell, cells))
+
     for question, result in publication.counted:
-        start = (question.id, " ".join(question.text.split()))
-        rows = list(
-            _csv_rows(question, result, str(verdict(_wording(publication, question, result))))
-        )
-        if dispute := describe_dispute(publication, question, result):
-            rows.append(("", f"note: {dispute}", "", "", ""))
-        for *labels, amount, elected in rows:
-            writer.writerow(map(_escape_cell, (*start, *labels, amount or "0", elected)))
-    for what, amount in _csv_election_rows(publication):
-        writer.writerow(map(_escape_cell, ("", publication.title, "", what, "", amount, "")))
-    return text.getvalue().encode("utf-8-sig")
+        text = " ".join(question.text.split())
+        for row in _question_rows(publication, question, result):
+            write_row(question.id, text, row)
+    for row in _election_rows(publication):
+        write_row("", publication.title, row)
+    return output.getvalue().encode("utf-8-sig")
 
 
-def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
-    """Yield the columns `what` and `amount`."""
+def _election_rows(publication: Publication) -> Iterator[_CsvRow]:
+    """Yield the turnout, the notes and the digest."""
     if publication.has_heads:
-        yield "ballots", str(publication.voted)
-    if paper := publication.paper:
-        yield "paper ballots", str(paper.ballots)
-        yield "late marks for paper", str(paper.late_marks)
-        yield "missing papers", str(paper.missing)
-        if paper.uncounted:
-            yield "papers not counted in time", str(paper.uncounted)
-    yield from ((f"note: {sentence}", "0") for sentence in describe_counting(publication))
+        yield _CsvRow("ballots", amount=str(publication.voted))
+    if publication.paper:
+        yield from _paper_rows(publication.paper)
+    for sentence in describe_counting(publication):
+        yield _CsvRow(f"note: {sentence}")
+
     if unit := publication.definition.weight_unit:
-        yield f"weight unit: {unit}", "0"
+        yield _CsvRow(f"weight unit: {unit}")
     if electorate := publication.electorate:
-        yield "entitled", str(electorate.voters)
+        yield _CsvRow("entitled", amount=str(electorate.voters))
         if publication.definition.uses_weights and electorate.weight:
             if publication.voted_weight is not None and publication.has_weights:
-                yield "weight of the ballots", str(publication.voted_weight)
-            yield "weight of those entitled", str(electorate.weight)
-    sealed = publication.about_sealed
-    about_sealed = dict.fromkeys((*map(_for_programs, sealed[:1]), *sealed))
-    for sentence in (*describe_corrections(publication, name=str), *about_sealed):
-        yield f"note: {sentence}", "0"
+                yield _CsvRow("weight of the ballots", amount=str(publication.voted_weight))
+            yield _CsvRow("weight of those entitled", amount=str(electorate.weight))
+
+    for sentence in _list_notes(publication):
+        yield _CsvRow(f"note: {sentence}")
     if publication.digest:
-        yield f"SHA-256: {publication.digest}", "0"
+        yield _CsvRow(f"SHA-256: {publication.digest}")
 
 
-def _csv_rows(question: Question, result: Result, outcome: str) -> Iterator[Sequence[str]]:
-    """Yield the columns `round`, `what`, `choice`, `amount` and `elected`."""
+def _paper_rows(paper: PaperCount) -> Iterator[_CsvRow]:
+    yield _CsvRow("paper ballots", amount=str(paper.ballots))
+    yield _CsvRow("late marks for paper", amount=str(paper.late_marks))
+    yield _CsvRow("missing papers", amount=str(paper.missing))
+    if paper.uncounted:
+        yield _CsvRow("papers not counted in time", amount=str(paper.uncounted))
+
+
+def _list_notes(publication: Publication) -> list[str]:
+    """Return the corrections and the notes on a sealed election, its fingerprint in both forms."""
+    notes = describe_corrections(publication, name=str)
+    if publication.about_sealed:
+        fingerprint_note = _reword_for_programs(publication.about_sealed[0])
+        notes += dict.fromkeys((fingerprint_note, *publication.about_sealed))
+    return notes
+
+
+def _question_rows(
+    publication: Publication, question: Question, result: Result
+) -> Iterator[_CsvRow]:
+    """Yield all rows of one question."""
+    # Amounts are whole weights (rule 5), so this wording lacks the election's unit.
     words = CountWording(question, result, question.choices)
-    places = _places(result)
-    for name, votes in _totals(result):
-        yield "", name, "", words.figure(votes), ""
-    for number, choice in enumerate(question.choices):
-        amount = words.figure(result.counts[number]) if result.counts else ""
-        what = counts_label(question) if result.counts else "place"
-        if result.order:
-            what = "place"
-            amount = str(result.place(number) or "")
-        yield "", what, choice, amount, places.get(number, "")
-    for number, row in enumerate(result.grades):
-        for grade, votes in zip(question.grades, row, strict=True):
-            yield "", f"grade: {grade}", question.choices[number], words.figure(votes), ""
-    for one, other in permutations(range(len(result.pairs)), 2):
-        what = f"preferred to: {question.choices[other]}"
-        yield "", what, question.choices[one], words.figure(result.pairs[one][other]), ""
-    yield from _csv_round_rows(question, result, words)
-    yield "", f"outcome: {outcome}", "", "", ""
-    yield from _csv_rule_rows(words)
-    yield "", f"method: {question.method}", "", "", ""
+    yield from _total_rows(words)
+    yield from _choice_rows(words)
+    yield from _round_rows(words)
+    yield _CsvRow(f"outcome: {verdict(_build_wording(publication, question, result))}")
+    yield from _decision_rows(words)
+
+    yield _CsvRow(f"method: {question.method}")
     if not question.counting_method.is_motion:
-        yield "", "seats", "", str(question.seats), ""
+        yield _CsvRow("seats", amount=str(question.seats))
     if result.quota:
-        yield "", "quota", "", words.figure(result.quota // result.unit), ""
+        yield _CsvRow("quota", amount=words.figure(result.quota // result.unit))
     for tie in result.ties:
-        yield str(tie.round or ""), f"tie: {words.tie(tie)}", "", "", ""
+        yield _CsvRow(f"tie: {words.tie(tie)}", round=str(tie.round) if tie.round else "")
+    if dispute := describe_dispute(publication, question, result):
+        yield _CsvRow(f"note: {dispute}")
 
 
-def _totals(result: Result) -> Iterator[tuple[str, int]]:
-    yield from (("valid", result.valid), ("blank", result.blank), ("void", result.void))
+def _total_rows(words: CountWording) -> Iterator[_CsvRow]:
+    """Yield the valid, blank, void and withheld votes."""
+    result = words.result
+    yield _CsvRow("valid", amount=words.figure(result.valid))
+    yield _CsvRow("blank", amount=words.figure(result.blank))
+    yield _CsvRow("void", amount=words.figure(result.void))
     if result.withheld:
-        yield "withheld at most" if result.withheld_at_most else "withheld", result.withheld
+        label = "withheld at most" if result.withheld_at_most else "withheld"
+        yield _CsvRow(label, amount=words.figure(result.withheld))
 
 
-def _csv_rule_rows(words: CountWording) -> Iterator[Sequence[str]]:
+def _choice_rows(words: CountWording) -> Iterator[_CsvRow]:
+    """Yield each choice's total or place, its grades, and its pairwise comparisons."""
+    question = words.question
+    result = words.result
+    names = question.choices
+    for choice, name in enumerate(names):
+        position = _position_among_winners(result, choice)
+        if result.counts and not result.order:
+            yield _CsvRow(
+                counts_label(question), name, words.figure(result.counts[choice]), position
+            )
+        else:
+            yield _CsvRow("place", name, str(result.place(choice)), position)
+
+    for choice, votes_by_grade in enumerate(result.grades):
+        for grade, votes in zip(question.grades, votes_by_grade, strict=True):
+            yield _CsvRow(f"grade: {grade}", names[choice], words.figure(votes))
+
+    for choice, rival in permutations(range(len(result.pairs)), 2):
+        votes = result.pairs[choice][rival]
+        yield _CsvRow(f"preferred to: {names[rival]}", names[choice], words.figure(votes))
+
+
+def _round_rows(words: CountWording) -> Iterator[_CsvRow]:
+    """Yield the figures of every round."""
+    result = words.result
+    names = words.question.choices
+    for number, count_round in enumerate(result.rounds, 1):
+        rows = list[_CsvRow]()
+        for choice, name in enumerate(names):
+            votes = words.figure(count_round.votes[choice], result.unit)
+            is_elected = choice in count_round.elected
+            position = _position_among_winners(result, choice) if is_elected else ""
+            rows.append(_CsvRow(count_round.step, name, votes, position))
+        rows.append(_CsvRow("not transferable", amount=words.figure(count_round.lost, result.unit)))
+        if count_round.cut:
+            cut = words.figure(count_round.cut, result.unit)
+            rows.append(_CsvRow("decimals cut off", amount=cut))
+        if count_round.quota:
+            rows.append(_CsvRow("quota", amount=words.figure(count_round.quota, result.unit)))
+        for name, keep in zip(names, count_round.keep, strict=False):
+            rows.append(_CsvRow("keep factor", name, words.factor(keep)))
+        if count_round.of >= 0:
+            rows.append(_CsvRow(f"step: {words.describe_step(count_round)}"))
+
+        for row in rows:
+            yield row._replace(round=str(number))
+
+
+def _decision_rows(words: CountWording) -> Iterator[_CsvRow]:
     """Yield the decision, and the figures of the question's rules."""
     result = words.result
     names = words.names
-    for what, word in (("decision", result.decision), ("casting vote", result.casting_vote)):
-        if word:
-            yield "", f"{what}: {word}", "", "", ""
-    amounts = [("base", "", result.base), ("needed", "", result.needed)] if result.needed else []
-    amounts += [("needed", *each) for each in zip(names, result.needed_by_choice, strict=False)]
-    amounts += _heads_amounts(result.heads, names) if result.heads else []
-    if quorum := result.quorum:
-        for by, attendance in (("heads", quorum.heads), ("weight", quorum.weight)):
-            if attendance:
-                amounts += [(f"quorum by {by}: voted", "", attendance.voted)]
-                amounts += [(f"quorum by {by}: needed", "", attendance.needed)]
-    for what, name, amount in amounts:
-        yield "", what, name, words.figure(amount), ""
+    if result.decision:
+        yield _CsvRow(f"decision: {result.decision}")
+    if result.casting_vote:
+        yield _CsvRow(f"casting vote: {result.casting_vote}")
+
+    if result.needed:
+        yield _CsvRow("base", amount=words.figure(result.base))
+        yield _CsvRow("needed", amount=words.figure(result.needed))
+    for name, needed in zip(names, result.needed_by_choice, strict=False):
+        yield _CsvRow("needed", name, words.figure(needed))
+    yield from _heads_rows(words)
+    yield from _quorum_rows(words)
+
     if words.question.counting_method.lists:
         for name, seats in zip(names, result.seats_by_choice, strict=True):
-            yield "", "seats won", name, str(seats), ""
+            yield _CsvRow("seats won", name, str(seats))
     for choice in (*result.runoff, *result.dropped, *result.withdrawn):
-        yield "", marks(words, choice)[-1], names[choice], "", ""
+        yield _CsvRow(marks(words, choice)[-1], names[choice])
 
 
-def _heads_amounts(heads: HeadsCount, names: Sequence[str]) -> list[tuple[str, str, int]]:
-    totals = {"blank": heads.blank, "void": heads.void, "base": heads.base, "needed": heads.needed}
-    return [
-        *(("by heads: votes", *each) for each in zip(names, heads.counts, strict=True)),
-        *((f"by heads: {what}", "", amount) for what, amount in totals.items()),
-    ]
+def _heads_rows(words: CountWording) -> Iterator[_CsvRow]:
+    """Yield a motion's second count, if it has one."""
+    heads = words.result.heads
+    if heads is None:
+        return
+    for name, votes in zip(words.names, heads.counts, strict=True):
+        yield _CsvRow("by heads: votes", name, words.figure(votes))
+    yield _CsvRow("by heads: blank", amount=words.figure(heads.blank))
+    yield _CsvRow("by heads: void", amount=words.figure(heads.void))
+    yield _CsvRow("by heads: base", amount=words.figure(heads.base))
+    yield _CsvRow("by heads: needed", amount=words.figure(heads.needed))
 
 
-def _csv_round_rows(
-    question: Question, result: Result, words: CountWording
-) -> Iterator[Sequence[str]]:
-    places = _places(result)
-    for at, each in enumerate(result.rounds, 1):
-        for number, choice in enumerate(question.choices):
-            elected = places.get(number, "") if number in each.elected else ""
-            yield str(at), each.step, choice, words.figure(each.votes[number], result.unit), elected
-        yield str(at), "not transferable", "", words.figure(each.lost, result.unit), ""
-        if each.cut:
-            yield str(at), "decimals cut off", "", words.figure(each.cut, result.unit), ""
-        if each.quota:
-            yield str(at), "quota", "", words.figure(each.quota, result.unit), ""
-        for choice, keep in zip(question.choices, each.keep, strict=False):
-            yield str(at), "keep factor", choice, words.factor(keep), ""
-        if each.of >= 0:
-            yield str(at), f"step: {words.describe_step(each)}", "", "", ""
+def _quorum_rows(words: CountWording) -> Iterator[_CsvRow]:
+    quorum = words.result.quorum
+    if quorum is None:
+        return
+    for measure, attendance in (("heads", quorum.heads), ("weight", quorum.weight)):
+        if attendance:
+            yield _CsvRow(f"quorum by {measure}: voted", amount=words.figure(attendance.voted))
+            yield _CsvRow(f"quorum by {measure}: needed", amount=words.figure(attendance.needed))
 
 
-def _places(result: Result) -> dict[int, str]:
-    """Return each winner's position. A list has that of its first seat."""
-    return {choice: str(result.elected.index(choice) + 1) for choice in result.elected}
+def _position_among_winners(result: Result, choice: int) -> str:
+    """Return a winner's position from 1, or "". A list has the position of its first seat."""
+    return str(result.elected.index(choice) + 1) if choice in result.elected else ""
 
 
 def _escape_cell(cell: str) -> str:
-    shown = visible(cell)
-    return f"'{shown}" if shown.startswith(_FORMULA) else shown
+    """Return a cell that a spreadsheet shows as it is, and does not run as a formula (rule 2)."""
+    escaped = visible(cell)
+    return f"'{escaped}" if escaped.startswith(_FORMULA_STARTS) else escaped
 
 
 def write_page(publication: Publication) -> bytes:

@@ -8,19 +8,22 @@ from quorate_counting.publishing.sentences import CountWording
 
 def describe_figures(words: CountWording) -> str:
     """Return each choice's total, and the blank and void votes: "Ann 5, Ben 3, 1 blank."."""
-    return " ".join(with_measures(words, _figures))
+    return " ".join(with_measures(words, _describe_totals))
 
 
 def with_measures(words: CountWording, describe: Callable[[CountWording], str]) -> Iterator[str]:
     """Yield a sentence on each of a question's counts. Weighted ones begin with their measure."""
     gettext = words.gettext
-    label = gettext("By shares: {}") if words.weight_unit else gettext("By weight: {}")
-    yield label.format(describe(words)) if words.weighted else describe(words)
+    sentence = describe(words)
+    if words.weighted:
+        label = gettext("By shares: {}") if words.weight_unit else gettext("By weight: {}")
+        sentence = label.format(sentence)
+    yield sentence
     if by_heads := words.by_heads():
         yield gettext("By heads: {}").format(describe(by_heads))
 
 
-def _figures(words: CountWording) -> str:
+def _describe_totals(words: CountWording) -> str:
     question = words.question
     result = words.result
     gettext = words.gettext
@@ -35,6 +38,8 @@ def _figures(words: CountWording) -> str:
             for row in chart.rows
             if row.figure
         ]
-        if question.kind != "choosing" and not question.counting_method.yes_or_no:
-            parts[:1] = [f"{chart.title}: {first}" for first in parts[:1]]
+        # Points, grades and preferences need their name. Plain votes do not.
+        needs_title = question.kind != "choosing" and not question.counting_method.yes_or_no
+        if parts and needs_title:
+            parts[0] = f"{chart.title}: {parts[0]}"
     return ", ".join((*parts, *words.set_aside())) + "."

@@ -43,13 +43,19 @@ _SPAN = re.compile(
     rf"(?=$|[ \xa0.,;:!?)\]{_QUOTES}-])",
     re.ASCII | re.IGNORECASE,
 )
+"""A link with a label, an address in angle brackets, or words between a pair of marks."""
 _TEMPLATES = {
     "a": Markup('<a href="{1}" rel="noopener noreferrer nofollow" target="_blank">{0}</a>'),
     "br": Markup("<br>"),
     "blockquote": Markup('<blockquote><p dir="auto">{0}</p></blockquote>'),
-    **{tag: Markup(f'<{tag} dir="auto">{{0}}</{tag}>') for tag in ("p", "ul")},  # noqa: S704
-    **{tag: Markup(f"<{tag}>{{0}}</{tag}>") for tag in ("code", "em", "li", "strong")},  # noqa: S704
+    "p": Markup('<p dir="auto">{0}</p>'),
+    "ul": Markup('<ul dir="auto">{0}</ul>'),
+    "code": Markup("<code>{0}</code>"),
+    "em": Markup("<em>{0}</em>"),
+    "li": Markup("<li>{0}</li>"),
+    "strong": Markup("<strong>{0}</strong>"),
 }
+"""The HTML of each tag (rule 4). `{0}` is the content, and `{1}` a link's address."""
 
 
 @dataclass(slots=True)
@@ -64,73 +70,96 @@ class Element:
 @lru_cache(1024)
 def to_html(text: str) -> Markup:
     """Return a text as HTML, for an element of the class `prose`."""
-    return _html(_block(tag, lines) for tag, lines in groupby(_lines(text), _block_tag) if tag)
+    blocks = [
+        _parse_block(tag, lines)
+        for tag, lines in groupby(_split_lines(text), _choose_block_tag)
+        if tag
+    ]
+    return _render_html(blocks)
 
 
 def to_text(text: str) -> str:
     """Return a text without markup and control characters. A link shows its address."""
-    lines = ("".join(map(_plain, _line(line))) for line in _lines(text))
+    parsed_lines = [_parse_line(line) for line in _split_lines(text)]
+    lines = ["".join(map(_render_text, nodes)) for nodes in parsed_lines]
     return visible("\n".join(lines).strip("\n"), keep="\n")
 
 
-def _lines(text: str) -> list[str]:
+def _split_lines(text: str) -> list[str]:
     lines = _LINE_BREAK.split(text.replace("\t", "    "))
     return [_CONTROLS.sub("", line).rstrip(" ") for line in lines]
 
 
-def _block_tag(line: str) -> str:
+def _choose_block_tag(line: str) -> str:
+    """Return the tag of the block that a line belongs to; "" for an empty line between blocks."""
     if _ITEM.match(line):
         return "ul"
-    return "blockquote" if _QUOTATION.match(line) else line and "p"
+    if _QUOTATION.match(line):
+        return "blockquote"
+    return "p" if line else ""
 
 
-def _block(tag: str, lines: Iterable[str]) -> Element:
+def _parse_block(tag: str, lines: Iterable[str]) -> Element:
     if tag == "ul":
-        return Element(tag, children=[Element("li", children=_line(line)) for line in lines])
-    nodes: list[Element | str] = [node for line in lines for node in (Element("br"), *_line(line))]
-    return Element(tag, children=nodes[1:])
+        return Element(tag, children=[Element("li", children=_parse_line(line)) for line in lines])
+    children: list[Element | str] = []
+    for index, line in enumerate(lines):
+        if index > 0:
+            children.append(Element("br"))
+        children += _parse_line(line)
+    return Element(tag, children=children)
 
 
-def _line(line: str) -> list[Element | str]:
+def _parse_line(line: str) -> list[Element | str]:
     heading = _HEADING.match(line)
-    if heading and unicodedata.category(heading[1][0]) == "Lu":
-        return [Element("strong", children=list(_spans(heading[1])))]
-    return list(_spans(line))
+    if heading and unicodedata.category(heading[1][0]) == "Lu":  # it begins with a capital
+        return [Element("strong", children=list(_parse_spans(heading[1])))]
+    return list(_parse_spans(line))
 
 
-def _spans(text: str) -> Iterator[Element | str]:
-    at = 0
-    for found in _SPAN.finditer(text):
-        yield text[at : found.start()] + (found["before"] or "")
-        yield _span(found)
-        at = found.end()
-    yield text[at:]
+def _parse_spans(text: str) -> Iterator[Element | str]:
+    offset = 0
+    for match in _SPAN.finditer(text):
+        yield text[offset : match.start()] + (match["before"] or "")
+        yield _parse_span(match)
+        offset = match.end()
+    yield text[offset:]
 
 
-def _span(found: re.Match[str]) -> Element:
-    label, url, mail, mark, words = found.group("label", "url", "mail", "mark", "words")
-    if label:
-        return Element("a", found["target"], list(_spans(label)))
-    if not mark:
-        return Element("a", url or f"mailto:{mail}", [url or mail])
+def _parse_span(match: re.Match[str]) -> Element:
+    """Return the element for one match of `_SPAN`."""
+    if match["label"]:
+        return Element("a", match["target"], list(_parse_spans(match["label"])))
+    if match["url"]:
+        return Element("a", match["url"], [match["url"]])
+    if match["mail"]:
+        return Element("a", f"mailto:{match['mail']}", [match["mail"]])
+
+    mark = match["mark"]
     if mark == "`":
-        return Element("code", children=[words])
-    inner = Element("strong" if mark[1:] else "em", children=list(_spans(words)))
-    return Element("em", children=[inner]) if mark[2:] else inner
+        return Element("code", children=[match["words"]])
+    children = list(_parse_spans(match["words"]))
+    if mark in ("*", "_"):
+        return Element("em", children=children)
+    strong = Element("strong", children=children)
+    if mark in ("**", "__"):
+        return strong
+    return Element("em", children=[strong])
 
 
-def _html(nodes: Iterable[Element | str]) -> Markup:
-    return Markup().join(
-        escape(node)
-        if isinstance(node, str)
-        else _TEMPLATES[node.tag].format(_html(node.children), node.value)
-        for node in nodes
-    )
+def _render_html(nodes: Iterable[Element | str]) -> Markup:
+    pieces = list[Markup]()
+    for node in nodes:
+        if isinstance(node, str):
+            pieces.append(escape(node))
+        else:  # `Markup.format` escapes the address
+            pieces.append(_TEMPLATES[node.tag].format(_render_html(node.children), node.value))
+    return Markup().join(pieces)
 
 
-def _plain(node: Element | str) -> str:
+def _render_text(node: Element | str) -> str:
     if isinstance(node, str):
         return node
-    text = "".join(map(_plain, node.children))
+    text = "".join(map(_render_text, node.children))
     is_labelled = node.tag == "a" and node.value not in {text, f"mailto:{text}"}
     return f"{text} ({node.value})" if is_labelled else text

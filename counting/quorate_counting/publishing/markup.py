@@ -1,4 +1,8 @@
-"""Template filters that keep names from being translated or reordering a sentence."""
+"""Template filters for names in HTML.
+
+A name gets an element of its own, so that a browser does not translate it, and so that a name that
+runs from right to left cannot reorder its sentence.
+"""
 
 import re
 
@@ -23,7 +27,7 @@ def name(text: str) -> Markup:
 
 
 def harmless(text: str) -> str:
-    """Return a text that may be translated, without control and bidi-override characters."""
+    """Return a text with its control and bidi-override characters escaped, and no element."""
     return visible(text, keep="\t\r\n")
 
 

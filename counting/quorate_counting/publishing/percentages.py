@@ -21,23 +21,37 @@ def percentage(
     """Return `part` as a percentage of `whole`; "" if that is 0."""
     if not whole:
         return ""
-    shares = [each for each in thresholds if each.denominator]
-    limits = [(0, 1), (1, 1), *((each.numerator, each.denominator or 1) for each in shares)]
-    others = [(top, bottom) for top, bottom in limits if part * bottom != top * whole]
+    shares = [
+        (threshold, threshold.denominator) for threshold in thresholds if threshold.denominator
+    ]
+
+    # Add decimals until the percentage differs from each limit that the exact share differs from.
+    limits = [(0, 1), (1, 1)]  # 0% and 100%
+    limits += [(threshold.numerator, denominator) for threshold, denominator in shares]
     decimals = 1
-    while any(_round(part, whole, decimals) == _round(*limit, decimals) for limit in others):
+    while any(_looks_equal(part, whole, limit, decimals) for limit in limits):
         decimals += 1
     rounded = _round(part, whole, decimals)
-    error = rounded * whole - part * 100 * 10**decimals
-    for each in shares:
-        # Exactly on a threshold that has no decimal form: 66.7% would look like more than 2/3.
-        is_on = part * (each.denominator or 1) == each.numerator * whole
-        if is_on and error and (error > 0) == each.more_than:
+
+    # Exactly on a threshold that has no decimal form: 66.7% would look like more than 2/3.
+    rounding_error = rounded * whole - part * 100 * 10**decimals
+    for threshold, denominator in shares:
+        is_on_threshold = part * denominator == threshold.numerator * whole
+        misleads = rounding_error > 0 if threshold.more_than else rounding_error < 0
+        if is_on_threshold and misleads:
             if part * 3 % whole == 0:
                 return gettext("{}%").format(_THIRDS[part * 3 // whole])
-            rounded += -1 if each.more_than else 1
+            rounded += -1 if threshold.more_than else 1
             break
     return gettext("{}%").format(decimal(rounded, decimals, gettext))
+
+
+def _looks_equal(part: int, whole: int, limit: tuple[int, int], decimals: int) -> bool:
+    """Return whether a share and a limit differ, but round to the same percentage."""
+    numerator, denominator = limit
+    if part * denominator == numerator * whole:
+        return False
+    return _round(part, whole, decimals) == _round(numerator, denominator, decimals)
 
 
 def _round(part: int, whole: int, decimals: int) -> int:

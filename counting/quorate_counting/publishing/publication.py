@@ -19,7 +19,9 @@ from quorate_counting.rules import Headcount
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Corrections:
-    """What officers have changed since the announcement. Times are microseconds since 1970 UTC.
+    """The changes that officers have made since the announcement.
+
+    Times are microseconds since 1970 UTC.
 
     Attributes:
         added: the members who were added to the electorate.
@@ -78,9 +80,10 @@ class Publication:
         opened_us: when voting opened, in microseconds since 1970 UTC; 0 if unknown.
         closed_us: when it closed, which officers may have changed; 0 if unknown.
         corrections: what officers have changed since the announcement.
-        heading: the title of a meeting's vote. If that is secret, its definition has only its name.
-        paper: its paper ballots, if the election allowed any. `voted` includes them.
-        tellers: who counted those, if the reader knows. Only the certificate names them.
+        heading: the title of a meeting's vote. A secret vote's definition has only its name.
+        paper: the paper ballots, if the election allowed any. `voted` includes them.
+        tellers: the people who counted the paper ballots, if known. Only the certificate names
+            them.
     """
 
     name: str
@@ -117,22 +120,24 @@ class Publication:
         casting vote follows the committed count.
         """
         document = cast("dict[str, Any]", json.loads(content))
-        questions = cast("Sequence[Mapping[str, object]]", document["questions"])
+        written_results = cast("Sequence[Mapping[str, object]]", document["questions"])
         results: list[Result] = []
-        for question, each in zip(definition.questions, questions, strict=True):
-            result = Result.from_json(question, each)
+        for question, written_result in zip(definition.questions, written_results, strict=True):
+            result = Result.from_json(question, written_result)
             if casting_votes and question.id in casting_votes:
                 result = with_casting_vote(question, result, yes=casting_votes[question.id])
             results.append(result)
-        if stated := document.get("electorate"):
-            electorate = Headcount(int(stated["voters"]), int(stated["weight"]))
+        if stated_electorate := document.get("electorate"):
+            electorate = Headcount(
+                int(stated_electorate["voters"]), int(stated_electorate["weight"])
+            )
         return cls(
-            name,
-            definition,
-            tuple(results),
-            int(document["voted"]),
-            content,
-            committed,
+            name=name,
+            definition=definition,
+            results=tuple(results),
+            voted=int(document["voted"]),
+            content=content,
+            committed=committed,
             electorate=electorate,
             voted_weight=int(document["voted_weight"]) if "voted_weight" in document else None,
             paper=PaperCount(**document["paper"]) if "paper" in document else None,
@@ -150,13 +155,16 @@ class Publication:
         return cls(name, definition, (result,), sum(counts))
 
     def doubting(self, doubts: Doubts) -> "Publication":
-        """Return it with the ballots that its count lacks. They change `results`, not `content`."""
+        """Return the publication with the ballots that its count lacks.
+
+        They change `results`, but not `content`.
+        """
         results = (
             assess(question, result, doubts, weighted=self.definition.is_weighted(question)).result
             for question, result in self.counted
         )
         uncounted = 0 if doubts.is_paper_done else doubts.papers.voters
-        paper = self.paper and replace(self.paper, uncounted=uncounted)
+        paper = replace(self.paper, uncounted=uncounted) if self.paper else None
         return replace(self, results=tuple(results), paper=paper)
 
     def withholding(self, withheld: Headcount, *, at_most: bool = False) -> "Publication":
@@ -166,7 +174,9 @@ class Publication:
     @property
     def undecided(self) -> tuple[Question, ...]:
         """The questions whose outcome withheld or uncounted ballots could change."""
-        return tuple(each for each, result in self.counted if result.decision == "undecided")
+        return tuple(
+            question for question, result in self.counted if result.decision == "undecided"
+        )
 
     @property
     def has_heads(self) -> bool:
@@ -179,11 +189,14 @@ class Publication:
         definition = self.definition
         if not definition.by_hands:
             return definition.uses_weights
-        return any(
-            definition.is_weighted(each)
-            or (each.quorum and each.quorum.counts == "ballots" and each.quorum.by != "heads")
-            for each in definition.questions
-        )
+        for question in definition.questions:
+            if definition.is_weighted(question):
+                return True
+            # A quorum of attendance takes its weights from the meeting, and not from the hands.
+            quorum = question.quorum
+            if quorum and quorum.counts == "ballots" and quorum.by != "heads":
+                return True
+        return False
 
     @property
     def title(self) -> str:
@@ -197,9 +210,11 @@ class Publication:
 
     @property
     def definition_hash(self) -> str:
-        """The definition's hash, or a sealed election's `E`, in hexadecimal; "" if unknown."""
-        written = json.loads(self.content).get("definition", "") if self.content else ""
-        return urlsafe_b64decode(f"{written}==").hex()
+        """The definition's hash, or a sealed election's hash, in hexadecimal; "" if unknown."""
+        if not self.content:
+            return ""
+        unpadded_base64 = json.loads(self.content).get("definition", "")
+        return urlsafe_b64decode(f"{unpadded_base64}==").hex()
 
     @property
     def vouched(self) -> str:

@@ -6,6 +6,7 @@ a share of a named base.
 
 from collections.abc import Iterator, Sequence
 from math import gcd
+from typing import NamedTuple
 
 from quorate_counting.answer_words import readings
 from quorate_counting.publishing.sentences import Translate, format_weight, untranslated
@@ -46,25 +47,45 @@ _ABSTENTIONS = {
     "present": _("Abstaining or not voting has the same effect as a no."),
     "entitled": _("Abstaining or not voting has the same effect as a no."),
 }
-_ATTENDANCE = {  # by heads, by a share of the weight, and by a fixed weight
-    "present": (
-        _("{} of the members must be present"),
-        _("{} of the total weight must be present"),
-        _("a weight of {} must be present"),
+
+
+class _QuorumTexts(NamedTuple):
+    """The wordings of one kind of quorum. `{}` stands for its threshold.
+
+    A threshold is a fraction or a fixed amount. Weights are "shares" if they have a unit.
+    """
+
+    heads: str
+    fraction_of_weight: str
+    amount_of_weight: str
+    fraction_of_shares: str
+    amount_of_shares: str
+
+
+_QUORUM_TEXTS = {
+    "ballots": _QuorumTexts(
+        heads=_("{} of the voters must vote"),
+        fraction_of_weight=_("{} of the total weight must be cast"),
+        amount_of_weight=_("ballots with a total weight of {} must be cast"),
+        fraction_of_shares=_("{} of all shares must vote"),
+        amount_of_shares=_("{} shares must vote"),
     ),
-    "represented": (
-        _("{} of the members must be present or represented"),
-        _("{} of the total weight must be present or represented"),
-        _("a weight of {} must be present or represented"),
+    "present": _QuorumTexts(
+        heads=_("{} of the members must be present"),
+        fraction_of_weight=_("{} of the total weight must be present"),
+        amount_of_weight=_("a weight of {} must be present"),
+        fraction_of_shares=_("{} of all shares must be present"),
+        amount_of_shares=_("{} shares must be present"),
+    ),
+    "represented": _QuorumTexts(
+        heads=_("{} of the members must be present or represented"),
+        fraction_of_weight=_("{} of the total weight must be present or represented"),
+        amount_of_weight=_("a weight of {} must be present or represented"),
+        fraction_of_shares=_("{} of all shares must be present or represented"),
+        amount_of_shares=_("{} shares must be present or represented"),
     ),
 }
-_ATTENDANCE_IN_SHARES = {  # by a fraction of them, and by a fixed amount
-    "present": (_("{} of all shares must be present"), _("{} shares must be present")),
-    "represented": (
-        _("{} of all shares must be present or represented"),
-        _("{} shares must be present or represented"),
-    ),
-}
+"""The wordings for each value of `Quorum.counts`."""
 _TIE_RULES = {
     "lot": _("If the votes leave a tie, the computer draws lots."),
     "ballot-order": _("If the votes leave a tie, the choice that is earlier on the ballot wins."),
@@ -94,15 +115,16 @@ def describe_rules(  # noqa: PLR0913 - all but the question are optional
         names: the choices as displayed, if that differs from `question.choices`.
         weight_unit: the definition's. Weights are then worded as shares.
     """
-    shown = dict(zip(question.choices, names or question.choices, strict=True))
+    display_names = dict(zip(question.choices, names or question.choices, strict=True))
     sentences = [
-        *_majority_rules(question, gettext, weight_unit),
-        *_choice_rules(question, shown, gettext, weight_unit * weighted),
+        *_describe_majority(question, gettext, weight_unit),
+        *_describe_choice_rules(question, display_names, gettext, weight_unit if weighted else ""),
     ]
     if question.quorum:
         sentences += describe_quorum(question.quorum, entitled, gettext, weight_unit=weight_unit)
+
     if question.heads_majority:
-        return sentences
+        return sentences  # the two majorities have said how ballots count
     if weighted and weight_unit:
         sentences.append(gettext("Each ballot counts with its voter's share."))
     elif weighted:
@@ -132,7 +154,9 @@ def describe_reading(
 
 def describe_tie_rule(question: Question, gettext: Translate = untranslated) -> list[str]:
     """Return the sentence on the last tie-break. A motion's is among its `describe_rules`."""
-    return [] if question.counting_method.is_motion else [gettext(_TIE_RULES[question.ties])]
+    if question.counting_method.is_motion:
+        return []
+    return [gettext(_TIE_RULES[question.ties])]
 
 
 def describe_withdrawal(question: Question, gettext: Translate = untranslated) -> list[str]:
@@ -140,10 +164,13 @@ def describe_withdrawal(question: Question, gettext: Translate = untranslated) -
     if question.max == 1:
         sentences = [gettext("Ballots already cast for this candidate become void.")]
     else:
-        rest = gettext("Other ballots still count for the other candidates.")
+        other_ballots = gettext("Other ballots still count for the other candidates.")
         if question.kind == "ranking":
-            rest = gettext("On other ballots, later preferences move up.")
-        sentences = [gettext("Ballots that name only withdrawn candidates become void."), rest]
+            other_ballots = gettext("On other ballots, later preferences move up.")
+        sentences = [
+            gettext("Ballots that name only withdrawn candidates become void."),
+            other_ballots,
+        ]
     majority = question.majority
     if majority and majority.of == "yes+no" and not question.counting_method.yes_or_no:
         sentences.append(
@@ -163,41 +190,37 @@ def describe_quorum(
 ) -> list[str]:
     """Return the sentences for a quorum. With `entitled`, they give the number needed."""
     threshold = quorum.threshold
-    rules = list[str]()
-    amount = share(threshold, gettext, weight_unit=weight_unit * (quorum.by == "weight"))
-    if quorum.counts != "ballots":
-        heads, part, weight = _ATTENDANCE[quorum.counts]
-        if weight_unit:
-            part, weight = _ATTENDANCE_IN_SHARES[quorum.counts]
-        weight = part if threshold.denominator else weight
-        wordings = {"heads": [heads], "weight": [weight], "both": [heads, weight]}[quorum.by]
-        return [gettext("Quorum: {}.").format(gettext(each).format(amount)) for each in wordings]
-    if quorum.by != "weight":
-        rule = gettext("{} of the voters must vote")
-        rules.append(rule.format(amount))
-    if quorum.by != "heads":
-        part = gettext("{} of the total weight must be cast")
-        weight = gettext("ballots with a total weight of {} must be cast")
-        if weight_unit:
-            part = gettext("{} of all shares must vote")
-            weight = gettext("{} shares must vote")
-        rules.append((part if threshold.denominator else weight).format(amount))
-    if entitled and threshold.denominator:
-        both = (entitled.voters, ""), (entitled.weight, weight_unit)
-        totals = {"heads": both[:1], "weight": both[1:], "both": both[:]}[quorum.by]
-        numbers = gettext("{rule}, that is {needed} of {total}")
-        rules = [
-            numbers.format(
+    amount = share(threshold, gettext, weight_unit=weight_unit if quorum.by == "weight" else "")
+    counts_ballots = quorum.counts == "ballots"
+
+    def describe_measure(text: str, total: int, unit: str) -> str:
+        rule = gettext(text).format(amount)
+        if counts_ballots and entitled and threshold.denominator:
+            rule = gettext("{rule}, that is {needed} of {total}").format(
                 rule=rule,
                 needed=format_weight(threshold.needed(total), unit, gettext),
                 total=format_weight(total, unit, gettext),
             )
-            for rule, (total, unit) in zip(rules, totals, strict=True)
-        ]
-    return [
-        *(gettext("Quorum: {}.").format(rule) for rule in rules),
-        gettext("Abstentions and blank ballots count towards the quorum."),
-    ]
+        return gettext("Quorum: {}.").format(rule)
+
+    totals = entitled or Headcount()
+    sentences = list[str]()
+    if quorum.by != "weight":
+        sentences.append(describe_measure(_QUORUM_TEXTS[quorum.counts].heads, totals.voters, ""))
+    if quorum.by != "heads":
+        text = _choose_weight_text(quorum, weight_unit)
+        sentences.append(describe_measure(text, totals.weight, weight_unit))
+    if counts_ballots:
+        sentences.append(gettext("Abstentions and blank ballots count towards the quorum."))
+    return sentences
+
+
+def _choose_weight_text(quorum: Quorum, weight_unit: str) -> str:
+    texts = _QUORUM_TEXTS[quorum.counts]
+    is_fraction = bool(quorum.threshold.denominator)
+    if weight_unit:
+        return texts.fraction_of_shares if is_fraction else texts.amount_of_shares
+    return texts.fraction_of_weight if is_fraction else texts.amount_of_weight
 
 
 def share(
@@ -211,20 +234,26 @@ def share(
 
     `short` leaves out "at least", except before "half", where it matters most.
     """
-    top = threshold.numerator
-    bottom = threshold.denominator
-    if top == bottom:
+    numerator = threshold.numerator
+    denominator = threshold.denominator
+    if numerator == denominator:
         return gettext("{}%").format(_PERCENT)
-    if not bottom:
-        amount = format_weight(top, weight_unit, gettext)
-    elif bottom == _PERCENT:
-        amount = gettext("{}%").format(top)
+
+    if not denominator:
+        amount = format_weight(numerator, weight_unit, gettext)
+    elif denominator == _PERCENT:
+        amount = gettext("{}%").format(numerator)
     else:
-        words = _FRACTIONS.get((top // gcd(top, bottom), bottom // gcd(top, bottom)))
-        amount = gettext(words) if words else f"{top}/{bottom}"
+        divisor = gcd(numerator, denominator)
+        words = _FRACTIONS.get((numerator // divisor, denominator // divisor))
+        amount = gettext(words) if words else f"{numerator}/{denominator}"
+
     if threshold.more_than:
         return gettext("more than {}").format(amount)
-    return amount if short and top * 2 != bottom else gettext("at least {}").format(amount)
+    is_half = numerator * 2 == denominator
+    if short and not is_half:
+        return amount
+    return gettext("at least {}").format(amount)
 
 
 def majority_share(
@@ -240,16 +269,18 @@ def of_base(question: Question, base: Base, amount: str, gettext: Translate) -> 
     return gettext(bases[base]).format(amount)
 
 
-def _majority_rules(question: Question, gettext: Translate, weight_unit: str) -> Iterator[str]:
+def _describe_majority(question: Question, gettext: Translate, weight_unit: str) -> Iterator[str]:
+    """Yield the majority that is needed, and what happens without it or in a tie."""
     majority = question.required_majority
     method = question.counting_method
     if majority is None:
         return
     if question.heads_majority:
-        yield from _double_majority(
+        yield from _describe_double_majority(
             question, majority, question.heads_majority, gettext, weight_unit
         )
         return
+
     needed = majority_share(question, majority, gettext)
     if method.is_motion:
         yield gettext("To be adopted, the motion needs {}.").format(needed)
@@ -258,6 +289,7 @@ def _majority_rules(question: Question, gettext: Translate, weight_unit: str) ->
         yield gettext("Of the candidates who reach this, those with the most yes votes win.")
     else:
         yield gettext("To be elected, a candidate needs {}.").format(needed)
+
     if method.yes_or_no:
         yield gettext(_ABSTENTIONS[majority.of])
     elif question.runoff:
@@ -267,42 +299,45 @@ def _majority_rules(question: Question, gettext: Translate, weight_unit: str) ->
         yield rule.format(question.runoff)
     else:
         yield gettext("There is no run-off: a seat that nobody wins stays vacant.")
+
     if question.casting_vote:
         yield gettext("In a tie, the chair has a casting vote.")
     elif method.is_motion and majority == Majority():
         yield gettext("In a tie, the motion is rejected.")
 
 
-def _double_majority(
+def _describe_double_majority(
     question: Question, weights: Majority, heads: Majority, gettext: Translate, weight_unit: str
 ) -> Iterator[str]:
+    """Yield a motion's two majorities. What abstentions mean is said once if it is the same."""
     yield gettext("To be adopted, the motion needs two majorities.")
-    label = gettext("By shares: {}") if weight_unit else gettext("By weight: {}")
-    differ = _ABSTENTIONS[weights.of] != _ABSTENTIONS[heads.of]
-    for each, majority in ((label, weights), (gettext("By heads: {}"), heads)):
-        yield each.format(majority_share(question, majority, gettext)) + "."
-        if differ:
+    weights_label = gettext("By shares: {}") if weight_unit else gettext("By weight: {}")
+    abstentions_differ = _ABSTENTIONS[weights.of] != _ABSTENTIONS[heads.of]
+    for label, majority in ((weights_label, weights), (gettext("By heads: {}"), heads)):
+        yield label.format(majority_share(question, majority, gettext)) + "."
+        if abstentions_differ:
             yield gettext(_ABSTENTIONS[majority.of])
-    if not differ:
+    if not abstentions_differ:
         yield gettext(_ABSTENTIONS[heads.of])
     if question.casting_vote:
         yield gettext("In a tie, the chair has a casting vote.")
 
 
-def _choice_rules(
-    question: Question, shown: dict[str, str], gettext: Translate, weight_unit: str
+def _describe_choice_rules(
+    question: Question, display_names: dict[str, str], gettext: Translate, weight_unit: str
 ) -> Iterator[str]:
+    """Yield the rules on none of the above, the default option, unranked choices and lists."""
     if question.none_of_the_above:
         rule = gettext("A candidate must be ahead of “{}” to be elected.")
         if question.counting_method.transfers_surplus:
             rule = gettext("Each seat that “{}” wins stays vacant.")
-        yield rule.format(shown[question.none_of_the_above])
+        yield rule.format(display_names[question.none_of_the_above])
     if question.default_option:
-        default = shown[question.default_option]
+        default = display_names[question.default_option]
         yield gettext("An option is dropped unless it beats “{}”.").format(default)
         for name, (pro, con) in question.ratios:
             rule = gettext("“{option}” must beat it by at least {pro} to {con}.")
-            yield rule.format(option=shown[name], pro=pro, con=con)
+            yield rule.format(option=display_names[name], pro=pro, con=con)
         if question.option_quorum:
             rule = gettext("At least {votes} votes must rank an option above “{default}”.")
             yield rule.format(

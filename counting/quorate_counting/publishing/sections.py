@@ -7,6 +7,7 @@ The voting site, the desk, the exported page and the certificate all draw these 
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from quorate_counting.answer_words import misplaced
 from quorate_counting.display import isolated
@@ -27,7 +28,7 @@ from quorate_counting.publishing.tables import Table, wide_tables
 from quorate_counting.publishing.turnout import describe_turnout
 from quorate_counting.publishing.verdict import Verdict, caveats, quorum_reasons, verdict
 from quorate_counting.questions import Question
-from quorate_counting.result import Result
+from quorate_counting.result import Result, Tie
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,9 +51,10 @@ class Section:
         heads: the second chart of a motion that needs two majorities.
         quorum: those of the verdict's reasons that are about the quorum.
         set_aside: the blank, void and withheld votes, as far as there are any.
-        caveats: the topics beside the outcome on the result's page. A sole question has all there.
-        details: the other topics of its verdict and its ties.
-        common: the caveats and details that several questions all have, which the page says once.
+        caveats: the paragraphs that the result's page shows beside the outcome. With only one
+            question, everything is there.
+        details: the other paragraphs on its verdict and its ties.
+        common: the caveats and details that all of several questions have. The page has them once.
     """
 
     text: str
@@ -80,14 +82,30 @@ class Section:
     common: Sequence[str] = ()
 
 
+class _Paragraphs(NamedTuple):
+    """The values of `Section.caveats` and `Section.details`."""
+
+    caveats: list[str]
+    details: list[str]
+
+
 def sections(
     publication: Publication, gettext: Translate = untranslated, name: Translate = isolated
 ) -> list[Section]:
     """Return a section for each question. `name` formats a choice for use in a sentence."""
-    made = [_section(publication, *counted, gettext, name) for counted in publication.counted]
-    topics = Counter(topic for each in made for topic in (*each.caveats, *each.details))
-    common = [topic for topic, count in topics.items() if count == len(made) > 1]
-    return [replace(each, common=common) for each in made]
+    all_sections = [
+        _build_section(publication, question, result, gettext, name)
+        for question, result in publication.counted
+    ]
+    paragraph_counts = Counter[str]()
+    for section in all_sections:
+        paragraph_counts.update([*section.caveats, *section.details])
+    common = [
+        paragraph
+        for paragraph, count in paragraph_counts.items()
+        if count > 1 and count == len(all_sections)
+    ]
+    return [replace(section, common=common) for section in all_sections]
 
 
 def wording(  # noqa: PLR0913 - the last three are optional
@@ -103,7 +121,7 @@ def wording(  # noqa: PLR0913 - the last three are optional
     return CountWording(
         question,
         result,
-        [name(each) for each in display_names(question, gettext)],
+        [name(choice_name) for choice_name in display_names(question, gettext)],
         gettext=gettext,
         name=name,
         neutral=neutral,
@@ -113,7 +131,7 @@ def wording(  # noqa: PLR0913 - the last three are optional
     )
 
 
-def _section(
+def _build_section(
     publication: Publication,
     question: Question,
     result: Result,
@@ -121,45 +139,48 @@ def _section(
     name: Translate,
 ) -> Section:
     words = wording(publication, question, result, gettext, name)
-    final = [tie for tie in result.ties if tie.step == "elect" or not tie.chosen or not tie.round]
-    title = capitalized(method(question, gettext))
-    has_seats = not (question.counting_method.is_motion or question.default_option)
+    section_verdict = verdict(words)
+    final_ties = [tie for tie in result.ties if _is_final(tie)]
+    dispute = describe_dispute(publication, question, result, gettext)
+    is_only_question = len(publication.results) == 1
+    paragraphs = _arrange_paragraphs(words, section_verdict, is_only_question=is_only_question)
+    if dispute:
+        paragraphs.caveats.append(dispute)
+
+    method_title = capitalized(method(question, gettext))
+    if not (question.counting_method.is_motion or question.default_option):
+        method_title += f", {words.seats(question.seats)}"
+
+    chart = totals_chart(words)
+    if not result.pairs:  # head-to-head wins are not votes, so they have no measure
+        chart = replace(chart, title=words.measured(chart.title))
     ballots = words.counted_by(words.ballots())
-    heads = None
+    heads_chart = None
     if by_heads := words.by_heads():
         ballots = gettext("{}; by heads: {}").format(ballots, by_heads.ballots())
-        heads = replace(totals_chart(by_heads), title=gettext("Votes by heads"))
-    chart = totals_chart(words)
-    said = verdict(words)
-    quorum = list(quorum_reasons(words))
-    dispute = describe_dispute(publication, question, result, gettext)
-    ties = (words.tie(tie) for tie in final if not words.is_in_outcome(tie))
-    whole = [*said.explanation, *said.reasons, *ties]
-    standing = [words.tie(tie) for tie in final if not tie.chosen]
-    beside = [standing, *caveats(words)] if publication.results[1:] else [whole]
-    rest = [each for each in whole if not any(each in topic for topic in beside)]
-    below = [each for each in rest if each not in quorum], [each for each in rest if each in quorum]
+        heads_chart = replace(totals_chart(by_heads), title=gettext("Votes by heads"))
+
     return Section(
         text=question.text,
         description=question.description,
-        verdict=said,
-        caveats=[" ".join(topic) for topic in (*beside, [dispute]) if any(topic)],
-        details=[" ".join(topic) for topic in below if topic],
+        verdict=section_verdict,
+        caveats=paragraphs.caveats,
+        details=paragraphs.details,
         dispute=dispute,
         corrections=describe_corrections(publication, gettext, name=name),
-        tone=_tone(question, result),
+        tone=_choose_tone(question, result),
         turnout=describe_turnout(publication, gettext, with_missing=not result.papers),
-        method=f"{title}, {words.seats(question.seats)}" if has_seats else title,
+        method=method_title,
         ballots=ballots,
-        chart=chart if result.pairs else replace(chart, title=words.measured(chart.title)),
-        heads=heads,
-        quorum=quorum,
+        chart=chart,
+        heads=heads_chart,
+        quorum=list(quorum_reasons(words)),
         set_aside=words.set_aside(),
         figures=describe_figures(words),
-        rounds=round_charts(words) if result.rounds[1:] else (),
+        rounds=round_charts(words) if len(result.rounds) > 1 else (),
         tables=wide_tables(words),
-        final_ties=[words.tie(tie) for tie in final],
-        other_ties=[words.tie(tie) for tie in result.ties if tie not in final],
+        final_ties=[words.tie(tie) for tie in final_ties],
+        other_ties=[words.tie(tie) for tie in result.ties if tie not in final_ties],
         rules=describe_rules(
             question,
             weighted=words.weighted,
@@ -179,7 +200,43 @@ def _section(
     )
 
 
-def _tone(question: Question, result: Result) -> str:
+def _is_final(tie: Tie) -> bool:
+    """Return whether a tie decided a seat or stands, and was not just a step within the rounds."""
+    return tie.step == "elect" or not tie.chosen or not tie.round
+
+
+def _arrange_paragraphs(
+    words: CountWording, section_verdict: Verdict, *, is_only_question: bool
+) -> _Paragraphs:
+    """Sort the sentences of a verdict and its ties into those beside the outcome, and the rest."""
+    final_ties = [tie for tie in words.result.ties if _is_final(tie)]
+    sentences = [*section_verdict.explanation, *section_verdict.reasons]
+    sentences += [words.tie(tie) for tie in final_ties if not words.is_in_outcome(tie)]
+
+    if is_only_question:
+        caveat_topics = [sentences]
+    else:
+        standing_ties = [words.tie(tie) for tie in final_ties if not tie.chosen]
+        caveat_topics = [standing_ties, *caveats(words)]
+
+    # The quorum has a paragraph of its own, which all questions may have in common.
+    quorum_sentences = list(quorum_reasons(words))
+    about_quorum = list[str]()
+    about_others = list[str]()
+    for sentence in sentences:
+        if any(sentence in topic for topic in caveat_topics):
+            continue
+        if sentence in quorum_sentences:
+            about_quorum.append(sentence)
+        else:
+            about_others.append(sentence)
+    return _Paragraphs(
+        caveats=[" ".join(topic) for topic in caveat_topics if topic],
+        details=[" ".join(topic) for topic in (about_others, about_quorum) if topic],
+    )
+
+
+def _choose_tone(question: Question, result: Result) -> str:
     if misplaced(question):
         return "open"  # the headline warns, so it must not look settled
     if result.decision == "rejected":

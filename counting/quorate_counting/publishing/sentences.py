@@ -5,7 +5,7 @@ The texts are English format strings. For another language, pass a `gettext` fun
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 
 from quorate_counting.questions import (
     MOTION_CHOICES,
@@ -40,6 +40,7 @@ _NOTHING_DECIDED = {
     "undecided": _("no decision: withheld ballots could change the outcome"),
 }
 _MAX_TIED_IN_HEADLINE = 3
+"""An outcome names the choices in a tie only up to this number."""
 _REMARK = re.compile(r"[,(:]| [-\u2013] ")
 _ASKS_WHO = Words(r"(?:^|[.:?] )¿?<questions.who>\b")
 _BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
@@ -72,12 +73,19 @@ def offers_things(question: Question) -> bool:
     """
     if question.counting_method.lists:
         return False
-    names = (_REMARK.split(question.choices[each])[0].split() for each in question.candidates)
-    things = [
-        not words or words[0][0].isdigit() or (words[0][0].isupper() and words[-1][0].islower())
-        for words in names
-    ]
-    return 2 * sum(things) >= len(things) > 0
+    names = [question.choices[choice] for choice in question.candidates]
+    things = [name for name in names if _looks_like_thing(name)]
+    return bool(names) and 2 * len(things) >= len(names)
+
+
+def _looks_like_thing(name: str) -> bool:
+    without_remark = _REMARK.split(name)[0]
+    words = without_remark.split()
+    if not words:
+        return True
+    first_initial = words[0][0]
+    last_initial = words[-1][0]
+    return first_initial.isdigit() or (first_initial.isupper() and last_initial.islower())
 
 
 def _asks_who(question: Question) -> bool:
@@ -93,7 +101,9 @@ def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> st
     """Format a non-negative amount whose last digits are decimals."""
     units = amount // 10**decimals
     rest = amount % 10**decimals
-    whole = f"{units:,}".replace(",", gettext("{thousands}{units}").format(thousands="", units=""))
+    # The translation of this text is the language's mark between thousands.
+    thousands_mark = gettext("{thousands}{units}").format(thousands="", units="")
+    whole = f"{units:,}".replace(",", thousands_mark)
     if not decimals:
         return whole
     return gettext("{whole}.{decimals}").format(whole=whole, decimals=f"{rest:0{decimals}}")
@@ -106,7 +116,8 @@ def format_weight(
     denominator = WeightUnit(weight_unit).value.denominator
     if "/" in weight_unit:
         return f"{decimal(weight, decimals, gettext)}/{decimal(denominator, 0, gettext)}"
-    return decimal(weight, decimals + len(str(denominator)) - 1, gettext)
+    unit_decimals = len(str(denominator)) - 1
+    return decimal(weight, decimals + unit_decimals, gettext)
 
 
 def counts_label(question: Question, gettext: Translate = untranslated) -> str:
@@ -119,32 +130,44 @@ def method(question: Question, gettext: Translate = untranslated) -> str:
     return gettext(question.counting_method.title)
 
 
-def round_step(question: Question, each: Round) -> RoundStep:
+def round_step(question: Question, count_round: Round) -> RoundStep:
     """Return how to show a round."""
-    return question.counting_method.round_steps.get(each.step) or RoundStep(each.step)
+    return question.counting_method.round_steps.get(count_round.step) or RoundStep(count_round.step)
 
 
 def tie_subject(question: Question, tie: Tie) -> str:
     """Return what a tie was about, in English."""
-    return {**_COMMON_TIE_STEPS, **question.counting_method.tie_steps}.get(tie.step, tie.step)
+    subjects = {**_COMMON_TIE_STEPS, **question.counting_method.tie_steps}
+    return subjects.get(tie.step, tie.step)
 
 
 def join_names(names: Sequence[str], gettext: Translate = untranslated) -> str:
     """Return names as a list in a sentence: Ann, Ben and Cyn."""
-    return gettext(" and ").join(filter(None, (", ".join(names[:-1]), *names[-1:])))
+    all_but_last = ", ".join(names[:-1])
+    last = names[-1] if names else ""
+    if all_but_last and last:
+        return all_but_last + gettext(" and ") + last
+    return all_but_last or last
 
 
 class CountWording:
     """The sentences and figures of one count.
 
-    `names` are the choices as displayed. `decimals` is the number of decimals in the weights.
-    `name` formats a grade as `names` are formatted.
+    Some methods have a parameter `each`, which is a `Round`.
 
-    `neutral` is for pages and mail. It says "chosen", which suits people and things alike, unless
-    the question asks who. Programs may read the other forms, so those keep "is elected".
-
-    The figures of a `weighted` question are shares if there is a `weight_unit`. `paper` says that
-    some ballots were on paper, so that void answers may be spoilt ones.
+    Args:
+        question: the question.
+        result: its result.
+        names: the choices as displayed.
+        decimals: the number of decimals in the weights.
+        gettext: translates a text.
+        name: formats a grade as `names` are formatted.
+        neutral: for pages and mail. The outcome says "chosen", which suits people and things
+            alike, unless the question asks who. Programs may read the other forms, so those keep
+            "is elected" for people.
+        weighted: the question is counted by weight.
+        weight_unit: the definition's. With one, a weighted question's figures are shares.
+        paper: some ballots were on paper, so void answers may be spoilt ones.
     """
 
     def __init__(  # noqa: PLR0913 - all but three are optional
@@ -164,69 +187,88 @@ class CountWording:
         self.neutral = neutral
         self.weighted = weighted or result.heads is not None
         self.weight_unit = weight_unit
-        self._paper = paper
+        self._has_paper = paper
         self.question = question
         self.result = result
         self.names = names
         self.gettext = gettext
         is_built_in = question.grades == YES_NO_GRADES
-        self.grades = [name(gettext(each) if is_built_in else each) for each in question.grades]
+        self.grades = [name(gettext(grade) if is_built_in else grade) for grade in question.grades]
         self._decimals = decimals
-        self._says_chosen = (
-            not (_asks_who(question) or question.counting_method.lists)
-            if neutral
-            else offers_things(question)
-        )
-        self._round_of, self._of_round = map(gettext, question.counting_method.round_names)
+        if neutral:
+            self._says_chosen = not (_asks_who(question) or question.counting_method.lists)
+        else:
+            self._says_chosen = offers_things(question)
+        round_title, round_in_sentence = question.counting_method.round_names
+        self._round_title = gettext(round_title)
+        self._round_in_sentence = gettext(round_in_sentence)
 
     def outcome(self, *, capital: bool = False) -> str:
-        """Return who is elected or what is decided. `capital` leaves a name's spelling alone."""
-        template, values = self._decision() or self._winners()
+        """Return who is elected or what is decided, without a full stop.
+
+        With `capital` the sentence begins with a capital letter, unless it begins with a name.
+        """
+        template, values = self._phrase_decision() or self._phrase_winners()
         sentence = template.format(*values)
         if capital and not template.startswith("{"):
             sentence = capitalized(sentence)
-        return sentence + self._measures() + self._open_seats() + self._last_tie_break()
+        sentence += self._describe_measures()
+        sentence += self._describe_open_seats()
+        return sentence + self._describe_last_tie_break()
 
-    def _measures(self) -> str:
-        """Return what follows a motion's figures if they are shares, or one of two counts."""
+    def _describe_measures(self) -> str:
+        """Return the clause after a motion's figures, if they are shares or one of two counts."""
         heads = self.result.heads
         gettext = self.gettext
         if not self.question.counting_method.is_motion or self.result.decision in _NOTHING_DECIDED:
             return ""
         if heads is None:
             return self.measured("") if self.weight_unit else ""
-        return self.measured("") + gettext("; {} yes, {} no by heads").format(*heads.counts[:2])
+        by_heads = gettext("; {} yes, {} no by heads").format(heads.counts[YES], heads.counts[NO])
+        return self.measured("") + by_heads
 
     def measured(self, label: str) -> str:
         """Return a label such as "Votes", and what they are measured in unless that is heads."""
         if not self.weighted:
             return label
         gettext = self.gettext
-        return (gettext("{} by shares") if self.weight_unit else gettext("{} by weight")).format(
-            label
-        )
+        template = gettext("{} by shares") if self.weight_unit else gettext("{} by weight")
+        return template.format(label)
 
     def by_heads(self) -> "CountWording | None":
         """Return the wording of a motion's second count, if it has one."""
-        if (heads := self.result.heads) is None:
+        heads = self.result.heads
+        if heads is None:
             return None
         question = replace(
             self.question, majority=self.question.heads_majority, heads_majority=None
         )
-        result = replace(self.result, heads=None, valid=sum(heads.counts), **asdict(heads))
-        return CountWording(question, result, self.names, gettext=self.gettext, paper=self._paper)
+        result = replace(
+            self.result,
+            heads=None,
+            valid=sum(heads.counts),
+            counts=heads.counts,
+            blank=heads.blank,
+            void=heads.void,
+            base=heads.base,
+            needed=heads.needed,
+            withheld=heads.withheld,
+        )
+        return CountWording(
+            question, result, self.names, gettext=self.gettext, paper=self._has_paper
+        )
 
     def counted_by(self, text: str) -> str:
         """Return a text such as `ballots()`, and what it is measured in unless that is heads."""
         gettext = self.gettext
         if not self.weighted:
             return text
-        shares = gettext("{}, counted by shares")
-        weight = gettext("{}, counted by weight")
-        return (shares if self.weight_unit else weight).format(text)
+        if self.weight_unit:
+            return gettext("{}, counted by shares").format(text)
+        return gettext("{}, counted by weight").format(text)
 
-    def _decision(self) -> tuple[str, Sequence[str]] | None:
-        """Return the template and values of an outcome that elects nobody."""
+    def _phrase_decision(self) -> tuple[str, Sequence[str]] | None:
+        """Return the template and values of an outcome that is not about winners; else None."""
         question = self.question
         result = self.result
         gettext = self.gettext
@@ -234,6 +276,7 @@ class CountWording:
             return gettext("no decision: uncounted paper ballots could change the outcome"), ()
         if result.decision in _NOTHING_DECIDED:
             return gettext(_NOTHING_DECIDED[result.decision]), ()
+
         if question.counting_method.is_motion:
             votes = self.figure(result.counts[YES]), self.figure(result.counts[NO])
             templates = {
@@ -244,6 +287,7 @@ class CountWording:
                 ("rejected", "no"): gettext("rejected by the chair's casting vote: {} yes, {} no"),
             }
             return templates[result.decision, result.casting_vote], votes
+
         if not question.default_option:
             return None
         if result.decision == "adopted":
@@ -253,21 +297,25 @@ class CountWording:
         default = self.names[question.choices.index(question.default_option)]
         return gettext("rejected: “{}” prevails"), [default]
 
-    def _winners(self) -> tuple[str, Sequence[str]]:
+    def _phrase_winners(self) -> tuple[str, Sequence[str]]:
+        """Return the template and values of a sentence on who has won."""
         elected = self.result.elected
         gettext = self.gettext
         if not elected:
-            return gettext("no winner") if self._says_chosen else gettext("nobody is elected"), ()
+            template = gettext("no winner") if self._says_chosen else gettext("nobody is elected")
+            return template, ()
         if self.question.counting_method.lists:
-            won = (f"{self.names[each]} {elected.count(each)}" for each in dict.fromkeys(elected))
-            return gettext("seats: {}"), [", ".join(won)]
+            seats = [
+                f"{self.names[choice]} {elected.count(choice)}" for choice in dict.fromkeys(elected)
+            ]
+            return gettext("seats: {}"), [", ".join(seats)]
         if self._says_chosen:
             return gettext("chosen: {}"), [self.join(elected)]
-        one = gettext("{} is elected")
-        several = gettext("{} are elected")
-        return several if elected[1:] else one, [self.join(elected)]
+        template = gettext("{} is elected") if len(elected) == 1 else gettext("{} are elected")
+        return template, [self.join(elected)]
 
-    def _open_seats(self) -> str:
+    def _describe_open_seats(self) -> str:
+        """Return the clause on a run-off or on seats that nobody has won, or ""."""
         result = self.result
         seats = self.question.seats
         gettext = self.gettext
@@ -275,48 +323,55 @@ class CountWording:
         if result.runoff:
             return gettext("; {} go to a run-off").format(self.join(result.runoff))
         if result.decision == "vacant" and not result.elected:
-            one = gettext("; the seat stays vacant")
-            several = gettext("; all seats stay vacant")
-            return one if seats == 1 else several
+            singular = gettext("; the seat stays vacant")
+            plural = gettext("; all seats stay vacant")
+            return singular if seats == 1 else plural
         if not result.elected or empty <= 0:
             return ""
-        one = gettext("; {empty} of {seats} seats stays vacant")
-        several = gettext("; {empty} of {seats} seats stay vacant")
+        singular = gettext("; {empty} of {seats} seats stays vacant")
+        plural = gettext("; {empty} of {seats} seats stay vacant")
         if result.decision != "vacant":
-            one = gettext("; {empty} of {seats} seats stays empty")
-            several = gettext("; {empty} of {seats} seats stay empty")
-        return (one if empty == 1 else several).format(empty=empty, seats=seats)
+            singular = gettext("; {empty} of {seats} seats stays empty")
+            plural = gettext("; {empty} of {seats} seats stay empty")
+        return (singular if empty == 1 else plural).format(empty=empty, seats=seats)
 
-    def _last_tie_break(self) -> str:
+    def _describe_last_tie_break(self) -> str:
         """Return the clause on ties that the lot or the ballot's order broke, and no voter."""
         gettext = self.gettext
-        if not (ties := self._ties_in_outcome()):
+        ties = self._list_ties_in_outcome()
+        if not ties:
             return ""
         clause = gettext("; {by} decided a tie between {names}")
-        if ties[1:]:
+        if len(ties) > 1:
             clause = gettext("; {by} decided {count} ties")
         elif len(ties[0].among) > _MAX_TIED_IN_HEADLINE:
             clause = gettext("; {by} decided a tie")
         by = gettext(_COMMON_TIE_BREAKS[ties[0].by])
         return clause.format(by=by, count=len(ties), names=self.join(ties[0].among))
 
-    def _ties_in_outcome(self) -> list[Tie]:
-        ties = () if self.result.decision in _NOTHING_DECIDED else self.result.ties
-        return [tie for tie in ties if tie.by in _COMMON_TIE_BREAKS and self._matters(tie)]
+    def _list_ties_in_outcome(self) -> list[Tie]:
+        """Return the ties that the outcome's sentence mentions."""
+        if self.result.decision in _NOTHING_DECIDED:
+            return []
+        return [
+            tie for tie in self.result.ties if tie.by in _COMMON_TIE_BREAKS and self._matters(tie)
+        ]
 
     def is_in_outcome(self, tie: Tie) -> bool:
         """Return whether `outcome` says all about a tie: who was tied, what broke it, who won."""
-        is_named = tie.step == "elect" and len(tie.among) <= _MAX_TIED_IN_HEADLINE
-        is_named &= not self.question.counting_method.lists
-        return is_named and self._ties_in_outcome() == [tie]
+        if tie.step != "elect" or self.question.counting_method.lists:
+            return False
+        return len(tie.among) <= _MAX_TIED_IN_HEADLINE and self._list_ties_in_outcome() == [tie]
 
     def _matters(self, tie: Tie) -> bool:
         """Return False for a tie that only ordered the exclusion of losers without any vote."""
-        result = self.result
-        return tie.step != "exclude" or any(
-            choice in result.elected or any(each.votes[choice] for each in result.rounds)
-            for choice in tie.among
-        )
+        if tie.step != "exclude":
+            return True
+        for choice in tie.among:
+            had_votes = any(count_round.votes[choice] for count_round in self.result.rounds)
+            if had_votes or choice in self.result.elected:
+                return True
+        return False
 
     def withheld(self) -> str:
         """Return the number of withheld votes."""
@@ -329,22 +384,19 @@ class CountWording:
 
     def seats(self, number: int) -> str:
         """Return "1 seat" or "3 seats"."""
-        one = self.gettext("{} seat")
-        several = self.gettext("{} seats")
-        return (one if number == 1 else several).format(number)
+        singular = self.gettext("{} seat")
+        plural = self.gettext("{} seats")
+        return (singular if number == 1 else plural).format(number)
 
     def round_mark(self, each: Round, choice: int) -> str:
         """Return what a round did to a choice: "elected", "excluded" or ""."""
-        if (
-            choice in each.elected
-            and self.question.choices[choice] == self.question.none_of_the_above
-        ):
-            return self.gettext("seat stays vacant")
         if choice in each.elected:
-            return self.winners_mark()
+            is_none = self.question.choices[choice] == self.question.none_of_the_above
+            return self.gettext("seat stays vacant") if is_none else self.winners_mark()
         is_excluded = each.of == choice and each.step != "surplus"
-        is_out = is_excluded and not self._excludes_later_copies(each)
-        return self.gettext("excluded") if is_out else ""
+        if is_excluded and not self._excludes_later_copies(each):
+            return self.gettext("excluded")
+        return ""
 
     def winners_mark(self) -> str:
         """Return the word that marks a winner."""
@@ -355,25 +407,30 @@ class CountWording:
         result = self.result
         gettext = self.gettext
         valid = self.figure(result.valid)
-        one = gettext("{} valid vote")
-        several = gettext("{} valid votes")
-        sentence = [(one if valid == "1" else several).format(valid)]
-        sentence.append(gettext("{} blank").format(self.figure(result.blank)))
-        sentence += self._uncounted()
+        singular = gettext("{} valid vote")
+        plural = gettext("{} valid votes")
+        parts = [(singular if valid == "1" else plural).format(valid)]
+        parts.append(gettext("{} blank").format(self.figure(result.blank)))
+        parts += self._describe_uncounted()
         if result.quota:
-            sentence.append(gettext("quota {}").format(self.figure(result.quota // result.unit)))
-        return ", ".join(sentence)
+            parts.append(gettext("quota {}").format(self.figure(result.quota // result.unit)))
+        return ", ".join(parts)
 
     def set_aside(self) -> list[str]:
         """Return the blank, the void and the withheld votes, as far as there are any."""
-        blank = self.gettext("{} blank").format(self.figure(self.result.blank))
-        return [*[blank] * bool(self.result.blank), *self._uncounted()]
+        parts = list[str]()
+        if self.result.blank:
+            parts.append(self.gettext("{} blank").format(self.figure(self.result.blank)))
+        parts += self._describe_uncounted()
+        return parts
 
-    def _uncounted(self) -> Iterator[str]:
+    def _describe_uncounted(self) -> Iterator[str]:
+        """Yield the void and the withheld votes, as far as there are any."""
         result = self.result
         gettext = self.gettext
         if result.void:
-            is_spoilt = self._paper and not result.withdrawn
+            # After a withdrawal, void ballots may also be those that named nobody else.
+            is_spoilt = self._has_paper and not result.withdrawn
             void = gettext("{} spoilt") if is_spoilt else gettext("{} void")
             yield void.format(self.figure(result.void))
         if result.withheld:
@@ -385,7 +442,7 @@ class CountWording:
 
     def round_name(self, number: int) -> str:
         """Return "Round 2", or "Stage 2" where the rules call it that."""
-        return self._round_of.format(number)
+        return self._round_title.format(number)
 
     def describe_step(self, each: Round, name: str = "") -> str:
         """Return what a round did, without its number."""
@@ -396,13 +453,14 @@ class CountWording:
             )
         return description.format(name or self.names[each.of])
 
-    def _excludes_later_copies(self, each: Round) -> bool:
+    def _excludes_later_copies(self, count_round: Round) -> bool:
         """Return whether a round excludes none of the above after it has won a seat."""
-        question = self.question
-        if each.of < 0 or each.step == "surplus":
+        excluded = count_round.of
+        if excluded < 0 or count_round.step == "surplus":
             return False
-        is_none = question.choices[each.of] == question.none_of_the_above
-        return is_none and any(each.of in other.elected for other in self.result.rounds)
+        if self.question.choices[excluded] != self.question.none_of_the_above:
+            return False
+        return any(excluded in other_round.elected for other_round in self.result.rounds)
 
     def tie(self, tie: Tie) -> str:
         """Return who was tied, for what, and what broke the tie."""
@@ -410,26 +468,28 @@ class CountWording:
         among = self.join(tie.among)
         chosen = self.join(tie.chosen)
         if not tie.chosen:
-            return self._open_tie(tie)
-        decided = gettext(tie_subject(self.question, tie))
+            return self._describe_standing_tie(tie)
+        subject = gettext(tie_subject(self.question, tie))
         if tie.round:
-            where = self._of_round.format(tie.round)
-            sentence = gettext("Tie in {}, {}: {}").format(where, decided, among)
+            where = self._round_in_sentence.format(tie.round)
+            sentence = gettext("Tie in {}, {}: {}").format(where, subject, among)
         else:
-            sentence = gettext("Tie, {}: {}").format(decided, among)
+            sentence = gettext("Tie, {}: {}").format(subject, among)
         if tie.by == "all":
             return gettext("{}. They all go on.").format(sentence)
+
         tie_breaks = {**_COMMON_TIE_BREAKS, **self.question.counting_method.tie_breaks}
-        by = gettext(tie_breaks.get(tie.by, tie.by)).format(self._of_round.format(tie.earlier))
+        tie_break = gettext(tie_breaks.get(tie.by, tie.by))
+        by = tie_break.format(self._round_in_sentence.format(tie.earlier))
         return gettext("{}. Broken by {}: {}.").format(sentence, by, chosen)
 
-    def _open_tie(self, tie: Tie) -> str:
+    def _describe_standing_tie(self, tie: Tie) -> str:
         gettext = self.gettext
         sentence = gettext("{names} are tied, and the rules do not break the tie.")
         if tie.round:
             sentence = gettext("{names} are tied in {round}, and the rules do not break the tie.")
         sentence = sentence.format(
-            names=self.join(tie.among), round=self._of_round.format(tie.round)
+            names=self.join(tie.among), round=self._round_in_sentence.format(tie.round)
         )
         effect = gettext("None of them is elected.")
         if tie.step != "elect":
@@ -441,12 +501,14 @@ class CountWording:
         return f"{sentence} {effect}"
 
     def figure(self, amount: int, unit: int = 1, sign: str = "") -> str:
-        """Format an amount with its decimals. `unit` is the value of one vote."""
+        """Format an amount with its decimals.
+
+        `unit` is the value of one vote. `sign` stands before an amount that is not negative.
+        """
         decimals = self._decimals + len(str(unit)) - 1
-        digits = format_weight(
-            abs(amount), self.weight_unit * self.weighted, self.gettext, decimals
-        )
-        return f"{'-' if amount < 0 else sign}{digits}"
+        weight_unit = self.weight_unit if self.weighted else ""
+        digits = format_weight(abs(amount), weight_unit, self.gettext, decimals)
+        return f"-{digits}" if amount < 0 else f"{sign}{digits}"
 
     def heads(self, amount: int) -> str:
         """Format a number of voters, whatever the question counts."""

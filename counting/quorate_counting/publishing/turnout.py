@@ -13,35 +13,40 @@ def describe_turnout(
 ) -> list[str]:
     """Return the turnout by heads, by weight if a rule uses weights, and `describe_counting`."""
     counting = describe_counting(publication, gettext, with_missing=with_missing)
-    return [*_turnout(publication, gettext), *counting]
+    return [*_describe_participation(publication, gettext), *counting]
 
 
-def _turnout(publication: Publication, gettext: Translate) -> Iterator[str]:
+def _describe_participation(publication: Publication, gettext: Translate) -> Iterator[str]:
+    """Yield how many voted: as a share of the electorate, if that is known."""
     definition = publication.definition
     voted = publication.voted
     electorate = publication.electorate
     weight = publication.voted_weight
     if not electorate or not electorate.voters:
-        one = gettext("{} ballot was cast.")
-        several = gettext("{} ballots were cast.")
+        singular = gettext("{} ballot was cast.")
+        plural = gettext("{} ballots were cast.")
         if not definition.by_hands:
-            yield (one if voted == 1 else several).format(voted)
+            yield (singular if voted == 1 else plural).format(voted)
         return
-    quorums = [each.quorum.threshold for each in definition.questions if each.quorum]
 
-    def turnout(sentence: str, part: int, whole: int, unit: str = "") -> str:
-        figures = (format_weight(each, unit, gettext) for each in (part, whole))
-        return sentence.format(*figures, percentage(part, whole, quorums, gettext))
+    quorums = [question.quorum.threshold for question in definition.questions if question.quorum]
+
+    def fill_in(sentence: str, part: int, whole: int, unit: str = "") -> str:
+        return sentence.format(
+            format_weight(part, unit, gettext),
+            format_weight(whole, unit, gettext),
+            percentage(part, whole, quorums, gettext),
+        )
 
     if publication.has_heads:
-        yield turnout(gettext("{} of {} voters voted ({})."), voted, electorate.voters)
+        yield fill_in(gettext("{} of {} voters voted ({})."), voted, electorate.voters)
     if publication.has_weights and weight is not None and electorate.weight:
         sentence = gettext("By weight, that is {} of {} ({}).")
         if definition.weight_unit:
             sentence = gettext("{} of {} shares voted ({}).")
         elif not publication.has_heads:
             sentence = gettext("A weight of {} of {} voted ({}).")
-        yield turnout(sentence, weight, electorate.weight, definition.weight_unit)
+        yield fill_in(sentence, weight, electorate.weight, definition.weight_unit)
 
 
 def describe_counting(
@@ -54,11 +59,13 @@ def describe_counting(
     if publication.definition.by_hands:
         return [gettext("The vote was taken by show of hands.")]
     paper = publication.paper
-    is_meetings = bool(publication.heading)
+    is_meeting_vote = bool(publication.heading)
     sentences: list[str] = []
-    if paper and (paper.marks or not is_meetings):
-        stated = paper if with_missing else replace(paper, marks=paper.ballots, uncounted=0)
-        sentences += describe_paper(stated, gettext)
+    # A meeting's vote mentions paper only if somebody was marked for it.
+    if paper and (paper.marks or not is_meeting_vote):
+        if not with_missing:
+            paper = replace(paper, marks=paper.ballots, uncounted=0)
+        sentences += describe_paper(paper, gettext)
     if publication.definition.roll_call:
         sentences.append(gettext("This was a roll call: the minutes say who voted how."))
     return sentences
@@ -66,20 +73,20 @@ def describe_counting(
 
 def describe_paper(paper: PaperCount, gettext: Translate = untranslated) -> Iterator[str]:
     """Yield the number of paper ballots, and of late marks and missing papers if there are any."""
-    one = gettext("1 ballot was on paper.")
-    several = gettext("{} ballots were on paper.")
-    yield (one if paper.ballots == 1 else several).format(paper.ballots)
+    singular = gettext("1 ballot was on paper.")
+    plural = gettext("{} ballots were on paper.")
+    yield (singular if paper.ballots == 1 else plural).format(paper.ballots)
     if paper.late_marks:
-        one = gettext("1 voter was marked for paper after online voting had ended.")
-        several = gettext("{} voters were marked for paper after online voting had ended.")
-        yield (one if paper.late_marks == 1 else several).format(paper.late_marks)
+        singular = gettext("1 voter was marked for paper after online voting had ended.")
+        plural = gettext("{} voters were marked for paper after online voting had ended.")
+        yield (singular if paper.late_marks == 1 else plural).format(paper.late_marks)
     if paper.uncounted:
-        one = gettext("1 voter was marked for paper, but their paper was not counted in time.")
-        several = gettext(
+        singular = gettext("1 voter was marked for paper, but their paper was not counted in time.")
+        plural = gettext(
             "{} voters were marked for paper, but their papers were not counted in time."
         )
-        yield (one if paper.uncounted == 1 else several).format(paper.uncounted)
+        yield (singular if paper.uncounted == 1 else plural).format(paper.uncounted)
     elif paper.missing:
-        one = gettext("1 voter was marked for paper, but their paper is missing.")
-        several = gettext("{} voters were marked for paper, but their papers are missing.")
-        yield (one if paper.missing == 1 else several).format(paper.missing)
+        singular = gettext("1 voter was marked for paper, but their paper is missing.")
+        plural = gettext("{} voters were marked for paper, but their papers are missing.")
+        yield (singular if paper.missing == 1 else plural).format(paper.missing)

@@ -6,8 +6,9 @@ Every form of a result begins with these sentences. They are derived from the re
 from a method's name.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from quorate_counting.answer_words import misplaced
 from quorate_counting.decision import missed_majorities
@@ -15,7 +16,7 @@ from quorate_counting.publishing.figures import with_measures
 from quorate_counting.publishing.rule_wording import majority_share, share
 from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, counts_label
 from quorate_counting.questions import NO, YES, Question
-from quorate_counting.result import Result
+from quorate_counting.result import Attendance, Result
 from quorate_counting.rules import Majority, Quorum
 
 
@@ -37,55 +38,90 @@ class Verdict:
         return " ".join((self.headline, *self.explanation, *self.reasons))
 
 
+class _QuorumTemplates(NamedTuple):
+    """The sentences on a quorum by heads, and on one by weight, before their figures are put in."""
+
+    by_heads: list[str]
+    by_weight: list[str]
+
+
 def verdict(words: CountWording) -> Verdict:
     """Return the verdict on a count."""
     result = words.result
     headline = words.outcome(capital=True) + "."
+    # If nothing is decided, the reason for that comes first, and the other rules do not matter.
     if result.decision == "no-quorum":
-        return Verdict(headline, (*quorum_reasons(words), *_withdrawals(words), *_doubts(words)))
+        reasons = [*quorum_reasons(words), *_describe_withdrawals(words), *_describe_doubts(words)]
+        return Verdict(headline, tuple(reasons))
     if result.decision == "undecided":
-        return Verdict(headline, (*_doubts(words), *_withdrawals(words), *quorum_reasons(words)))
+        reasons = [*_describe_doubts(words), *_describe_withdrawals(words), *quorum_reasons(words)]
+        return Verdict(headline, tuple(reasons))
+
     if misplaced(words.question):  # in the headline, since lists of votes show nothing else
         headline += " " + words.gettext(
             "Warning: the answers were in the wrong order, so this result may be wrong."
         )
-    reasons = (
-        *_misplaced_answers(words),
-        *_weighting(words),
-        *(_both_majorities(words) if result.heads else _majority(words)),
-        *_motion_tie(words),
-        *_default_option(words),
-        *_vacancies(words),
-        *_list_threshold(words),
-        *_withdrawals(words),
-        *_doubts(words),
+    describe_majorities = _describe_both_majorities if result.heads else _describe_majority
+    reasons = [
+        *_describe_misplaced_answers(words),
+        *_describe_weighting(words),
+        *describe_majorities(words),
+        *_describe_motion_tie(words),
+        *_describe_default_option(words),
+        *_describe_vacancies(words),
+        *_describe_list_threshold(words),
+        *_describe_withdrawals(words),
+        *_describe_doubts(words),
         *quorum_reasons(words),
-    )
-    return Verdict(headline, reasons, tuple(_explanation(words)))
+    ]
+    return Verdict(headline, tuple(reasons), tuple(_explain_method(words)))
 
 
 def brief_verdict(words: CountWording) -> str:
     """Return the headline and the reasons in one line, or only the outcome if no rule applied."""
-    said = verdict(words)
-    return " ".join((said.headline, *said.reasons)) if said.reasons else words.outcome()
+    full_verdict = verdict(words)
+    if not full_verdict.reasons:
+        return words.outcome()
+    return " ".join((full_verdict.headline, *full_verdict.reasons))
 
 
 def announcement(words: CountWording) -> str:
     """Return the headline, with any standing tie and the votes that were not counted."""
-    ties = (words.tie(tie) for tie in words.result.ties if not tie.chosen)
-    more = (*_weighting(words), *_missed(words), *ties, *_withdrawals(words), *_doubts(words))
-    return " ".join((verdict(words).headline, *_misplaced_answers(words), *more))
+    standing_ties = [words.tie(tie) for tie in words.result.ties if not tie.chosen]
+    sentences = [
+        verdict(words).headline,
+        *_describe_misplaced_answers(words),
+        *_describe_weighting(words),
+        *_describe_missed_majorities(words),
+        *standing_ties,
+        *_describe_withdrawals(words),
+        *_describe_doubts(words),
+    ]
+    return " ".join(sentences)
 
 
 def caveats(words: CountWording) -> list[list[str]]:
     """Return the reasons that a reader of the headline must not miss, grouped by topic."""
+    decision = words.result.decision
+    topics = [
+        quorum_reasons(words) if decision == "no-quorum" else (),
+        _describe_misplaced_answers(words),
+        _describe_weighting(words),
+    ]
+    # A headline such as "Rejected: 30 yes, 20 no" needs the rule that explains it.
+    if decision not in {"adopted", "elected"}:
+        if words.question.majority:
+            topics.append(_describe_majority(words))
+        topics.append(_describe_vacancies(words))
+    topics += [
+        _describe_missed_majorities(words),
+        _describe_motion_tie(words),
+        _describe_doubts(words),
+        _describe_withdrawals(words),
+    ]
+
     reasons = verdict(words).reasons
-    quorum = quorum_reasons(words) if words.result.decision == "no-quorum" else ()
-    said = [_weighting, _missed, _motion_tie, _doubts, _withdrawals]
-    if words.result.decision not in {"adopted", "elected"}:  # as in "Rejected: 30 yes, 20 no"
-        said[1:1] = [_majority, _vacancies] if words.question.majority else [_vacancies]
-    topics = (topic(words) for topic in (_misplaced_answers, *said))
-    return [[each for each in topic if each in reasons] for topic in (quorum, *topics)]
+    return [[sentence for sentence in topic if sentence in reasons] for topic in topics]
 
 
 def outcome_json(
@@ -101,15 +137,15 @@ def outcome_json(
     }
 
 
-def _misplaced_answers(words: CountWording) -> Iterator[str]:
+def _describe_misplaced_answers(words: CountWording) -> Iterator[str]:
     """Yield what answers in the wrong order count as. Releases up to 0.5 accepted most."""
     question = words.question
     gettext = words.gettext
     is_motion = question.counting_method.is_motion
     names = question.choices if is_motion else question.grades
-    shown = words.names if is_motion else words.grades
+    display_names = words.names if is_motion else words.grades
     for reading in misplaced(question):
-        word = shown[names.index(reading.name)]
+        word = display_names[names.index(reading.name)]
         yield gettext("{word} counts as {answer}.").format(
             word=word, answer=gettext(reading.counts_as)
         )
@@ -119,12 +155,35 @@ def quorum_reasons(words: CountWording) -> Iterator[str]:
     """Yield the quorum as it applied, if there is one. A verdict has these sentences."""
     quorum = words.question.quorum
     check = words.result.quorum
-    gettext = words.gettext
     if quorum is None or check is None:
         return
-    is_one = check.heads is not None and check.heads.needed == 1
+    needs_one_head = check.heads is not None and check.heads.needed == 1
+    if quorum.counts == "ballots":
+        templates = _phrase_ballots_quorum(quorum, words, needs_one_head=needs_one_head)
+    else:
+        templates = _phrase_attendance_quorum(quorum, words, needs_one_head=needs_one_head)
+
+    def fill_in(sentences: list[str], attendance: Attendance, figure: Callable[[int], str]) -> str:
+        return " ".join(sentences).format(
+            share=share(quorum.threshold, words.gettext, short=True),
+            of=figure(attendance.entitled),
+            needed=figure(attendance.needed),
+            voted=figure(attendance.voted),
+        )
+
+    if check.heads:
+        yield fill_in(templates.by_heads, check.heads, words.heads)
+    if check.weight:
+        yield fill_in(templates.by_weight, check.weight, words.weight)
+
+
+def _phrase_ballots_quorum(
+    quorum: Quorum, words: CountWording, *, needs_one_head: bool
+) -> _QuorumTemplates:
+    """Return the sentences on a quorum of returned ballots."""
+    gettext = words.gettext
     heads = gettext("The quorum was {needed} voters; {voted} voted.")
-    if is_one:
+    if needs_one_head:
         heads = gettext("The quorum was 1 voter; {voted} voted.")
     weight = gettext("The quorum was a weight of {needed}, and {voted} was cast.")
     if quorum.threshold.denominator:
@@ -133,68 +192,65 @@ def quorum_reasons(words: CountWording) -> Iterator[str]:
             "The quorum was {share} of the total weight of {of}, that is {needed}; "
             "{voted} was cast."
         )
-    by_heads = [heads]
-    by_weight = [weight]
     if words.weight_unit:
-        by_weight = [_shares_quorum(quorum, gettext), gettext("Shares that voted: {voted}.")]
-    if quorum.counts != "ballots":
-        by_heads, by_weight = _attendance_quorum(quorum, words, is_one=is_one)
-    measures = ((by_heads, check.heads, words.heads), (by_weight, check.weight, words.weight))
-    for sentences, attendance, figure in measures:
-        if attendance:
-            voted, needed, of = map(figure, attendance)
-            amount = share(quorum.threshold, gettext, short=True)
-            yield " ".join(
-                each.format(share=amount, of=of, needed=needed, voted=voted) for each in sentences
-            )
+        shares = [_phrase_shares_quorum(quorum, gettext), gettext("Shares that voted: {voted}.")]
+        return _QuorumTemplates([heads], shares)
+    return _QuorumTemplates([heads], [weight])
 
 
-def _shares_quorum(quorum: Quorum, gettext: Translate) -> str:
+def _phrase_shares_quorum(quorum: Quorum, gettext: Translate) -> str:
     if quorum.threshold.denominator:
         return gettext("The quorum was {share} of all {of} shares, that is {needed}.")
     return gettext("The quorum was {needed} shares.")
 
 
-def _attendance_quorum(quorum: Quorum, words: CountWording, *, is_one: bool) -> list[list[str]]:
-    """Return the sentences on a meeting's quorum, by heads and by weight."""
+def _phrase_attendance_quorum(
+    quorum: Quorum, words: CountWording, *, needs_one_head: bool
+) -> _QuorumTemplates:
+    """Return the sentences on a quorum of the members at a meeting."""
     gettext = words.gettext
     heads = gettext("The quorum was {needed} members.")
-    if is_one:
+    if needs_one_head:
         heads = gettext("The quorum was 1 member.")
     weight = gettext("The quorum was a weight of {needed}.")
     if quorum.threshold.denominator:
         heads = gettext("The quorum was {share} of {of} members, that is {needed}.")
         weight = gettext("The quorum was {share} of the total weight of {of}, that is {needed}.")
     if words.weight_unit:
-        weight = _shares_quorum(quorum, gettext)
-    there = gettext("Present or represented: {voted}.")
+        weight = _phrase_shares_quorum(quorum, gettext)
+    attendance = gettext("Present or represented: {voted}.")
     if quorum.counts == "present":
-        there = gettext("Present: {voted}.")
-    return [[heads, there], [weight, there]]
+        attendance = gettext("Present: {voted}.")
+    return _QuorumTemplates([heads, attendance], [weight, attendance])
 
 
-def _weighting(words: CountWording) -> Iterator[str]:
-    """Say that a headline's figures are weights, unless it does so itself or programs read it."""
-    is_unsaid = words.neutral and not (words.weight_unit or words.result.heads)
-    if words.weighted and is_unsaid and words.question.counting_method.is_motion:
+def _describe_weighting(words: CountWording) -> Iterator[str]:
+    """Yield the note that a motion's headline has weights, unless the headline says so itself.
+
+    The forms that programs read lack the note.
+    """
+    headline_names_measure = words.weight_unit or words.result.heads
+    is_weighted_motion = words.weighted and words.question.counting_method.is_motion
+    if is_weighted_motion and words.neutral and not headline_names_measure:
         yield words.gettext("Votes are counted by weight.")
 
 
-def _both_majorities(words: CountWording) -> Iterator[str]:
-    yield from _missed(words)
-    yield from with_measures(words, lambda each: next(_majority(each)))
+def _describe_both_majorities(words: CountWording) -> Iterator[str]:
+    """Yield which majority a motion has missed, and what each of the two needed."""
+    yield from _describe_missed_majorities(words)
+    yield from with_measures(words, lambda count_words: next(_describe_majority(count_words)))
 
 
-def _missed(words: CountWording) -> Iterator[str]:
+def _describe_missed_majorities(words: CountWording) -> Iterator[str]:
     """Yield which of a rejected motion's two majorities it lacks."""
     result = words.result
     gettext = words.gettext
     if not result.heads or result.decision != "rejected" or result.casting_vote:
         return
-    first, *more = missed_majorities(result)
-    if more:
+    missed_counts = missed_majorities(result)
+    if len(missed_counts) > 1:
         yield gettext("Both majorities were missed.")
-    elif first is result.heads:
+    elif missed_counts[0] is result.heads:
         yield gettext("The majority by heads was missed.")
     elif words.weight_unit:
         yield gettext("The majority by shares was missed.")
@@ -202,7 +258,8 @@ def _missed(words: CountWording) -> Iterator[str]:
         yield gettext("The majority by weight was missed.")
 
 
-def _majority(words: CountWording) -> Iterator[str]:
+def _describe_majority(words: CountWording) -> Iterator[str]:
+    """Yield the votes that were needed, if a majority applies."""
     question = words.question
     result = words.result
     gettext = words.gettext
@@ -223,7 +280,8 @@ def _majority(words: CountWording) -> Iterator[str]:
     )
 
 
-def _motion_tie(words: CountWording) -> Iterator[str]:
+def _describe_motion_tie(words: CountWording) -> Iterator[str]:
+    """Yield what follows from a tie between yes and no, unless the chair has decided it."""
     question = words.question
     result = words.result
     gettext = words.gettext
@@ -231,26 +289,29 @@ def _motion_tie(words: CountWording) -> Iterator[str]:
         return
     if result.decision == "tied":
         yield gettext("The chair's casting vote will decide.")
-    elif result.heads:
         return
-    elif 0 < result.counts[YES] == result.counts[NO] and question.required_majority == Majority():
+    has_simple_majority = question.required_majority == Majority() and not result.heads
+    yes = result.counts[YES]
+    if has_simple_majority and yes > 0 and yes == result.counts[NO]:
         yield gettext("A tied motion is rejected.")
 
 
-def _default_option(words: CountWording) -> Iterator[str]:
+def _describe_default_option(words: CountWording) -> Iterator[str]:
+    """Yield how the adopted option, and each dropped one, fared against the default option."""
     question = words.question
     result = words.result
     gettext = words.gettext
     if not question.default_option or not result.pairs:
         return
     default = question.choices.index(question.default_option)
-    for option in (*(each for each in result.elected if each != default), *result.dropped):
+    adopted = [option for option in result.elected if option != default]
+    for option in (*adopted, *result.dropped):
         pro = result.pairs[option][default]
         con = result.pairs[default][option]
-        more, fewer = dict(question.ratios).get(question.choices[option], (1, 1))
+        ratio_pro, ratio_con = dict(question.ratios).get(question.choices[option], (1, 1))
         if option not in result.dropped:
             sentence = gettext("“{option}” beat “{default}” by {pro} to {con}.")
-            if more != fewer:
+            if ratio_pro != ratio_con:
                 sentence = gettext(
                     "“{option}” beat “{default}” by {pro} to {con}, and needed {ratio}."
                 )
@@ -270,29 +331,33 @@ def _default_option(words: CountWording) -> Iterator[str]:
             default=words.names[default],
             pro=words.figure(pro),
             con=words.figure(con),
-            ratio=f"{more}:{fewer}",
+            ratio=f"{ratio_pro}:{ratio_con}",
             quorum=words.figure(question.option_quorum),
         )
 
 
-def _vacancies(words: CountWording) -> Iterator[str]:
+def _describe_vacancies(words: CountWording) -> Iterator[str]:
+    """Yield why seats may have stayed vacant."""
     question = words.question
     result = words.result
     gettext = words.gettext
     if question.none_of_the_above:
-        none = question.choices.index(question.none_of_the_above)
+        none_choice = question.choices.index(question.none_of_the_above)
+        none_name = words.names[none_choice]
+        seats_won = sum(count_round.elected.count(none_choice) for count_round in result.rounds)
         if not question.counting_method.transfers_surplus:
-            yield gettext("A candidate had to be ahead of “{}”.").format(words.names[none])
-        elif won := sum(each.elected.count(none) for each in result.rounds):
-            one = gettext("“{name}” won a seat, which stays vacant.")
-            several = gettext("“{name}” won {seats} seats, which stay vacant.")
-            yield (one if won == 1 else several).format(name=words.names[none], seats=won)
-    standing = len(question.candidates) - len(result.withdrawn)
-    if result.decision == "vacant" and standing < question.seats:
+            yield gettext("A candidate had to be ahead of “{}”.").format(none_name)
+        elif seats_won:
+            singular = gettext("“{name}” won a seat, which stays vacant.")
+            plural = gettext("“{name}” won {seats} seats, which stay vacant.")
+            yield (singular if seats_won == 1 else plural).format(name=none_name, seats=seats_won)
+    standing_count = len(question.candidates) - len(result.withdrawn)
+    if result.decision == "vacant" and standing_count < question.seats:
         yield gettext("There were fewer candidates than seats.")
 
 
-def _list_threshold(words: CountWording) -> Iterator[str]:
+def _describe_list_threshold(words: CountWording) -> Iterator[str]:
+    """Yield the threshold for party lists, and the lists that missed it or ran out."""
     question = words.question
     result = words.result
     gettext = words.gettext
@@ -302,68 +367,87 @@ def _list_threshold(words: CountWording) -> Iterator[str]:
         )
         if result.dropped:
             yield gettext("Below this threshold: {}.").format(words.join(result.dropped))
-    sizes = enumerate(zip(result.seats_by_choice, question.list_sizes, strict=False))
-    if full := [choice for choice, (won, size) in sizes if won == size < question.seats]:
-        yield gettext("No candidates left for a further seat: {}.").format(words.join(full))
+
+    exhausted_lists = [
+        choice
+        for choice, size in enumerate(question.list_sizes)
+        if result.elected.count(choice) == size and size < question.seats
+    ]
+    if exhausted_lists:
+        names = words.join(exhausted_lists)
+        yield gettext("No candidates left for a further seat: {}.").format(names)
 
 
-def _withdrawals(words: CountWording) -> Iterator[str]:
+def _describe_withdrawals(words: CountWording) -> Iterator[str]:
+    """Yield who withdrew, and what became of their ballots."""
     result = words.result
     majority = words.question.required_majority
     gettext = words.gettext
     if not result.withdrawn:
         return
-    one = gettext("{} withdrew, and is left out of the count.")
-    several = gettext("{} withdrew, and are left out of the count.")
-    yield (several if result.withdrawn[1:] else one).format(words.join(result.withdrawn))
+    singular = gettext("{} withdrew, and is left out of the count.")
+    plural = gettext("{} withdrew, and are left out of the count.")
+    yield (singular if len(result.withdrawn) == 1 else plural).format(words.join(result.withdrawn))
     if result.void:
-        cast = result.valid + result.blank + result.void + result.withheld
+        votes_cast = result.valid + result.blank + result.void + result.withheld
         yield gettext(
             "Ballots that named nobody else are void. Void votes in all: {void} of {cast}."
-        ).format(void=words.figure(result.void), cast=words.figure(cast))
+        ).format(void=words.figure(result.void), cast=words.figure(votes_cast))
         if majority and majority.of == "yes+no":
             yield gettext("The majority is calculated without them.")
 
 
-def _doubts(words: CountWording) -> Iterator[str]:
+def _describe_doubts(words: CountWording) -> Iterator[str]:
     """Yield the withheld, uncounted and missing ballots, and whether they matter."""
     result = words.result
     papers = words.result.papers
     gettext = words.gettext
-    withheld = result.withheld and result.decision != "no-quorum"
-    if withheld:
+    has_withheld = result.withheld and result.decision != "no-quorum"
+    if has_withheld:
         yield gettext(
             "Votes withheld: {}. Too few ballots have their weight to keep them secret, so they "
             "stay unopened."
         ).format(words.withheld())
-    uncounted = papers and not papers.is_confirmed
-    if uncounted:
-        yield from _papers(words, gettext("Paper ballots not counted by the deadline: {}."))
+    has_uncounted = papers and not papers.is_confirmed
+    if has_uncounted:
+        yield from _describe_papers(
+            words, gettext("Paper ballots not counted by the deadline: {}.")
+        )
     if result.decision == "undecided":
         yield gettext("To reach a decision, the vote must be repeated.")
         return
-    if withheld or uncounted:
+    if has_withheld or has_uncounted:
         yield gettext("They could not have changed the outcome.")
+
     if papers and papers.is_confirmed:
-        yield from _papers(words, gettext("Papers that the tellers report as missing: {}."))
-        yield {
+        yield from _describe_papers(
+            words, gettext("Papers that the tellers report as missing: {}.")
+        )
+        effects = {
             True: gettext("They could have changed the outcome, but the result stands."),
             False: gettext("They could not have changed the outcome."),
             None: gettext("The totals do not show whether they could have changed the outcome."),
-        }[papers.could_change]
+        }
+        yield effects[papers.could_change]
 
 
-def _papers(words: CountWording, sentence: str) -> Iterator[str]:
-    if papers := words.result.papers:
-        yield sentence.format(papers.marks.voters)
-        if papers.votes != papers.marks.voters or (words.weighted and words.weight_unit):
-            weight = words.figure(papers.votes)
-            gettext = words.gettext
-            weight = gettext("at most {}").format(weight) if papers.at_most else weight
-            yield gettext("Their weight is {}.").format(weight)
+def _describe_papers(words: CountWording, sentence: str) -> Iterator[str]:
+    """Yield the sentence with the number of absent papers, and their weight if that says more."""
+    papers = words.result.papers
+    gettext = words.gettext
+    if papers is None:
+        return
+    yield sentence.format(papers.marks.voters)
+    is_in_shares = words.weighted and words.weight_unit
+    if papers.votes != papers.marks.voters or is_in_shares:
+        weight = words.figure(papers.votes)
+        if papers.at_most:
+            weight = gettext("at most {}").format(weight)
+        yield gettext("Their weight is {}.").format(weight)
 
 
-def _explanation(words: CountWording) -> Iterator[str]:
+def _explain_method(words: CountWording) -> Iterator[str]:
+    """Yield how the counting method chose the winners, unless the reasons already say so."""
     question = words.question
     result = words.result
     gettext = words.gettext
@@ -373,13 +457,13 @@ def _explanation(words: CountWording) -> Iterator[str]:
     if not result.valid:
         yield gettext("There was no valid vote.")
     elif method.transfers_surplus:
-        yield from _quota(words)
+        yield from _explain_quota(words)
     elif not result.elected or question.default_option or question.required_majority:
         return
     elif result.rounds:
-        yield from _final_rounds(words)
+        yield from _explain_final_rounds(words)
     elif result.pairs:
-        yield _head_to_head(words)
+        yield _explain_head_to_head(words)
     elif result.grades:
         for choice in result.elected:
             grade = words.grades[result.middle_grade(choice)]
@@ -388,38 +472,39 @@ def _explanation(words: CountWording) -> Iterator[str]:
         yield gettext("The most {} win.").format(counts_label(question, gettext))
 
 
-def _quota(words: CountWording) -> Iterator[str]:
+def _explain_quota(words: CountWording) -> Iterator[str]:
+    """Yield the quota of a single transferable vote, and the winners who stayed below it."""
     result = words.result
     gettext = words.gettext
-    quotas = [each.quota or result.quota for each in result.rounds]
+    quotas = [count_round.quota or result.quota for count_round in result.rounds]
     if result.quota:
-        quota = words.figure(result.quota // result.unit)
-        yield gettext("The quota for a seat was {}.").format(quota)
-    elif quotas:
-        first, last = (words.figure(quotas[at], result.unit) for at in (0, -1))
-        sentence = gettext("The quota for a seat began at {} and ended at {}.")
+        quota_figure = words.figure(result.quota // result.unit)
+        yield gettext("The quota for a seat was {}.").format(quota_figure)
+    elif quotas:  # Meek's quota changes from round to round
+        first = words.figure(quotas[0], result.unit)
+        last = words.figure(quotas[-1], result.unit)
         if first == last:
-            sentence = gettext("The quota for a seat was {}.")
-        yield sentence.format(first, last)
-    short = [
-        choice
-        for each, quota in zip(result.rounds, quotas, strict=True)
-        for choice in each.elected
-        if each.votes[choice] < quota and choice in result.elected
-    ]
-    if short:
+            yield gettext("The quota for a seat was {}.").format(first)
+        else:
+            yield gettext("The quota for a seat began at {} and ended at {}.").format(first, last)
+
+    below_quota = list[int]()
+    for count_round, quota in zip(result.rounds, quotas, strict=True):
+        winners = [choice for choice in count_round.elected if choice in result.elected]
+        below_quota += [winner for winner in winners if count_round.votes[winner] < quota]
+    if below_quota:
         sentence = gettext("Elected below the quota, as no other candidate was left: {}.")
-        yield sentence.format(words.join(short))
+        yield sentence.format(words.join(below_quota))
 
 
-def _final_rounds(words: CountWording) -> Iterator[str]:
+def _explain_final_rounds(words: CountWording) -> Iterator[str]:
     """Yield how each winner won an instant runoff, or the runoff of STAR."""
     result = words.result
     gettext = words.gettext
-    for number, each in enumerate(result.rounds, 1):
-        total = sum(each.votes)
-        for choice in each.elected:
-            votes = each.votes[choice]
+    for number, count_round in enumerate(result.rounds, 1):
+        total = sum(count_round.votes)
+        for choice in count_round.elected:
+            votes = count_round.votes[choice]
             name = words.names[choice]
             if choice not in result.elected or votes * 2 <= total:
                 continue  # the sentence of a tie explains it
@@ -434,17 +519,19 @@ def _final_rounds(words: CountWording) -> Iterator[str]:
                     votes=words.figure(votes),
                     round=number,
                 )
-            elif each.step == "runoff":
+            elif count_round.step == "runoff":
                 sentence = gettext("{} won the runoff of the two with the most points by {} to {}.")
                 yield sentence.format(name, words.figure(votes), words.figure(total - votes))
 
 
-def _head_to_head(words: CountWording) -> str:
+def _explain_head_to_head(words: CountWording) -> str:
+    """Return whether Schulze's winner beat all others directly, or the strongest paths decided."""
     result = words.result
     gettext = words.gettext
-    first = result.elected[0]
+    winner = result.elected[0]
     pairs = result.pairs
-    others = set(range(len(pairs))) - {first, *result.withdrawn}
-    if len(result.elected) == 1 and all(pairs[first][n] > pairs[n][first] for n in others):
-        return gettext("{} beat every other choice head to head.").format(words.names[first])
+    rivals = set(range(len(pairs))) - {winner, *result.withdrawn}
+    beats_all = all(pairs[winner][rival] > pairs[rival][winner] for rival in rivals)
+    if len(result.elected) == 1 and beats_all:
+        return gettext("{} beat every other choice head to head.").format(words.names[winner])
     return gettext("The strongest chains of head-to-head wins decide the order.")
