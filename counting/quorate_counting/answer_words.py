@@ -1,7 +1,9 @@
 """The words for yes, no and abstain, and whether a question has them in the right positions.
 
-A motion's choices, and the grades of `yes-no-abstain`, count by their position. Nodes refuse only
-the misplaced words of `questions.meaning_of`. Whoever signs a definition checks all languages.
+A motion's choices, and the grades of `yes-no-abstain`, count by their position: a motion's first
+choice is yes, whatever it is called. Nodes refuse a misplaced word only if it is one of the few
+that `questions.meaning_of` knows. The program that signs a definition checks the words of all
+languages, with this module.
 """
 
 import re
@@ -12,8 +14,9 @@ from typing import NamedTuple
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question, QuestionError
 from quorate_counting.vocabulary import FIRST_LANGUAGES, Words, languages
 
-_SURE = "<answers.{answer}>"
-_LIKELY = "<answers.likely_{answer}>"
+# Templates for `Words`. `{answer}` stands for "yes", "no" or "abstain".
+_SURE_WORDS = "<answers.{answer}>"
+_LIKELY_WORDS = "<answers.likely_{answer}>"
 _INITIALS = "<answers.{answer}_initials>"
 _CLAUSE_END = re.compile(r"[,:;(/]| [-\N{EN DASH}\N{EM DASH}] ")
 _BEFORE_WORDS = re.compile(r"[\W\d_]*(?:[A-Ca-c][.)] )?")  # a number, a letter or an emoji
@@ -29,26 +32,30 @@ class Reading(NamedTuple):
 
 def meaning_of(text: str) -> str:
     """Return "Yes", "No" or "Abstain" for a word that has just that meaning, else ""."""
-    return _only(_meanings(_SURE, text.strip(" .!¡\N{NO-BREAK SPACE}")))
+    word = text.strip(" .!¡\N{NO-BREAK SPACE}")
+    return _pick_only_meaning(_find_meanings(_SURE_WORDS, word))
 
 
 def likely_meaning(name: str) -> str:
-    """Like `meaning_of`, also for choices such as "Yes, raise it" and "Approve"."""
-    clause = _first_clause(name)
-    return meaning_of(clause) or _only(_meanings(_LIKELY, clause))
+    """Return a meaning as `meaning_of` does, and also for "Yes, raise it" or "Approve"."""
+    clause = _extract_first_clause(name)
+    return meaning_of(clause) or _pick_only_meaning(_find_meanings(_LIKELY_WORDS, clause))
 
 
 def meaning_of_initial(letter: str, names: Sequence[str]) -> str:
     """Return the answer that a teller means by one letter, or "".
 
-    T is yes in Polish and no in Dutch, so the language of the ballot's `names` settles it.
+    T is yes in Polish and no in Dutch, so the language of the ballot's `names` is tried first.
     """
     if len(letter) != 1:
         return ""
-    own = tuple(language for language in languages() if _knows_all(language, names))
-    for tried in (own or FIRST_LANGUAGES, FIRST_LANGUAGES, languages()):
-        if meanings := _meanings(_INITIALS, letter, only=tried):
-            return _only(meanings)
+    ballot_languages = tuple(
+        language for language in languages() if _language_has_all(language, names)
+    )
+    for tried_languages in (ballot_languages or FIRST_LANGUAGES, FIRST_LANGUAGES, languages()):
+        meanings = _find_meanings(_INITIALS, letter, only=tried_languages)
+        if meanings:
+            return _pick_only_meaning(meanings)
     return ""
 
 
@@ -67,10 +74,12 @@ def misplaced(question: Question) -> list[Reading]:
 
     One loose word is not enough: "Reject" may be the yes to "Shall we reject the appeal?".
     """
-    doubted = doubtful(question)
-    if len(doubted) > 1:
-        return doubted
-    return [reading for reading in doubted if meaning_of(_first_clause(reading.name))]
+    doubtful_readings = doubtful(question)
+    if len(doubtful_readings) > 1:
+        return doubtful_readings
+    return [
+        reading for reading in doubtful_readings if meaning_of(_extract_first_clause(reading.name))
+    ]
 
 
 def doubtful(question: Question) -> list[Reading]:
@@ -89,19 +98,20 @@ def answers_field(question: Question) -> str:
 
 def check_answer_order(question: Question) -> None:
     """Raise QuestionError if an answer would count as something other than it says."""
-    wrong = misplaced(question)
-    if not wrong:
+    misplaced_readings = misplaced(question)
+    if not misplaced_readings:
         return
     field = answers_field(question)
     order = MOTION_CHOICES if question.counting_method.is_motion else YES_NO_GRADES
+    reading = misplaced_readings[0]
     raise QuestionError(
         f"{field}: must be the words for {', '.join(order)}, in this order, but "
-        f"{wrong[0].name!r} would count as {wrong[0].counts_as}; leave {field} out to have these",
+        f"{reading.name!r} would count as {reading.counts_as}; leave {field} out to have these",
         code="yes-no-order",
     )
 
 
-def _first_clause(name: str) -> str:
+def _extract_first_clause(name: str) -> str:
     """Return the word that a choice begins with: "Oui" for "1. Oui, avec réserves"."""
     unnumbered = _BEFORE_WORDS.sub("", name, count=1)
     clause = _CLAUSE_END.split(unnumbered)[0]
@@ -111,19 +121,23 @@ def _first_clause(name: str) -> str:
     return words[0] if words else ""
 
 
-def _knows_all(language: str, names: Iterable[str]) -> bool:
-    return all(_meanings(_SURE, _first_clause(name), only=(language,)) for name in names)
+def _language_has_all(language: str, names: Iterable[str]) -> bool:
+    """Return whether each name is a sure word for yes, no or abstain in this language."""
+    return all(
+        _find_meanings(_SURE_WORDS, _extract_first_clause(name), only=(language,)) for name in names
+    )
 
 
-def _meanings(template: str, text: str, only: tuple[str, ...] = ()) -> list[str]:
-    return [answer for answer in MOTION_CHOICES if text in _words(template, answer, only)]
+def _find_meanings(template: str, text: str, only: tuple[str, ...] = ()) -> list[str]:
+    """Return the answers whose list of words has the text. `only` limits the languages."""
+    return [answer for answer in MOTION_CHOICES if text in _load_words(template, answer, only)]
 
 
 @cache
-def _words(template: str, answer: str, only: tuple[str, ...]) -> Words:
+def _load_words(template: str, answer: str, only: tuple[str, ...]) -> Words:
     return Words(template.format(answer=answer.lower()), only)
 
 
-def _only(meanings: Sequence[str]) -> str:
+def _pick_only_meaning(meanings: Sequence[str]) -> str:
     """Return the one meaning. A word with two is treated like an unknown one."""
     return meanings[0] if len(meanings) == 1 else ""

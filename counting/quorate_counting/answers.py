@@ -25,25 +25,25 @@ Profile = Mapping[bytes, int]
 EQUAL_RANK = 255
 """The marker between two choices of equal rank."""
 EQUAL_RANK_WIDE = 0xFFFF
-"""The same marker where a choice takes two bytes."""
+"""The marker between two choices of equal rank, where a choice takes two bytes."""
 SPOILT: Final = 0
-"""Stands in a vote for the answer to a question that a paper ballot has spoilt."""
+"""The value that a vote has in place of an answer, if a paper ballot has spoilt that question."""
 SPOILT_PACKED = b"\xff\xff"
-"""Its encoding, with which no answer begins. A count takes it as void."""
+"""The encoding of `SPOILT`. No answer begins with these bytes. A count takes it as void."""
 
 
 def check(question: Question, answer: object) -> str:
     """Return why an answer is invalid, or "" if it is valid. The text reveals no choice."""
     if not isinstance(answer, list | tuple):
         return "an answer is a list"
-    given = cast("Sequence[object]", answer)
-    if not given:
+    entries = cast("Sequence[object]", answer)
+    if not entries:
         return "" if question.blank else "this question can't be left blank"
     if question.kind == "scoring":
-        return _check_scores(question, given)
+        return _check_scores(question, entries)
     if question.kind == "choosing":
-        return _check_choices(question, given) or _check_count(question, len(given), "choose")
-    return _check_ranks(question, given)
+        return _check_choices(question, entries) or _check_count(question, len(entries), "choose")
+    return _check_ranks(question, entries)
 
 
 def pack(question: Question, answer: Sequence[int] | Sequence[Sequence[int]]) -> bytes:
@@ -75,13 +75,13 @@ def unpack(question: Question, packed: bytes) -> Answer:
         return tuple(numbers)
     ranks: list[tuple[int, ...]] = []
     marker = _equal_rank_marker(question)
-    shares = False
+    joins_last_rank = False
     for number in numbers:
         if number == marker:
-            shares = True
-        elif shares:
+            joins_last_rank = True
+        elif joins_last_rank:
             ranks[-1] += (number,)
-            shares = False
+            joins_last_rank = False
         else:
             ranks.append((number,))
     return tuple(ranks)
@@ -91,7 +91,7 @@ def unpack_numbers(question: Question, packed: bytes) -> Sequence[int]:
     """Return the choices and equal-rank markers of a packed answer, in order."""
     if not is_wide(question):
         return packed
-    return tuple(int.from_bytes(packed[at : at + 2]) for at in range(0, len(packed), 2))
+    return tuple(int.from_bytes(packed[offset : offset + 2]) for offset in range(0, len(packed), 2))
 
 
 def is_wide(question: Question) -> bool:
@@ -103,30 +103,32 @@ def _equal_rank_marker(question: Question) -> int:
     return EQUAL_RANK_WIDE if is_wide(question) else EQUAL_RANK
 
 
-def _check_count(question: Question, named: int, verb: str) -> str:
-    if question.min <= named <= question.max:
+def _check_count(question: Question, named_count: int, verb: str) -> str:
+    """Return why the question does not allow naming this many choices, or "" if it does."""
+    if question.min <= named_count <= question.max:
         return ""
     if question.min == question.max:
-        return f"{verb} {question.min}, not {named}"
-    return f"{verb} {question.min} to {question.max}, not {named}"
+        return f"{verb} {question.min}, not {named_count}"
+    return f"{verb} {question.min} to {question.max}, not {named_count}"
 
 
 def _check_choices(question: Question, numbers: Sequence[object]) -> str:
-    """Check the choices of one rank."""
-    known = range(len(question.choices))
-    before = -1
+    """Return why the chosen choices, or those of one rank, are invalid, or "" if they are not."""
+    valid_numbers = range(len(question.choices))
+    previous = -1
     for number in numbers:
-        if type(number) is not int or number not in known:
-            return f"a choice is a whole number from 0 to {len(known) - 1}"
-        if number <= before:
+        if type(number) is not int or number not in valid_numbers:
+            return f"a choice is a whole number from 0 to {len(valid_numbers) - 1}"
+        if number <= previous:
             return "choices stand in ascending order, none of them twice"
-        before = number
+        previous = number
     return ""
 
 
 def _check_ranks(question: Question, ranks: Sequence[object]) -> str:
-    ranked: set[object] = set()
-    named = 0
+    """Return why a ranking is invalid, or "" if it is valid."""
+    ranked_choices: set[object] = set()
+    named_count = 0
     for rank in ranks:
         if not isinstance(rank, list | tuple) or not rank:
             return "a rank is a list of at least one choice"
@@ -135,19 +137,21 @@ def _check_ranks(question: Question, ranks: Sequence[object]) -> str:
             return problem
         if len(choices) > 1 and not question.counting_method.equal_ranks:
             return "two choices can't have the same rank here"
-        ranked.update(choices)
-        named += len(choices)
-        if len(ranked) < named:
+        ranked_choices.update(choices)
+        named_count += len(choices)
+        if len(ranked_choices) < named_count:
             return "a choice can have only one rank"
-    return _check_count(question, named, "rank")
+    return _check_count(question, named_count, "rank")
 
 
 def _check_scores(question: Question, scores: Sequence[object]) -> str:
+    """Return why the scores are invalid, or "" if they are valid."""
     if len(scores) != len(question.choices):
         return f"there must be {len(question.choices)} scores, one for each choice, -1 for none"
-    given = 0
+    scored_count = 0
     for score in scores:
         if type(score) is not int or not -1 <= score <= question.best:
             return f"a score is a whole number from 0 to {question.best}, or -1 for none"
-        given += score >= 0
-    return _check_count(question, given, "score")
+        if score >= 0:
+            scored_count += 1
+    return _check_count(question, scored_count, "score")

@@ -37,19 +37,29 @@ def count(
     if question.rule not in _COUNTERS:
         raise QuestionError(f"method: {question.method} is not known")
     context = context or Context()
-    given = {packed: weight for packed, weight in profile.items() if packed and weight}
-    spoilt = given.pop(SPOILT_PACKED, 0)
-    drawn = Lot(question, profile, lot)
+
+    # A blank answer packs to no bytes. The counters see neither blank nor spoilt answers.
+    blank = profile.get(b"", 0)
+    answers = {packed: weight for packed, weight in profile.items() if packed and weight}
+    spoilt = answers.pop(SPOILT_PACKED, 0)
+
+    tie_lot = Lot(question, profile, lot)
     slate = Slate(question, context.withdrawn)
-    standing, void = slate.translate(given)
-    counted = _count_votes(slate.question, standing, drawn.renumbered(slate.originals))
-    void += counted.void + spoilt
-    counted = slate.restore(replace(counted, blank=profile.get(b"", 0), void=void))
-    return decide(question, counted, drawn, context)
+    slate_answers, only_withdrawn = slate.translate(answers)
+    slate_result = _count_votes(slate.question, slate_answers, tie_lot.renumbered(slate.originals))
+
+    void = only_withdrawn + slate_result.void + spoilt
+    result = slate.restore(replace(slate_result, blank=blank, void=void))
+    return decide(question, result, tie_lot, context)
 
 
-def _count_votes(question: Question, given: Profile, lot: Lot) -> Result:
+def _count_votes(question: Question, answers: Profile, lot: Lot) -> Result:
+    """Run the method's counter. Without a valid answer, return a result of zeros (rule 3)."""
     zeros = (0,) * len(question.choices)
-    nothing = Result(blank=0, valid=0, elected=(), counts=zeros, unit=unit_of(question))
-    counted = _COUNTERS[question.rule](question, given, lot) if given else nothing
-    return counted if counted.valid else replace(nothing, void=counted.void)
+    empty_result = Result(blank=0, valid=0, elected=(), counts=zeros, unit=unit_of(question))
+    if not answers:
+        return empty_result
+    result = _COUNTERS[question.rule](question, answers, lot)
+    if not result.valid:
+        return replace(empty_result, void=result.void)
+    return result

@@ -20,10 +20,20 @@ from itertools import takewhile
 
 from quorate_counting.answers import Profile, pack
 from quorate_counting.methods.common import TieBreaker, fill_seats, group_by_value
-from quorate_counting.questions import NO, YES, Question, QuestionError
+from quorate_counting.questions import (
+    DEFAULT_RUNOFF,
+    DEFAULT_TOP,
+    NO,
+    YES,
+    Question,
+    QuestionError,
+)
 from quorate_counting.result import Attendance, Decision, HeadsCount, QuorumCheck, Result, Tie
 from quorate_counting.rules import Headcount, Majority, Presence, Quorum
 from quorate_counting.tie_break import Lot
+
+_SAME_BASE_FOR_ALL = frozenset({"ballots", "present", "entitled"})
+"""The bases of a majority that do not depend on a candidate's own yes and no votes."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -54,46 +64,50 @@ class Context:
 
 def has_rules(question: Question) -> bool:
     """Return whether the question's result has a `decision`."""
-    return bool(
+    has_stated_rule = bool(
         question.quorum
         or question.required_majority
         or question.none_of_the_above
         or question.default_option
-        or (question.seats > len(question.choices) and not question.counting_method.lists)
     )
+    if has_stated_rule:
+        return True
+    # Too few candidates leave a seat vacant, which is a decision too. A list can take many seats.
+    return question.seats > len(question.choices) and not question.counting_method.lists
 
 
 def needs_electorate(question: Question) -> bool:
     """Return whether a rule of the question is a share of everybody entitled."""
-    return bool(
-        (question.quorum and question.quorum.threshold.denominator)
-        or any(each.of == "entitled" for each in question.stated_majorities)
-    )
+    if question.quorum and question.quorum.threshold.denominator:
+        return True
+    return any(majority.of == "entitled" for majority in question.stated_majorities)
 
 
 def needs_meeting(question: Question) -> bool:
     """Return whether a rule of the question depends on who is present."""
-    return bool(
-        (question.quorum and question.quorum.counts != "ballots")
-        or any(each.of == "present" for each in question.stated_majorities)
-    )
+    if question.quorum and question.quorum.counts != "ballots":
+        return True
+    return any(majority.of == "present" for majority in question.stated_majorities)
 
 
 def check_quorum(
     quorum: Quorum, voted: Headcount, entitled: Headcount, presence: Presence | None = None
 ) -> QuorumCheck:
     """Compare a turnout with a quorum. This also serves while voting is open."""
-    if presence is not None:
-        counted = {"ballots": voted, "present": presence.present, "represented": presence.attending}
-        voted = counted[quorum.counts]
-        entitled = presence.entitled if quorum.counts == "ballots" else presence.members
-    heads, weight = (
-        Attendance(returned, quorum.threshold.needed(of), of)
-        for returned, of in zip(voted, entitled, strict=True)
-    )
-    return QuorumCheck(
-        heads if quorum.by != "weight" else None, weight if quorum.by != "heads" else None
-    )
+    if presence is not None:  # rule 6
+        if quorum.counts == "ballots":
+            entitled = presence.entitled
+        else:
+            entitled = presence.members
+            voted = presence.present if quorum.counts == "present" else presence.attending
+
+    heads = None
+    if quorum.by != "weight":
+        heads = Attendance(voted.voters, quorum.threshold.needed(entitled.voters), entitled.voters)
+    weight = None
+    if quorum.by != "heads":
+        weight = Attendance(voted.weight, quorum.threshold.needed(entitled.weight), entitled.weight)
+    return QuorumCheck(heads, weight)
 
 
 def decide(question: Question, result: Result, lot: Lot, context: Context) -> Result:
@@ -104,15 +118,15 @@ def decide(question: Question, result: Result, lot: Lot, context: Context) -> Re
         raise QuestionError("present: only a meeting's vote can have a rule about those present")
     if context.entitled is None and context.presence is None and needs_electorate(question):
         raise QuestionError("entitled: the rule needs the number of voters who were entitled")
+
     result = replace(result, void=result.void + context.invalid)
     if question.counting_method.is_motion:
         result = _decide_motion(question, result, context)
     elif question.default_option:
-        is_adopted = any(choice in question.candidates for choice in result.elected)
-        fails: Decision = "tied" if _standing_tie(result) else "rejected"
-        result = replace(result, decision="adopted" if is_adopted else fails)
+        result = _decide_against_default(question, result)
     else:
         result = _decide_seats(question, result, lot, context)
+
     if question.quorum is None:
         return result
     returned = result.valid + result.blank + result.void
@@ -125,13 +139,10 @@ def decide(question: Question, result: Result, lot: Lot, context: Context) -> Re
 
 def without_winners(result: Result) -> Result:
     """Return a result that shows its votes, and elects nobody."""
-    return replace(
-        result,
-        elected=(),
-        runoff=(),
-        ties=tuple(tie for tie in result.ties if tie.round and tie.step != "elect"),
-        rounds=tuple(replace(each, elected=()) for each in result.rounds),
-    )
+    # Ties on the way still explain the rounds. Ties for a seat no longer matter.
+    ties = tuple(tie for tie in result.ties if tie.round and tie.step != "elect")
+    rounds = tuple(replace(count_round, elected=()) for count_round in result.rounds)
+    return replace(result, elected=(), runoff=(), ties=ties, rounds=rounds)
 
 
 def awaits_casting_vote(question: Question, result: Result) -> bool:
@@ -149,40 +160,43 @@ def with_casting_vote(question: Question, result: Result, *, yes: bool) -> Resul
 
 
 def runoff_candidates(question: Question, result: Result) -> tuple[int, ...]:
-    """Return who goes to a run-off after a missed majority or a standing tie; often nobody."""
-    tie = _standing_tie(result)
+    """Return the candidates of a run-off after a missed majority or a standing tie, if any."""
+    tie = _find_standing_tie(result)
     if tie is None:
         return result.runoff
     if result.decision in {"no-quorum", "undecided"} or len(result.elected) >= question.seats:
         return ()
     if tie.step == "elect":
-        return tuple(each for each in question.candidates if each in tie.among)
+        return tuple(choice for choice in question.candidates if choice in tie.among)
     # The tie stopped the count on its way, so everybody who was still in it goes on.
-    out = {*result.elected, *result.withdrawn, *(each.of for each in result.rounds)}
-    return tuple(each for each in question.candidates if each not in out)
+    out_of_count = {*result.elected, *result.withdrawn}
+    out_of_count.update(count_round.of for count_round in result.rounds)
+    return tuple(choice for choice in question.candidates if choice not in out_of_count)
 
 
 def runoff_question(question: Question, result: Result) -> Question:
     """Return the run-off for the open seats. Raises ValueError if there is none.
 
-    Most votes win. Only a count that a tie stopped on its way, or that has a default option, keeps
-    its method.
+    The run-off is by plurality. It keeps the question's method only if a tie stopped the count on
+    its way, or if there is a default option.
     """
     candidates = runoff_candidates(question, result)
-    tie = _standing_tie(result)
+    tie = _find_standing_tie(result)
     if not candidates:
         raise ValueError(f"question {question.id} needs no run-off")
     seats = question.seats - len(result.elected)
     narrowed = replace(with_candidates(question, candidates), seats=seats, min=1)
-    if question.default_option or (tie and tie.step != "elect"):
+    was_stopped_by_tie = tie is not None and tie.step != "elect"
+    if question.default_option or was_stopped_by_tie:
         return narrowed
+    # The options that only other methods have go back to their defaults.
     return replace(
         narrowed,
         method="plurality",
         max=min(seats, len(narrowed.choices)),
         majority=None,
-        runoff=2,
-        top=5,
+        runoff=DEFAULT_RUNOFF,
+        top=DEFAULT_TOP,
         grades=(),
         no_opinion=False,
         threshold=None,
@@ -192,57 +206,78 @@ def runoff_question(question: Question, result: Result) -> Question:
 
 def with_candidates(question: Question, candidates: Sequence[int]) -> Question:
     """Return a question with only these candidates, followed by its other choices."""
-    others = [at for at in range(len(question.choices)) if at not in question.candidates]
+    others = [
+        choice for choice in range(len(question.choices)) if choice not in question.candidates
+    ]
     choices = [*candidates, *others]
-    names = tuple(question.choices[at] for at in choices)
-    details = tuple(question.details[at] for at in choices) if question.details else ()
+    names = tuple(question.choices[choice] for choice in choices)
+
+    details = tuple(question.details[choice] for choice in choices) if question.details else ()
+    if not any(choice_details.as_json() for choice_details in details):
+        details = ()
+    list_sizes: tuple[int, ...] = ()
+    if question.list_sizes:
+        list_sizes = tuple(question.list_sizes[choice] for choice in choices)
+
     return replace(
         question,
         choices=names,
-        details=details if any(each.as_json() for each in details) else (),
+        details=details,
         min=min(question.min, len(names)),
         max=min(question.max, len(names)),
-        ratios=tuple(each for each in question.ratios if each[0] in names),
-        list_sizes=tuple(question.list_sizes[at] for at in choices) if question.list_sizes else (),
+        ratios=tuple((name, ratio) for name, ratio in question.ratios if name in names),
+        list_sizes=list_sizes,
     )
 
 
-def _base(majority: Majority, for_or_against: int, result: Result, context: Context) -> int:
+def _compute_base(majority: Majority, for_or_against: int, result: Result, context: Context) -> int:
+    """Return the number of votes that a majority is a share of."""
     entitled = present = context.entitled or Headcount()
     if context.presence is not None:
         entitled = context.presence.entitled
         present = context.presence.voting
-    return {
+    bases = {
         "yes+no": for_or_against,
         "yes+no+invalid": for_or_against + result.void,
         "ballots": result.valid + result.blank + result.void,
         "present": present.weight if context.weighted else present.voters,
         "entitled": entitled.weight if context.weighted else entitled.voters,
-    }[majority.of]
+    }
+    return bases[majority.of]
 
 
 def _decide_motion(question: Question, result: Result, context: Context) -> Result:
+    """Return a motion's result as adopted, rejected or tied (rules 2 and 8)."""
     majority = question.majority or Majority()
-    base = _base(majority, result.counts[YES] + result.counts[NO], result, context)
-    by_heads = question.heads_majority
-    heads = _count_heads(question, by_heads, context) if by_heads else None
+    base = _compute_base(majority, result.counts[YES] + result.counts[NO], result, context)
+    heads = None
+    if question.heads_majority:
+        heads = _count_heads(question, question.heads_majority, context)
     result = replace(result, base=base, needed=majority.threshold.needed(base), heads=heads)
-    missed = missed_majorities(result)
-    if question.casting_vote and missed and all(map(_is_tied, missed)):
+
+    missed_counts = missed_majorities(result)
+    if not missed_counts:
+        return replace(result, decision="adopted")
+    if question.casting_vote and all(map(_is_tied, missed_counts)):
         return replace(result, decision="tied")
-    return replace(result, decision="rejected" if missed else "adopted")
+    return replace(result, decision="rejected")
 
 
 def missed_majorities(result: Result) -> list[Result | HeadsCount]:
     """Return the counts in which a motion has too few yes votes: the result, or its `heads`."""
-    return [each for each in (result, result.heads) if each and each.counts[YES] < each.needed]
+    tallies = (result, result.heads)
+    return [tally for tally in tallies if tally and tally.counts[YES] < tally.needed]
 
 
-def _is_tied(counted: Result | HeadsCount) -> bool:
-    return 0 < counted.counts[YES] == counted.counts[NO] == counted.needed - 1
+def _is_tied(tally: Result | HeadsCount) -> bool:
+    """Return whether yes equals no, and one more yes vote would reach the majority."""
+    yes = tally.counts[YES]
+    no = tally.counts[NO]
+    return yes > 0 and yes == no and yes + 1 == tally.needed
 
 
 def _count_heads(question: Question, majority: Majority, context: Context) -> HeadsCount:
+    """Count a weighted motion again with one vote for each voter."""
     if context.heads is None:
         raise QuestionError("heads_majority: the rule needs the number of voters for each answer")
     answers = (pack(question, (choice,)) for choice in range(len(question.choices)))
@@ -250,65 +285,101 @@ def _count_heads(question: Question, majority: Majority, context: Context) -> He
     blank = context.heads.get(b"", 0)
     void = sum(context.heads.values()) - sum(counts) - blank + context.invalid_heads
     totals = Result(blank=blank, valid=sum(counts), void=void, elected=())
-    base = _base(majority, counts[YES] + counts[NO], totals, replace(context, weighted=False))
+    base = _compute_base(
+        majority, counts[YES] + counts[NO], totals, replace(context, weighted=False)
+    )
     return HeadsCount(counts, blank, void, base, majority.threshold.needed(base))
 
 
+def _decide_against_default(question: Question, result: Result) -> Result:
+    """Return a result as adopted if an option other than the default one has won."""
+    if any(choice in question.candidates for choice in result.elected):
+        return replace(result, decision="adopted")
+    if _find_standing_tie(result):
+        return replace(result, decision="tied")
+    return replace(result, decision="rejected")
+
+
 def _decide_seats(question: Question, result: Result, lot: Lot, context: Context) -> Result:
+    """Return an election's result with the winners that meet the rules, and its decision."""
     if question.counting_method.yes_or_no:
         result = _elect_by_yes_votes(question, result, lot, context)
     elif question.counting_method.counter == "plurality":
         result = _elect_by_totals(question, result, lot, context)
     elif question.none_of_the_above:
         result = _elect_ahead_of_none(question, result, lot)
+
     decision: Decision = "vacant"
     if len(result.elected) == question.seats:
         decision = "elected"
-    elif _standing_tie(result):
+    elif _find_standing_tie(result):
         decision = "tied"
     elif result.runoff:
         decision = "run-off"
     return replace(result, decision=decision)
 
 
-def _standing_tie(result: Result) -> Tie | None:
+def _find_standing_tie(result: Result) -> Tie | None:
+    """Return the first tie that nothing has broken."""
     return next((tie for tie in result.ties if not tie.chosen), None)
 
 
 def _elect_by_yes_votes(question: Question, result: Result, lot: Lot, context: Context) -> Result:
+    """Elect the candidates with the most yes votes, of those who reach the majority."""
     majority = question.majority or Majority()
+    # Each candidate's no, abstain and yes votes. A result without a valid answer has no grades.
     votes = result.grades or ((0, 0, 0),) * len(question.choices)
-    bases = [_base(majority, yes + no, result, context) for no, _, yes in votes]
+    no_votes = [no for no, _, _ in votes]
+    bases = [_compute_base(majority, yes + no, result, context) for no, _, yes in votes]
     needed = tuple(map(majority.threshold.needed, bases))
-    passed = {choice: yes for choice, yes in enumerate(result.counts) if yes >= needed[choice]}
-    fewer_no: TieBreaker = ("no-votes", lambda among: {each: -votes[each][0] for each in among})
-    elected, ties = fill_seats(group_by_value(passed), question.seats, lot, [fewer_no])
+
+    qualified = {choice: yes for choice, yes in enumerate(result.counts) if yes >= needed[choice]}
+    by_fewer_no_votes: TieBreaker = (
+        "no-votes",
+        lambda among: {choice: -no_votes[choice] for choice in among},
+    )
+    elected, ties = fill_seats(group_by_value(qualified), question.seats, lot, [by_fewer_no_votes])
+
     result = replace(result, elected=elected, ties=ties, grades=votes, needed_by_choice=needed)
-    if majority.of in {"ballots", "present", "entitled"}:
+    if majority.of in _SAME_BASE_FOR_ALL:
         return replace(result, base=bases[0], needed=needed[0])
     return result
 
 
 def _elect_by_totals(question: Question, result: Result, lot: Lot, context: Context) -> Result:
+    """Elect the highest totals that reach the majority and beat none of the above (rule 3)."""
     if question.majority:
-        base = _base(question.majority, result.valid, result, context)
+        base = _compute_base(question.majority, result.valid, result, context)
         result = replace(result, base=base, needed=question.majority.threshold.needed(base))
+
     candidates = question.candidates
-    to_beat = sum(got for choice, got in enumerate(result.counts) if choice not in candidates)
-    ahead = {each: result.counts[each] for each in candidates if result.counts[each] > to_beat}
-    passed = {choice: got for choice, got in ahead.items() if got >= result.needed}
-    elected, ties = fill_seats(group_by_value(passed), question.seats, lot)
+    votes_for_none = sum(
+        votes for choice, votes in enumerate(result.counts) if choice not in candidates
+    )
+    qualified: dict[int, int] = {}
+    unqualified: dict[int, int] = {}
+    for choice in candidates:
+        votes = result.counts[choice]
+        if votes > votes_for_none and votes >= result.needed:
+            qualified[choice] = votes
+        elif votes:
+            unqualified[choice] = votes
+    elected, ties = fill_seats(group_by_value(qualified), question.seats, lot)
     result = replace(result, elected=elected, ties=ties)
-    if not question.majority or len(passed) >= question.seats or to_beat >= result.needed:
+
+    if not question.majority or len(qualified) >= question.seats:
+        return result
+    if votes_for_none >= result.needed:
         return result
     # Without a majority for none of the above, the candidates behind it stay in the race too.
-    others = {n: result.counts[n] for n in candidates if n not in passed and result.counts[n]}
-    return _with_runoff(result, group_by_value(others), question.seats - len(elected), question)
+    vacancies = question.seats - len(elected)
+    return _add_runoff(result, group_by_value(unqualified), vacancies, question)
 
 
-def _with_runoff(
+def _add_runoff(
     result: Result, order: Sequence[tuple[int, ...]], vacancies: int, question: Question
 ) -> Result:
+    """Return the result with a run-off among the first candidates of `order` (rule 4)."""
     places = vacancies * question.runoff
     runoff: tuple[int, ...] = ()
     ties: tuple[Tie, ...] = ()
@@ -317,23 +388,37 @@ def _with_runoff(
             break
         runoff += level
         if len(runoff) > places:
-            ties = (Tie("runoff", level, level, "all"),)
+            ties = (Tie("runoff", among=level, chosen=level, by="all"),)
     if len(runoff) <= vacancies:  # a run-off without a contest would only waive the majority
         return result
     return replace(result, runoff=tuple(sorted(runoff)), ties=ties)
 
 
 def _elect_ahead_of_none(question: Question, result: Result, lot: Lot) -> Result:
-    none = question.choices.index(question.none_of_the_above)
+    """Elect only the candidates who are ahead of none of the above."""
+    none_choice = question.choices.index(question.none_of_the_above)
     if result.order:
-        ahead = takewhile(lambda level: none not in level, result.order)
-        elected, ties = fill_seats(ahead, question.seats, lot)
+        levels_ahead = takewhile(lambda level: none_choice not in level, result.order)
+        elected, ties = fill_seats(levels_ahead, question.seats, lot)
         return replace(result, elected=elected, ties=ties)
+
     if question.counting_method.transfers_surplus:
-        return replace(result, elected=tuple(each for each in result.elected if each != none))
+        # None of the above stood once for each seat, and the seats that it won stay vacant.
+        elected = tuple(choice for choice in result.elected if choice != none_choice)
+        return replace(result, elected=elected)
+
     # Seat by seat: once none of the above wins one, the later rounds decide nothing.
-    last = next((n for n, each in enumerate(result.rounds, 1) if none in each.elected), 0)
-    if last and question.seats > 1:
-        ties = tuple(tie for tie in result.ties if tie.round <= last)
-        result = replace(result, rounds=result.rounds[:last], ties=ties)
-    return replace(result, elected=tuple(takewhile(lambda each: each != none, result.elected)))
+    last_round = _find_electing_round(result, none_choice)
+    if last_round and question.seats > 1:
+        ties = tuple(tie for tie in result.ties if tie.round <= last_round)
+        result = replace(result, rounds=result.rounds[:last_round], ties=ties)
+    elected = tuple(takewhile(lambda choice: choice != none_choice, result.elected))
+    return replace(result, elected=elected)
+
+
+def _find_electing_round(result: Result, choice: int) -> int:
+    """Return the number of the round that elects a choice, from 1; 0 if none does."""
+    for number, count_round in enumerate(result.rounds, 1):
+        if choice in count_round.elected:
+            return number
+    return 0

@@ -22,17 +22,21 @@ VERSION = 1
 RULES_VERSION = 2
 LATEST_VERSION = 3
 """A definition has the lowest version that can express it. Version 3 needs data format 6."""
+# The values of `Definition.codes`.
 ELECTION_CODES = "election"
 LASTING_CODES = "lasting"
+# The values of `Definition.audience`.
 PUBLIC = "public"
 MEMBERS = "members"
+
 MAX_LATECOMERS = 100_000
 MAX_QUESTIONS = 100
 MAX_GROUPS = 200
 MAX_TITLE_BYTES = 1000
 MAX_TIME_US = 2**53 - 1
 """In the year 2255. Larger integers are not interoperable in JSON."""
-MAX_PAPER_S = 90 * 86_400
+_DAY_S = 86_400
+MAX_PAPER_S = 90 * _DAY_S
 _FLAGS = (
     "by_hands",
     "close_by_hand",
@@ -43,6 +47,27 @@ _FLAGS = (
     "roll_call",
     "weighted",
 )
+"""The fields that are true or false. Each is false by default."""
+_FIELD_NAMES = frozenset(
+    {
+        "audience",
+        "codes",
+        "description",
+        "ends",
+        "groups",
+        "latecomers",
+        "opens",
+        "paper",
+        "questions",
+        "quorum",
+        "title",
+        "turnout",
+        "version",
+        "weight_unit",
+        *_FLAGS,
+    }
+)
+"""Every field that `Definition.from_json` accepts."""
 
 
 def default_latecomers(entries: int) -> int:
@@ -79,16 +104,17 @@ class Definition:
             otherwise.
         description: a text in Markdown, shown above the questions.
         codes: "election" for codes that vote in this election alone, or "lasting" for the members'
-            own. Either gives it an electorate. If it is empty, the roll says who may vote.
-        audience: who may read it, "public" or "members".
-        latecomers: how many members may be added to its electorate; None for `default_latecomers`.
-        officers_see_voters: the ballot says that officers see who has voted, and they do even if
-            it is sealed.
-        paper_s: allows paper ballots, until this many seconds after the end. It gives it an
-            electorate.
+            own. With either, the election has its own list of voters, the electorate. If `codes`
+            is empty, the roll says who may vote.
+        audience: who may read the election, "public" or "members".
+        latecomers: how many members may be added to the electorate; None for `default_latecomers`.
+        officers_see_voters: the ballot says that officers see who has voted. They then see it even
+            in a sealed election.
+        paper_s: paper ballots are allowed, until this many seconds after the end. Such an election
+            has an electorate.
         weight_unit: how weights are shown; see `WeightUnit`.
-        roll_call: in a meeting, who gave which answer is kept.
-        by_hands: in a meeting, it was a show of hands, and has totals instead of ballots.
+        roll_call: in a meeting, the record keeps who gave which answer.
+        by_hands: in a meeting, the vote was a show of hands, and has totals instead of ballots.
     """
 
     title: str
@@ -121,7 +147,10 @@ class Definition:
         return max([oldest, *(question.version for question in self.questions)])
 
     def has_electorate(self, *, sealed: bool) -> bool:
-        """Return whether the election has its own list of voters, if it is sealed or not."""
+        """Return whether the election has its own list of voters.
+
+        A restricted audience, or officers who see the voters, need one only in a `sealed` election.
+        """
         is_restricted = self.audience == MEMBERS or self.officers_see_voters
         is_stated = bool(self.codes or self.paper_s) or self.latecomers is not None
         return is_stated or (sealed and is_restricted)
@@ -129,15 +158,17 @@ class Definition:
     @property
     def uses_weights(self) -> bool:
         """Whether any count or quorum depends on the voters' weights."""
-        return any(
-            self.is_weighted(each) or (each.quorum is not None and each.quorum.by != "heads")
-            for each in self.questions
-        )
+        for question in self.questions:
+            if self.is_weighted(question):
+                return True
+            if question.quorum is not None and question.quorum.by != "heads":
+                return True
+        return False
 
     @property
     def states_weighting(self) -> bool:
-        """Whether it uses the voters' weights, or every question says that it does not."""
-        return self.uses_weights or all(each.weighted is False for each in self.questions)
+        """Whether the election uses weights, or every question says that it does not."""
+        return self.uses_weights or all(question.weighted is False for question in self.questions)
 
     def is_weighted(self, question: Question) -> bool:
         """Return whether answers to this question count with their voters' weights."""
@@ -174,7 +205,7 @@ class Definition:
     def of_one_choice(
         cls, name: str, choices: Sequence[str], groups: Sequence[str], ends_us: int
     ) -> "Definition":
-        """Return the equivalent definition of a single-choice election that has none."""
+        """Return the definition that stands for a single-choice election without one of its own."""
         question = Question("1", name, tuple(choices), "plurality", blank=False)
         return cls(name, (question,), tuple(sorted(groups)), ends_us)
 
@@ -188,17 +219,17 @@ class Definition:
         if not isinstance(value, dict):
             raise DefinitionError("definition", "must be an object")
         fields = cast("dict[str, object]", value)
-        known = {"ends", "groups", "opens", "questions", "title", "turnout", "version", *_FLAGS}
-        known |= {"audience", "codes", "description", "latecomers", "paper", "quorum"}
-        known |= {"weight_unit"}
-        if unknown := sorted(str(name) for name in fields if name not in known):
-            raise DefinitionError(unknown[0], f"is none of {', '.join(sorted(known))}")
+        unknown_names = sorted(str(name) for name in fields if name not in _FIELD_NAMES)
+        if unknown_names:
+            raise DefinitionError(unknown_names[0], f"is none of {', '.join(sorted(_FIELD_NAMES))}")
         if fields.get("version", VERSION) not in (VERSION, RULES_VERSION, LATEST_VERSION):
             raise DefinitionError("version", "must be 1, 2 or 3: this program knows no other")
-        ends_us = _read_time(fields, "ends", 1)
-        opens_us = _read_time(fields, "opens", 0) if "opens" in fields else 0
+
+        ends_us = _read_time(fields, "ends", least=1)
+        opens_us = _read_time(fields, "opens", least=0) if "opens" in fields else 0
         if opens_us >= ends_us:
             raise DefinitionError("opens", "must be before the end", code="opens-after-end")
+
         turnout = _read_either(fields, "turnout", "everyone", "officers") or "everyone"
         return cls(
             title=_read_text(fields.get("title"), "title", MAX_TITLE_BYTES),
@@ -216,18 +247,22 @@ class Definition:
             latecomers=_read_latecomers(fields),
             paper_s=_read_paper(fields),
             weight_unit=_read_weight_unit(fields),
-            description=_read_text(fields["description"], "description", MAX_TEXT_BYTES)
-            if "description" in fields
-            else "",
+            description=_read_description(fields),
             **{name: _read_flag(fields, name) for name in _FLAGS},
         )
 
 
-def _read_either(fields: Mapping[str, object], name: str, one: str, other: str) -> str:
+def _read_either(fields: Mapping[str, object], name: str, first: str, second: str) -> str:
     """Return a field that has one of two values, or "" if it is missing."""
-    if name in fields and fields[name] not in (one, other):
-        raise DefinitionError(name, f'must be "{one}" or "{other}"')
+    if name in fields and fields[name] not in (first, second):
+        raise DefinitionError(name, f'must be "{first}" or "{second}"')
     return str(fields.get(name, ""))
+
+
+def _read_description(fields: Mapping[str, object]) -> str:
+    if "description" not in fields:
+        return ""
+    return _read_text(fields["description"], "description", MAX_TEXT_BYTES)
 
 
 def _read_latecomers(fields: Mapping[str, object]) -> int | None:
@@ -242,7 +277,7 @@ def _read_latecomers(fields: Mapping[str, object]) -> int | None:
 def _read_paper(fields: Mapping[str, object]) -> int:
     value = fields.get("paper", 0)
     if type(value) is not int or not 0 <= value <= MAX_PAPER_S:
-        raise DefinitionError("paper", f"must be at most {MAX_PAPER_S // 86_400} days, in seconds")
+        raise DefinitionError("paper", f"must be at most {MAX_PAPER_S // _DAY_S} days, in seconds")
     return value
 
 
@@ -267,31 +302,33 @@ def _read_quorum(fields: Mapping[str, object]) -> dict[str, object]:
 def _read_questions(
     value: object, defaults: dict[str, object], *, weighted: bool
 ) -> tuple[Question, ...]:
+    """Parse the questions. `defaults` are fields for those that lack them."""
     if not isinstance(value, list) or not value:
         raise DefinitionError("questions", "there must be at least one", code="list-empty")
-    given = cast("list[object]", value)
-    if len(given) > MAX_QUESTIONS:
+    entries = cast("list[object]", value)
+    if len(entries) > MAX_QUESTIONS:
         raise DefinitionError(
             "questions",
-            f"there are {len(given)}, {MAX_QUESTIONS} are allowed",
+            f"there are {len(entries)}, {MAX_QUESTIONS} are allowed",
             code="list-too-long",
-            count=len(given),
+            count=len(entries),
             most=MAX_QUESTIONS,
         )
+
     questions: list[Question] = []
-    for number, each in enumerate(given):
+    for index, entry in enumerate(entries):
+        question_fields = defaults | entry if isinstance(entry, dict) else entry
         try:
-            questions.append(
-                Question.from_json(defaults | each if isinstance(each, dict) else each)
-            )
-            check_weighting(questions[-1], weighted=weighted or bool(questions[-1].weighted))
+            question = Question.from_json(question_fields)
+            check_weighting(question, weighted=weighted or bool(question.weighted))
         except QuestionError as error:
             member, _, reason = str(error).partition(": ")
             raise DefinitionError(
-                f"questions[{number}].{member}", reason, error.code, **error.params
+                f"questions[{index}].{member}", reason, error.code, **error.params
             ) from None
-        if questions[-1].id in {question.id for question in questions[:-1]}:
-            raise DefinitionError(f"questions[{number}].id", "another question has it")
+        if any(earlier.id == question.id for earlier in questions):
+            raise DefinitionError(f"questions[{index}].id", "another question has it")
+        questions.append(question)
     return tuple(questions)
 
 
@@ -300,16 +337,19 @@ def _read_groups(value: object) -> tuple[str, ...]:
         raise DefinitionError(
             "groups", "there must be at least one: who may vote?", code="groups-missing"
         )
-    given = cast("list[object]", value)
-    if len(given) > MAX_GROUPS:
+    entries = cast("list[object]", value)
+    if len(entries) > MAX_GROUPS:
         raise DefinitionError(
             "groups",
-            f"there are {len(given)}, {MAX_GROUPS} are allowed",
+            f"there are {len(entries)}, {MAX_GROUPS} are allowed",
             code="list-too-long",
-            count=len(given),
+            count=len(entries),
             most=MAX_GROUPS,
         )
-    groups = tuple(_read_text(each, f"groups[{n}]", MAX_NAME_BYTES) for n, each in enumerate(given))
+    groups = tuple(
+        _read_text(entry, f"groups[{index}]", MAX_NAME_BYTES) for index, entry in enumerate(entries)
+    )
+    # Only one order is accepted, because the definition has one canonical form.
     if list(groups) != sorted(set(groups)):
         raise DefinitionError("groups", "must ascend, none of them twice")
     return groups

@@ -1,4 +1,4 @@
-"""What a ballot says about a choice: a statement, a link and a photo.
+"""The details that a ballot shows about a choice: a statement, a link and a photo.
 
 Photos and long statements are attachments: files beside the log, which the definition names by
 their SHA-256. So the definition stays small, and its hash still covers them.

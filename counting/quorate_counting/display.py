@@ -7,11 +7,12 @@ emoji need, every space but ASCII's, and characters newer than this Python's Uni
 import re
 import unicodedata
 
-_ESCAPED = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp"})
+_ESCAPED_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp"})
 """Categories: control and format characters (bidi overrides too), surrogates and line breaks."""
-_SPELLING = frozenset("\u200c\u200d\u200e\u200f\u061c\u180e")
+_SPELLING_CHARACTERS = frozenset("\u200c\u200d\u200e\u200f\u061c\u180e")
 """Format characters that scripts need: joiners, direction marks, Mongolian's vowel separator."""
 _REGIONAL_FLAG = re.compile("\U0001f3f4[\U000e0030-\U000e007a]{3,7}\U000e007f")
+"""An emoji flag such as Scotland's. It is spelt with format characters, which must stay."""
 
 
 def visible(text: str, *, keep: str = "", replacement: str | None = None) -> str:
@@ -24,28 +25,38 @@ def visible(text: str, *, keep: str = "", replacement: str | None = None) -> str
     """
     if text.isprintable():
         return text
-    in_flags = {at for flag in _REGIONAL_FLAG.finditer(text) for at in range(*flag.span())}
-    return "".join(
-        char
-        if char in keep or at in in_flags or _is_spelling(text, at)
-        else replacement or char.encode("unicode_escape").decode()
-        for at, char in enumerate(text)
-    )
+    flag_indexes: set[int] = set()
+    for flag in _REGIONAL_FLAG.finditer(text):
+        flag_indexes.update(range(flag.start(), flag.end()))
+
+    pieces: list[str] = []
+    for index, char in enumerate(text):
+        if char in keep or index in flag_indexes or _is_harmless(text, index):
+            pieces.append(char)
+        else:
+            pieces.append(replacement or char.encode("unicode_escape").decode())
+    return "".join(pieces)
 
 
 def quoted(text: str) -> str:
     """Return a name in quotes, as `repr` does, but escape only what `visible` escapes."""
     quote = '"' if "'" in text and '"' not in text else "'"
-    return quote + visible(text.replace("\\", "\\\\").replace(quote, "\\" + quote)) + quote
+    escaped = text.replace("\\", "\\\\").replace(quote, "\\" + quote)
+    return quote + visible(escaped) + quote
 
 
 def isolated(name: str) -> str:
-    """Return a name between FSI and PDI, so that its direction cannot reorder a sentence."""
-    shown = visible(name, keep="\t\r\n")
-    return f"\u2068{shown}\u2069"
+    """Return a name in Unicode's isolate marks, so that its direction cannot reorder a sentence."""
+    visible_name = visible(name, keep="\t\r\n")
+    return f"\N{FIRST STRONG ISOLATE}{visible_name}\N{POP DIRECTIONAL ISOLATE}"
 
 
-def _is_spelling(text: str, at: int) -> bool:
-    if text[at] in _SPELLING:  # between ASCII characters it only hides a difference
-        return not (text[max(at - 1, 0) : at] + text[at + 1 : at + 2]).isascii()
-    return unicodedata.category(text[at]) not in _ESCAPED
+def _is_harmless(text: str, index: int) -> bool:
+    """Return whether the character at this index can be shown as it is."""
+    char = text[index]
+    if char in _SPELLING_CHARACTERS:
+        # Between ASCII characters it spells nothing, and only hides a difference.
+        previous_char = text[max(index - 1, 0) : index]
+        next_char = text[index + 1 : index + 2]
+        return not (previous_char + next_char).isascii()
+    return unicodedata.category(char) not in _ESCAPED_CATEGORIES

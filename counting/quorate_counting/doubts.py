@@ -1,9 +1,10 @@
 """Whether withheld, uncounted, missing or disputed ballots could change a question's outcome.
 
-Every form of a result, and the audit, asks `assess`.
+Every published form of a result, and the audit, calls `assess`.
 
-1. A ballot is withheld if it stays sealed because too few have its weight. A mark for paper that
-   has no ballot is missing if the tellers have finished the count, and otherwise uncounted.
+1. A ballot is withheld if it stays sealed because too few have its weight. A paper mark records
+   that a member votes on paper. A mark that has no ballot is missing if the tellers have finished
+   the count, and otherwise uncounted.
 2. A question is undecided if withheld and uncounted ballots could change its decision, who is
    elected, or who goes to a run-off. It then has no winner, no run-off and no casting vote.
 3. Withheld ballots already count towards a quorum. Uncounted ones could still reach it.
@@ -53,7 +54,12 @@ class Doubts:
 
 
 class Effect(NamedTuple):
-    """`could_change` is None if the totals do not tell. `margin` is 0 if there is none."""
+    """The effect of disputed ballots on one question.
+
+    Attributes:
+        could_change: whether they could change the outcome; None if the totals do not tell.
+        margin: the fewest votes that must differ for another outcome; 0 if that is not known.
+    """
 
     could_change: bool | None
     margin: int = 0
@@ -71,78 +77,116 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
 
     Disputes may be assessed later, on the result that this has returned for the other doubts.
     """
-    withheld, absent = (
-        it.weight if weighted else it.voters for it in (doubts.withheld, doubts.papers)
+    withheld_votes = _votes_of(doubts.withheld, weighted=weighted)
+    withheld_heads = min(result.heads.void, doubts.withheld.voters) if result.heads else 0
+    shown_result = _separate_withheld(
+        result, withheld_votes, withheld_heads, at_most=doubts.withheld_at_most
     )
-    heads = min(result.heads.void, doubts.withheld.voters) if result.heads else 0
-    shown = _showing_withheld(result, withheld, heads, at_most=doubts.withheld_at_most)
-    is_undecided = _could_withheld_change(question, result, withheld, heads)
-    if marks := doubts.papers.voters:
+    is_undecided = _could_withheld_change(question, result, withheld_votes, withheld_heads)
+
+    if doubts.papers.voters:
+        absent_votes = _votes_of(doubts.papers, weighted=weighted)
         if is_undecided:
             could_change = None
         elif result.decision == "no-quorum":
             could_change = _meets_quorum(question, result, doubts.papers)
         else:
-            further = Further(withheld, absent), Further(heads, marks)
-            could_change = margins.could_add_up(question, result, *further)
+            further_votes = Further(void=withheld_votes, absent=absent_votes)
+            further_heads = Further(void=withheld_heads, absent=doubts.papers.voters)
+            could_change = margins.could_add_up(question, result, further_votes, further_heads)
         if not (is_undecided or doubts.is_paper_done):
-            is_undecided = could_change = could_change is not False
+            # Uncounted papers leave the question undecided unless they certainly change nothing.
+            could_change = could_change is not False
+            is_undecided = could_change
         papers = AbsentPapers(
-            doubts.papers, absent, doubts.papers_at_most, doubts.is_paper_done, could_change
+            marks=doubts.papers,
+            votes=absent_votes,
+            at_most=doubts.papers_at_most,
+            is_confirmed=doubts.is_paper_done,
+            could_change=could_change,
         )
-        shown = replace(shown, papers=papers)
+        shown_result = replace(shown_result, papers=papers)
+
     if is_undecided:
-        shown = replace(without_winners(shown), decision="undecided", dropped=())
-    return Assessment(shown, _effect_of_disputes(question, shown, doubts, weighted=weighted))
+        shown_result = replace(without_winners(shown_result), decision="undecided", dropped=())
+    disputes = _assess_disputes(question, shown_result, doubts, weighted=weighted)
+    return Assessment(shown_result, disputes)
 
 
-def _showing_withheld(result: Result, votes: int, heads: int, *, at_most: bool) -> Result:
+def _votes_of(ballots: Headcount, *, weighted: bool) -> int:
+    """Return what these ballots count for in a question: their weight, or their number."""
+    return ballots.weight if weighted else ballots.voters
+
+
+def _separate_withheld(result: Result, votes: int, heads: int, *, at_most: bool) -> Result:
+    """Return a result that shows the withheld ballots as such, and no longer as void."""
     if not votes:
         return result
-    void = max(0, result.void - votes) if result.decision else result.void  # see `Result.void`
-    by_heads = result.heads and replace(
-        result.heads, void=result.heads.void - heads, withheld=heads
-    )
+    void = result.void
+    if result.decision:  # only then has the count added them to `void`
+        void = max(0, void - votes)
+    by_heads = None
+    if result.heads:
+        by_heads = replace(result.heads, void=result.heads.void - heads, withheld=heads)
     return replace(result, void=void, withheld=votes, withheld_at_most=at_most, heads=by_heads)
 
 
 def _could_withheld_change(question: Question, result: Result, votes: int, heads: int) -> bool:
+    """Return whether the withheld ballots alone leave the question undecided (rules 3 and 4)."""
     if not votes or result.decision == "no-quorum":
         return False
     if not (question.counting_method.is_motion or question.counting_method is PLURALITY):
         return True
-    return margins.could_add_up(question, result, Further(votes), Further(heads)) is not False
+    could_change = margins.could_add_up(question, result, Further(void=votes), Further(void=heads))
+    return could_change is not False
 
 
-def _meets_quorum(question: Question, result: Result, more: Headcount) -> bool:
+def _meets_quorum(question: Question, result: Result, added_ballots: Headcount) -> bool:
     """Return whether the quorum would be met with these ballots. Attendance stays as it was."""
-    counts_ballots = question.quorum and question.quorum.counts == "ballots"
-    return not result.quorum or result.quorum.is_met_with(more if counts_ballots else _NOBODY)
+    if not result.quorum:
+        return True
+    if question.quorum and question.quorum.counts == "ballots":
+        return result.quorum.is_met_with(added_ballots)
+    return result.quorum.met
 
 
-def _effect_of_disputes(
+def _assess_disputes(
     question: Question, result: Result, doubts: Doubts, *, weighted: bool
 ) -> Effect:
+    """Return whether the disputed ballots could have changed the outcome (rules 5 and 6)."""
     disputed = doubts.disputed
     papers = result.papers
-    if result.decision == "no-quorum":  # a false mark may have kept its member from voting
+    if result.decision == "no-quorum":
+        # A false mark that has no ballot may have kept its member from voting.
         absent = papers.marks if papers and doubts.disputed_marks else _NOBODY
-        kept = Headcount(*map(min, absent, (doubts.disputed_marks, disputed.weight)))
-        return Effect(_meets_quorum(question, result, kept))
-    without = Headcount(-disputed.voters, -disputed.weight)
-    if _meets_quorum(question, result, _NOBODY) and not _meets_quorum(question, result, without):
+        kept_from_voting = Headcount(
+            voters=min(absent.voters, doubts.disputed_marks),
+            weight=min(absent.weight, disputed.weight),
+        )
+        return Effect(could_change=_meets_quorum(question, result, kept_from_voting))
+
+    minus_disputed = Headcount(-disputed.voters, -disputed.weight)
+    has_quorum = _meets_quorum(question, result, _NOBODY)
+    if has_quorum and not _meets_quorum(question, result, minus_disputed):
         return Effect(could_change=True)
     if result.decision == "undecided":
         return Effect(could_change=None)
-    votes = (disputed.weight if weighted else disputed.voters) + result.withheld
-    ballots = disputed.voters
+
+    # Withheld and uncounted ballots could go the same way as the disputed ones.
+    doubtful_votes = _votes_of(disputed, weighted=weighted) + result.withheld
+    doubtful_heads = disputed.voters
     if papers and not papers.is_confirmed:
-        votes = votes + papers.votes
-        ballots = ballots + papers.marks.voters
-    if heads := result.heads:
-        counts = (result, votes), (heads, ballots + heads.withheld)
-        return Effect(margins.could_turn(question, *counts))
-    if margin := margins.margin(question, result):
-        return Effect(votes >= margin, margin)
-    bound = margins.lower_bound(question, result)
-    return Effect(could_change=False, margin=bound) if votes < bound else Effect(could_change=None)
+        doubtful_votes += papers.votes
+        doubtful_heads += papers.marks.voters
+
+    if result.heads:
+        by_weight = (result, doubtful_votes)
+        by_heads = (result.heads, doubtful_heads + result.heads.withheld)
+        return Effect(could_change=margins.could_turn(question, by_weight, by_heads))
+    margin = margins.margin(question, result)
+    if margin:
+        return Effect(could_change=doubtful_votes >= margin, margin=margin)
+    lower_bound = margins.lower_bound(question, result)
+    if doubtful_votes < lower_bound:
+        return Effect(could_change=False, margin=lower_bound)
+    return Effect(could_change=None)

@@ -6,6 +6,7 @@ from typing import cast
 MAX_NAME_BYTES = 256
 
 Fields = Mapping[str, object]
+"""The fields of a JSON object or TOML table, by name."""
 
 
 class QuestionError(ValueError):
@@ -26,9 +27,10 @@ def read_table(value: object, name: str, known: Collection[str], example: str) -
     if not isinstance(value, dict):
         raise QuestionError(f"{name}: must be a table, such as {example}")
     fields = cast("dict[str, object]", value)
-    if unknown := sorted(str(key) for key in fields if key not in known):
-        raise QuestionError(f"{name}: {unknown[0]!a:.40} is none of {', '.join(known):.200}")
-    return {f"{name}.{key}": each for key, each in fields.items()}
+    unknown_keys = sorted(str(key) for key in fields if key not in known)
+    if unknown_keys:
+        raise QuestionError(f"{name}: {unknown_keys[0]!a:.40} is none of {', '.join(known):.200}")
+    return {f"{name}.{key}": field_value for key, field_value in fields.items()}
 
 
 def read_text(fields: Fields, name: str, most: int, default: str | None = None) -> str:
@@ -54,12 +56,13 @@ def read_names(fields: Fields, name: str) -> tuple[str, ...]:
     values = fields.get(name)
     if not isinstance(values, list | tuple):
         raise QuestionError(f"{name}: must be a list of names")
-    listed = cast("list[object]", values)
-    numbered = ((f"{name}[{number}]", each) for number, each in enumerate(listed))
-    names = tuple(read_text({place: each}, place, MAX_NAME_BYTES) for place, each in numbered)
+    names: list[str] = []
+    for index, value in enumerate(cast("list[object]", values)):
+        path = f"{name}[{index}]"
+        names.append(read_text({path: value}, path, MAX_NAME_BYTES))
     if len(set(names)) < len(names):
         raise QuestionError(f"{name}: an entry appears twice", code="duplicate")
-    return names
+    return tuple(names)
 
 
 def read_int(fields: Fields, name: str, default: int, least: int, most: int) -> int:

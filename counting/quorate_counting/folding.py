@@ -1,4 +1,4 @@
-"""The forms in which texts that people have typed are compared."""
+"""Normal forms for comparing texts that people have typed: names, headings and marks."""
 
 import re
 import unicodedata
@@ -17,7 +17,7 @@ def heading_key(title: str) -> str:
 
 
 def without_accents(text: str) -> str:
-    """Return a text in lower case as a keyboard without accents writes it."""
+    """Return a lower-case text as it is typed on a keyboard without accents."""
     if text.isascii():
         return text
     plain = _ACCENT.sub("", unicodedata.normalize("NFKD", text))

@@ -1,6 +1,7 @@
-"""How far a result is from another outcome, by its published totals alone.
+"""Margins: how far a result is from another outcome, judged by its published totals alone.
 
-`doubts.py` is the only caller. An answer that votes could not change an outcome is always true.
+`doubts.py` is the only caller. The functions err on one side only: if they say that some votes
+could not change an outcome, that is true.
 
 1. Where totals decide, the question is counted again for each choice, with all further votes given
    to that choice. That is exact, except that a run-off is assumed to be at stake where votes for
@@ -17,26 +18,44 @@ from typing import NamedTuple
 
 from quorate_counting.answers import Profile, pack
 from quorate_counting.counter import count
-from quorate_counting.decision import Context
+from quorate_counting.decision import Context, missed_majorities
 from quorate_counting.methods.majority_judgment import order_by_grades
+from quorate_counting.methods.schulze import beats_default
 from quorate_counting.questions import YES, Question
 from quorate_counting.result import HeadsCount, Result
 from quorate_counting.rules import Headcount, Majority
 
 _BASES_WITH_VOID = ("yes+no+invalid", "ballots")
+"""The bases of a majority that include invalid ballots."""
+_NO_CHOICE = -1
+"""Stands for a choice in a recount whose further ballots are all blank or spoilt."""
 
 
 class Further(NamedTuple):
-    """Votes that a count lacks: of ballots that it has as void, and of those that it never got."""
+    """The votes that a count lacks.
+
+    Attributes:
+        void: the votes of ballots that the count has as void, such as withheld ones.
+        absent: the votes of ballots that the count never got.
+    """
 
     void: int = 0
     absent: int = 0
 
+    @property
+    def total(self) -> int:
+        """The votes of both kinds."""
+        return self.void + self.absent
+
     def base(self, majority: Majority | None, counted: int) -> int:
-        """Return a majority's base with these votes."""
-        if majority and majority.of == "yes+no":
-            return counted + sum(self)
-        return counted + (self.absent if majority and majority.of in _BASES_WITH_VOID else 0)
+        """Return a majority's base with these votes. `counted` is the base without them."""
+        if majority is None:
+            return counted
+        if majority.of == "yes+no":
+            return counted + self.total
+        if majority.of in _BASES_WITH_VOID:
+            return counted + self.absent  # the void ones are in it already
+        return counted
 
 
 def could_add_up(question: Question, result: Result, votes: Further, heads: Further) -> bool | None:
@@ -45,33 +64,52 @@ def could_add_up(question: Question, result: Result, votes: Further, heads: Furt
     `heads` are the same ballots, for a majority by heads. The quorum is not considered.
     """
     method = question.counting_method
-    if method.counter in _LEADS:
-        if result.valid and _LEADS[method.counter](question, result, sum(votes)):
-            return False
-        return None if result.valid else True
+    if method.counter in _LEAD_CHECKS:
+        if not result.valid:
+            return True
+        outcome_holds = _LEAD_CHECKS[method.counter](question, result, votes.total)
+        return False if outcome_holds else None
     if method.yes_or_no and not method.is_motion:
         return not _yes_votes_hold(question, result, votes)
     if _spread_could_change(question, result, votes):
         return True
-    trials = _standing(question, result)
-    if not method.is_motion and question.majority and question.majority.of in _BASES_WITH_VOID:
-        trials.append(-1)  # blank and spoilt papers raise the number needed
-    counted = _outcome(question, result)
+    return _recount_could_change(question, result, votes, heads)
+
+
+def _recount_could_change(
+    question: Question, result: Result, votes: Further, heads: Further
+) -> bool:
+    """Return whether the outcome changes if all further votes go to any one choice (rule 1)."""
+    choices = _list_standing(question, result)
+    is_motion = question.counting_method.is_motion
+    if not is_motion and question.majority and question.majority.of in _BASES_WITH_VOID:
+        choices.append(_NO_CHOICE)  # blank and spoilt papers raise the number needed
+
+    outcome = _outcome_of(question, result)
     # Only some of the absent ballots may exist, and make a tie that all of them would not.
-    may_tie = question.casting_vote and votes.absent and counted == "rejected"
-    for trial in (_recount(question, result, each, votes, heads) for each in trials):
-        is_one_short = all(it.counts[YES] + 1 >= it.needed for it in (trial, trial.heads) if it)
-        if _outcome(question, trial) != counted or (may_tie and is_one_short):
+    may_tie = question.casting_vote and votes.absent > 0 and outcome == "rejected"
+    for choice in choices:
+        recounted = _recount(question, result, choice, votes, heads)
+        if _outcome_of(question, recounted) != outcome:
+            return True
+        if may_tie and _lacks_at_most_one_yes(recounted):
             return True
     return False
 
 
-def _standing(question: Question, result: Result) -> list[int]:
-    return [each for each in range(len(question.choices)) if each not in result.withdrawn]
+def _lacks_at_most_one_yes(result: Result) -> bool:
+    """Return whether one more yes vote would give a motion every majority that it needs."""
+    return all(tally.counts[YES] + 1 >= tally.needed for tally in missed_majorities(result))
 
 
-def _losers(question: Question, result: Result) -> list[int]:
-    return [each for each in _standing(question, result) if each not in result.elected]
+def _list_standing(question: Question, result: Result) -> list[int]:
+    """Return the choices that have not withdrawn."""
+    return [choice for choice in range(len(question.choices)) if choice not in result.withdrawn]
+
+
+def _list_losers(question: Question, result: Result) -> list[int]:
+    """Return the choices that stood and were not elected."""
+    return [choice for choice in _list_standing(question, result) if choice not in result.elected]
 
 
 def _spread_could_change(question: Question, result: Result, votes: Further) -> bool:
@@ -83,10 +121,11 @@ def _spread_could_change(question: Question, result: Result, votes: Further) -> 
         return True
     if result.decision != "vacant" or not question.majority or not question.runoff:
         return False
-    against = sum(result.counts) - sum(result.counts[each] for each in question.candidates)
-    standing = len(question.candidates) - len(result.withdrawn)
+    candidate_votes = sum(result.counts[choice] for choice in question.candidates)
+    votes_for_none = sum(result.counts) - candidate_votes
+    standing_count = len(question.candidates) - len(result.withdrawn)
     needed = question.majority.threshold.needed(votes.base(question.majority, result.base))
-    return standing > question.seats and against < needed
+    return standing_count > question.seats and votes_for_none < needed
 
 
 def _recount(
@@ -94,144 +133,193 @@ def _recount(
 ) -> Result:
     """Count the totals again, with the further votes for one choice."""
     majority = question.required_majority
-    by_heads = question.heads_majority
+    heads_majority = question.heads_majority
     is_score = question.kind == "scoring"
-    rules = replace(
+    # A majority of those "entitled" takes its base from the context, which fixes the base.
+    # Other ballots would draw another lot, so a tie must stand.
+    trial_question = replace(
         question,
         method="approval" if is_score else question.method,
         quorum=None,
-        majority=majority and replace(majority, of="entitled"),  # which fixes the base
-        heads_majority=by_heads and replace(by_heads, of="entitled"),
-        ties="none" if question.ties == "lot" else question.ties,  # other ballots, another lot
+        majority=replace(majority, of="entitled") if majority else None,
+        heads_majority=replace(heads_majority, of="entitled") if heads_majority else None,
+        ties="none" if question.ties == "lot" else question.ties,
     )
 
-    def profile(counts: tuple[int, ...], more: int) -> Profile:
-        return {pack(rules, (n,)): got + more * (n == choice) for n, got in enumerate(counts)}
+    def build_profile(counts: tuple[int, ...], added_votes: int) -> Profile:
+        """Return one single-choice answer for each total."""
+        profile: dict[bytes, int] = {}
+        for number, total in enumerate(counts):
+            weight = total + added_votes if number == choice else total
+            profile[pack(trial_question, (number,))] = weight
+        return profile
 
-    heads_base = heads.base(by_heads, result.heads.base) if result.heads else 0
-    context = Context(
-        entitled=Headcount(heads_base, votes.base(majority, result.base)),
-        weighted=True,
-        heads=profile(result.heads.counts, sum(heads)) if result.heads else None,
-    )
-    more = sum(votes) * (question.best if is_score else 1)
-    return count(rules, profile(result.counts, more), b"", context)
+    heads_base = 0
+    heads_profile = None
+    if result.heads:
+        heads_base = heads.base(heads_majority, result.heads.base)
+        heads_profile = build_profile(result.heads.counts, heads.total)
+    entitled = Headcount(voters=heads_base, weight=votes.base(majority, result.base))
+    context = Context(entitled=entitled, weighted=True, heads=heads_profile)
+
+    added_votes = votes.total * question.best if is_score else votes.total
+    return count(trial_question, build_profile(result.counts, added_votes), b"", context)
 
 
-def _outcome(question: Question, result: Result) -> object:
+def _outcome_of(question: Question, result: Result) -> object:
+    """Return a value that is equal for two results exactly if they have the same outcome."""
     if question.counting_method.is_motion:
         return "tied" if result.casting_vote else result.decision
     return sorted(result.elected), result.runoff
 
 
 def _yes_votes_hold(question: Question, result: Result, votes: Further) -> bool:
+    """Return whether the winners of `yes-no-abstain` stay the same in the worst case."""
     majority = question.majority or Majority()
-    more = sum(votes)
 
-    def passes(choice: int, more_yes: int) -> bool:
+    def reaches_majority(choice: int, added_yes: int) -> bool:
         no, _, yes = result.grades[choice]
-        bases = {"yes+no": yes + no, "yes+no+invalid": yes + no + result.void}
-        base = votes.base(majority, bases.get(majority.of, result.base))
-        return yes + more_yes >= majority.threshold.needed(base)
+        own_bases = {"yes+no": yes + no, "yes+no+invalid": yes + no + result.void}
+        base = votes.base(majority, own_bases.get(majority.of, result.base))
+        return yes + added_yes >= majority.threshold.needed(base)
 
-    is_full = len(result.elected) == question.seats
-    last = min(result.counts[each] for each in result.elected) if is_full else 0
-    rivals = (each for each in _losers(question, result) if passes(each, more))
-    return all(passes(each, 0) for each in result.elected) and all(
-        result.counts[each] + more < last for each in rivals
-    )
+    if not all(reaches_majority(winner, 0) for winner in result.elected):
+        return False
+
+    votes_for_last_seat = 0  # an open seat goes to anybody who reaches the majority
+    if len(result.elected) == question.seats:
+        votes_for_last_seat = min(result.counts[winner] for winner in result.elected)
+    rivals = [
+        loser for loser in _list_losers(question, result) if reaches_majority(loser, votes.total)
+    ]
+    return all(result.counts[rival] + votes.total < votes_for_last_seat for rival in rivals)
 
 
 def _order_holds(question: Question, result: Result, beats: Callable[[int, int], bool]) -> bool:
     """Return whether the winners beat all others, and none of the above keeps open seats open."""
-    losers = _losers(question, result)
-    rivals = [each for each in losers if each in question.candidates]
+    losers = _list_losers(question, result)
+    rivals = [loser for loser in losers if loser in question.candidates]
     if len(result.elected) < question.seats and rivals:
-        none = question.none_of_the_above
-        if not none or not all(beats(question.choices.index(none), each) for each in rivals):
+        if not question.none_of_the_above:
+            return False
+        none_choice = question.choices.index(question.none_of_the_above)
+        if not all(beats(none_choice, rival) for rival in rivals):
             return False
     return all(beats(winner, loser) for winner in result.elected for loser in losers)
 
 
-def _grades_hold(question: Question, result: Result, more: int) -> bool:
-    def beats(one: int, other: int) -> bool:
-        (worst, *better), (*worse, best) = result.grades[one], result.grades[other]
-        rows = [worst + more, *better], [*worse, best + more]
-        return order_by_grades(rows, result.valid + more) == ((0,), (1,))
+def _grades_hold(question: Question, result: Result, added_votes: int) -> bool:
+    """Return whether the winners by majority judgment stay ahead in the worst case."""
+
+    def beats(choice: int, rival: int) -> bool:
+        # Every added vote gives the choice the worst grade, and its rival the best.
+        grades = list(result.grades[choice])
+        grades[0] += added_votes
+        rival_grades = list(result.grades[rival])
+        rival_grades[-1] += added_votes
+        order = order_by_grades([grades, rival_grades], result.valid + added_votes)
+        return order == ((0,), (1,))
 
     return _order_holds(question, result, beats)
 
 
-def _pairs_hold(question: Question, result: Result, more: int) -> bool:
+def _pairs_hold(question: Question, result: Result, added_votes: int) -> bool:
+    """Return whether the winners by Schulze win every comparison in the worst case."""
     pairs = result.pairs
 
-    def passes(option: int, more_pro: int, more_con: int) -> bool:
+    def passes_default(option: int, *, added_pro: int = 0, added_con: int = 0) -> bool:
         if not question.default_option or option not in question.candidates:
             return True
         default = question.choices.index(question.default_option)
-        pro = pairs[option][default] + more_pro
-        con = pairs[default][option] + more_con
-        high, low = dict(question.ratios).get(question.choices[option], (1, 1))
-        return pro > con and pro * low >= con * high and pro >= question.option_quorum
+        pro = pairs[option][default] + added_pro
+        con = pairs[default][option] + added_con
+        return beats_default(question, option, pro, con)
 
-    def beats(one: int, other: int) -> bool:
-        return pairs[one][other] > pairs[other][one] + more or not passes(other, more, 0)
+    def beats(choice: int, rival: int) -> bool:
+        if pairs[choice][rival] > pairs[rival][choice] + added_votes:
+            return True
+        return not passes_default(rival, added_pro=added_votes)
 
-    stay = all(passes(each, 0, more) for each in result.elected)
-    return stay and _order_holds(question, result, beats)
+    if not all(passes_default(winner, added_con=added_votes) for winner in result.elected):
+        return False
+    return _order_holds(question, result, beats)
 
 
-def _transfers_hold(question: Question, result: Result, more: int) -> bool:
-    if not _losers(question, result):
+def _transfers_hold(question: Question, result: Result, added_votes: int) -> bool:
+    """Return whether the winners of a count with transfers are certain to reach the quota."""
+    if not _list_losers(question, result):
         return True
     if question.seats == 1 and question.ties != "none":  # a tie that stands would stop the count
-        return _exclusions_hold(question, result, more)
-    first, *later = result.rounds
-    shares = question.seats + 1
-    safe = {n for n, got in enumerate(result.counts) if got * shares > result.valid + more}
-    if later and later[0].step == "surplus" and safe.issuperset(first.elected):
-        enough = (result.quota or later[0].quota) + question.seats * more * result.unit
-        safe.update(each for each in later[0].elected if later[0].votes[each] > enough)
-    return len(result.elected) == question.seats and safe.issuperset(result.elected)
+        return _exclusions_hold(question, result, added_votes)
+
+    # A candidate is safe whose first preferences exceed the quota of the larger count.
+    first_round, *later_rounds = result.rounds
+    safe_choices = {
+        choice
+        for choice, votes in enumerate(result.counts)
+        if votes * (question.seats + 1) > result.valid + added_votes
+    }
+    # If the first round's winners are safe, a wide lead after their surplus is safe too.
+    if later_rounds:
+        second_round = later_rounds[0]
+        if second_round.step == "surplus" and safe_choices.issuperset(first_round.elected):
+            quota = result.quota or second_round.quota
+            safe_total = quota + question.seats * added_votes * result.unit
+            safe_choices.update(
+                winner for winner in second_round.elected if second_round.votes[winner] > safe_total
+            )
+    return len(result.elected) == question.seats and safe_choices.issuperset(result.elected)
 
 
-def _exclusions_hold(question: Question, result: Result, more: int) -> bool:
+def _exclusions_hold(question: Question, result: Result, added_votes: int) -> bool:
     """Return whether somebody has a safe majority in a round that any count would reach."""
-    more *= result.unit
-    left = set(_standing(question, result))
-    certain = result.rounds[0].votes
-    for each in result.rounds:
-        left.discard(each.of)
-        excluded = sum(certain) - sum(certain[choice] for choice in left)
-        if excluded + more < min(certain[choice] for choice in left):
-            certain = each.votes
-        if 2 * max(certain) > sum(certain) + more:
+    added_units = added_votes * result.unit
+    continuing = _list_standing(question, result)
+    certain_votes = result.rounds[0].votes  # of the latest round that any count would reach
+    for count_round in result.rounds:
+        continuing = [choice for choice in continuing if choice != count_round.of]
+        # The exclusions so far are certain if those candidates together stay behind all others.
+        excluded_votes = sum(certain_votes) - sum(certain_votes[choice] for choice in continuing)
+        if excluded_votes + added_units < min(certain_votes[choice] for choice in continuing):
+            certain_votes = count_round.votes
+        if 2 * max(certain_votes) > sum(certain_votes) + added_units:
             return True
     return False
 
 
-def _runoffs_hold(question: Question, result: Result, more: int) -> bool:
+def _runoffs_hold(question: Question, result: Result, added_votes: int) -> bool:
     """Return whether each winner of STAR is a finalist, and beats whoever else could be one."""
     points = result.counts
-    gain = question.best * more
-    # With points from 0 to 5, this lead in points implies one of more than `more` voters.
-    far = max(2 * result.valid + 3 * more, gain)
-    if question.ties != "none" and _order_holds(
-        question, result, lambda one, other: points[one] - points[other] > far
-    ):
+    added_points = question.best * added_votes
+    # With points from 0 to 5, this lead in points implies one of more than `added_votes` voters.
+    safe_lead = max(2 * result.valid + 3 * added_votes, added_points)
+
+    def beats(choice: int, rival: int) -> bool:
+        return points[choice] - points[rival] > safe_lead
+
+    if question.ties != "none" and _order_holds(question, result, beats):
         return True
-    left = _standing(question, result)
-    for runoff in (each for each in result.rounds if each.step == "runoff" and each.elected):
-        [winner] = runoff.elected
-        left.remove(winner)
-        second = min(points[winner], max((points[each] for each in left), default=0))
-        rivals = [each for each in left if points[each] + gain >= second]
-        if rivals[1:] or (rivals and 2 * runoff.votes[winner] - sum(runoff.votes) <= more):
+
+    unelected = _list_standing(question, result)
+    for count_round in result.rounds:
+        if count_round.step != "runoff" or not count_round.elected:
+            continue
+        [winner] = count_round.elected
+        unelected.remove(winner)
+        best_other_points = max((points[choice] for choice in unelected), default=0)
+        points_for_final = min(points[winner], best_other_points)
+        rivals = [
+            choice for choice in unelected if points[choice] + added_points >= points_for_final
+        ]
+        if len(rivals) > 1:  # the run-off could have other finalists
+            return False
+        runoff_lead = 2 * count_round.votes[winner] - sum(count_round.votes)
+        if rivals and runoff_lead <= added_votes:
             return False
     return all(tie.chosen for tie in result.ties)
 
 
-_LEADS: Mapping[str, Callable[[Question, Result, int], bool]] = {
+_LEAD_CHECKS: Mapping[str, Callable[[Question, Result, int], bool]] = {
     "irv": _transfers_hold,
     "scottish_stv": _transfers_hold,
     "meek": _transfers_hold,
@@ -239,15 +327,17 @@ _LEADS: Mapping[str, Callable[[Question, Result, int], bool]] = {
     "star": _runoffs_hold,
     "majority_judgment": _grades_hold,
 }
-"""By counter, whether the outcome certainly stays the same with that many more votes."""
+"""For each counter, the check that its outcome certainly stays the same with so many more votes."""
 
 
 def could_turn(question: Question, *counts: tuple[Result | HeadsCount, int]) -> bool:
     """Return whether a motion's majorities, each with its doubtful votes, could end otherwise."""
-    spare = [(each.counts[YES] - each.needed, doubtful) for each, doubtful in counts]
-    if all(lead >= 0 for lead, _ in spare):
-        return any(doubtful > lead for lead, doubtful in spare)
-    return all(lead + doubtful + question.casting_vote >= 0 for lead, doubtful in spare)
+    leads = [(tally.counts[YES] - tally.needed, doubtful) for tally, doubtful in counts]
+    is_adopted = all(lead >= 0 for lead, _ in leads)
+    if is_adopted:  # it would fall with any one majority
+        return any(doubtful > lead for lead, doubtful in leads)
+    chair_votes = 1 if question.casting_vote else 0
+    return all(lead + doubtful + chair_votes >= 0 for lead, doubtful in leads)
 
 
 def margin(question: Question, result: Result) -> int:
@@ -259,13 +349,18 @@ def margin(question: Question, result: Result) -> int:
             return 1
         if result.decision == "adopted":
             return yes - result.needed + 1
-        return max(1, result.needed - yes - question.casting_vote)
+        chair_votes = 1 if question.casting_vote else 0
+        return max(1, result.needed - yes - chair_votes)
+
     is_by_totals = method.counter == "plurality" and question.kind == "choosing"
     if not is_by_totals or len(result.elected) != question.seats:
         return 0
-    last = min(result.counts[each] for each in result.elected)
-    others = [got for each, got in enumerate(result.counts) if each not in result.elected]
-    margins = [last - max(result.needed, 1) + 1, *(_half(last - got) for got in others)]
+    # The weakest winner loses the seat by falling below the votes needed, or to a loser.
+    weakest_votes = min(result.counts[winner] for winner in result.elected)
+    margins = [weakest_votes - max(result.needed, 1) + 1]
+    for choice, votes in enumerate(result.counts):
+        if choice not in result.elected:
+            margins.append(_votes_to_close(weakest_votes - votes))
     return max(1, min(margins))
 
 
@@ -273,16 +368,21 @@ def lower_bound(question: Question, result: Result) -> int:
     """Return a number that the margin is known to reach, for a method that has no exact one."""
     if question.seats != 1 or len(result.elected) != 1 or question.default_option:
         return 0
-    [winner], counter = result.elected, question.counting_method.counter
+    [winner] = result.elected
+    counter = question.counting_method.counter
     if counter == "irv" and result.counts:
-        return _half(2 * result.counts[winner] - result.valid)
+        # A majority of the first preferences wins, whatever the transfers are.
+        other_votes = result.valid - result.counts[winner]
+        return _votes_to_close(result.counts[winner] - other_votes)
     if counter == "schulze":
-        others = set(range(len(result.pairs))) - {winner, *result.withdrawn}
-        leads = (result.pairs[winner][each] - result.pairs[each][winner] for each in others)
-        return _half(min(leads, default=0))
+        # A choice that wins every comparison is elected, whatever the paths are.
+        standing = [choice for choice in range(len(result.pairs)) if choice not in result.withdrawn]
+        rivals = [choice for choice in standing if choice != winner]
+        leads = (result.pairs[winner][rival] - result.pairs[rival][winner] for rival in rivals)
+        return _votes_to_close(min(leads, default=0))
     return 0
 
 
-def _half(lead: int) -> int:
+def _votes_to_close(lead: int) -> int:
     """Return the votes that close a lead by changing sides."""
     return max(0, (lead + 1) // 2)

@@ -17,6 +17,9 @@ from quorate_counting.answer_words import meaning_of
 from quorate_counting.answers import Answer, check
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
 
+_MAX_LISTED_IDS = 5
+"""An error lists only so many ids of questions, since there may be a hundred."""
+
 
 def read_vote(questions: Sequence[Question], value: object) -> tuple[Answer, ...]:
     """Parse a vote that maps each question's id to its answer. Raises ValueError.
@@ -25,22 +28,25 @@ def read_vote(questions: Sequence[Question], value: object) -> tuple[Answer, ...
     """
     if not isinstance(value, Mapping):
         raise ValueError('must be an object: {"chair": "Ann"}')  # noqa: TRY004 - it comes from a file
-    given = cast("Mapping[str, object]", value)
-    known = {question.id for question in questions}
-    if unknown := [name for name in given if name not in known]:
+    answers_by_id = cast("Mapping[str, object]", value)
+    question_ids = {question.id for question in questions}
+    unknown_ids = [name for name in answers_by_id if name not in question_ids]
+    if unknown_ids:
         raise ValueError(
-            f"{unknown[0]!a:.70} is not the id of a question; the ids are {_abbreviate(known)}"
+            f"{unknown_ids[0]!a:.70} is not the id of a question; "
+            f"the ids are {_abbreviate(question_ids)}"
         )
-    if missing := [question.id for question in questions if question.id not in given]:
-        raise ValueError(f"no answer to {_abbreviate(missing)}; null leaves a question blank")
-    return tuple(read_answer(question, given[question.id]) for question in questions)
+    missing_ids = [question.id for question in questions if question.id not in answers_by_id]
+    if missing_ids:
+        raise ValueError(f"no answer to {_abbreviate(missing_ids)}; null leaves a question blank")
+    return tuple(read_answer(question, answers_by_id[question.id]) for question in questions)
 
 
 def read_answer(question: Question, value: object) -> Answer:
     """Parse an answer that is given by names. Raises ValueError."""
     try:
         answer = _READERS[question.kind](question, value) if value is not None else ()
-    except TypeError:
+    except TypeError:  # the readers raise it for a value of the wrong shape
         raise ValueError(
             f"{question.id}: the answer must be {_EXPECTED_FORMS[question.kind]}"
         ) from None
@@ -53,30 +59,37 @@ def find_name(names: Sequence[str], text: str) -> int | None:
     """Return the index of the name that a text matches, or None unless exactly one does."""
     if text in names:
         return names.index(text)
-    same = [number for number, name in enumerate(names) if normalize(name) == normalize(text)]
-    return same[0] if len(same) == 1 else None
+    matches = [index for index, name in enumerate(names) if normalize(name) == normalize(text)]
+    return matches[0] if len(matches) == 1 else None
 
 
 def find_choice(question: Question, text: str) -> int | None:
     """Return the choice that a text names. A motion also takes a usual word, such as "yes"."""
-    usual = MOTION_CHOICES[: len(question.choices)] if question.counting_method.is_motion else ()
-    return _find(question.choices, usual, text)
+    usual_words = (
+        MOTION_CHOICES[: len(question.choices)] if question.counting_method.is_motion else ()
+    )
+    return _find_name_or_meaning(question.choices, usual_words, text)
 
 
 def find_grade(question: Question, text: str) -> int | None:
     """Return the grade that a text names. Yes, no and abstain also take a usual word."""
-    usual = YES_NO_GRADES if question.counting_method.yes_or_no else ()
-    return _find(question.grades, usual, text)
+    usual_words = YES_NO_GRADES if question.counting_method.yes_or_no else ()
+    return _find_name_or_meaning(question.grades, usual_words, text)
 
 
-def _find(names: Sequence[str], usual: Sequence[str], text: str) -> int | None:
-    found = find_name(names, text)
-    if found is not None or not usual:
-        return found
+def _find_name_or_meaning(
+    names: Sequence[str], usual_words: Sequence[str], text: str
+) -> int | None:
+    """Return the index of the name that a text matches, or else of the answer that it means."""
+    index = find_name(names, text)
+    if index is not None or not usual_words:
+        return index
     meaning = meaning_of(text)
     # An older election may have its words in the wrong order. "Yes" means the one that says so.
-    saying_so = [name for name in names if meaning and meaning_of(name) == meaning]
-    return names.index(saying_so[0]) if saying_so else find_name(usual, meaning)
+    for index, name in enumerate(names):
+        if meaning and meaning_of(name) == meaning:
+            return index
+    return find_name(usual_words, meaning)
 
 
 def contains_digits(names: Iterable[str]) -> bool:
@@ -98,29 +111,30 @@ def describe_answer(question: Question, answer: Answer) -> str:
         return "blank"
     if question.kind == "scoring":
         scores = zip(question.choices, cast("tuple[int, ...]", answer), strict=True)
-        return ", ".join(f"{name}: {_score(question, score)}" for name, score in scores)
+        return ", ".join(f"{name}: {_describe_score(question, score)}" for name, score in scores)
     if question.kind == "choosing":
         return ", ".join(question.choices[number] for number in cast("tuple[int, ...]", answer))
-    ranks = enumerate(cast("tuple[tuple[int, ...], ...]", answer), 1)
-    return ", ".join(
-        f"{place}. {' = '.join(question.choices[number] for number in rank)}"
-        for place, rank in ranks
-    )
+    places: list[str] = []
+    for place, rank in enumerate(cast("tuple[tuple[int, ...], ...]", answer), 1):
+        equal_names = " = ".join(question.choices[number] for number in rank)
+        places.append(f"{place}. {equal_names}")
+    return ", ".join(places)
 
 
-def _score(question: Question, score: int) -> str:
+def _describe_score(question: Question, score: int) -> str:
     if score < 0:
         return "-"
     return question.grades[score] if question.grades else str(score)
 
 
 def _abbreviate(names: Iterable[str]) -> str:
-    """List the first few ids, since there may be a hundred."""
-    listed = sorted(names)
-    return ", ".join(listed[:5]) + (", ..." if len(listed) > 5 else "")  # noqa: PLR2004
+    """Return the first few names in sorted order, separated by commas."""
+    sorted_names = sorted(names)
+    text = ", ".join(sorted_names[:_MAX_LISTED_IDS])
+    return f"{text}, ..." if len(sorted_names) > _MAX_LISTED_IDS else text
 
 
-def _choice_indexes(question: Question, names: Iterable[object]) -> tuple[int, ...]:
+def _find_choices(question: Question, names: Iterable[object]) -> tuple[int, ...]:
     """Return the indexes of named choices, ascending."""
     numbers: list[int] = []
     for place, name in enumerate(names, 1):
@@ -134,34 +148,38 @@ def _choice_indexes(question: Question, names: Iterable[object]) -> tuple[int, .
 
 
 def _read_choices(question: Question, value: object) -> Answer:
-    return _choice_indexes(question, [value] if isinstance(value, str) else _list(value))
+    return _find_choices(question, _read_list(value))
 
 
 def _read_ranking(question: Question, value: object) -> Answer:
-    ranks = [value] if isinstance(value, str) else _list(value)
-    return tuple(_choice_indexes(question, [r] if isinstance(r, str) else _list(r)) for r in ranks)
+    return tuple(_find_choices(question, _read_list(rank)) for rank in _read_list(value))
 
 
 def _read_scores(question: Question, value: object) -> Answer:
     if not isinstance(value, Mapping):
         raise TypeError
-    given = cast("Mapping[str, object]", value)
+    scores_by_name = cast("Mapping[str, object]", value)
+    if not scores_by_name:
+        return ()
     scores = [-1] * len(question.choices)
-    for name, score in given.items():
-        [number] = _choice_indexes(question, [name])
-        named = isinstance(score, str) or contains_digits(question.grades)
-        known = find_grade(question, str(score)) if named else score
-        if type(known) is not int:
-            raise ValueError(f"{question.id}: a score is {_scale(question)}")
-        scores[number] = known
-    return tuple(scores) if given else ()
+    for name, written_score in scores_by_name.items():
+        [choice] = _find_choices(question, [name])
+        is_grade_name = isinstance(written_score, str) or contains_digits(question.grades)
+        score = find_grade(question, str(written_score)) if is_grade_name else written_score
+        if type(score) is not int:
+            raise ValueError(f"{question.id}: a score is {_describe_scale(question)}")
+        scores[choice] = score
+    return tuple(scores)
 
 
-def _scale(question: Question) -> str:
+def _describe_scale(question: Question) -> str:
     return ", ".join(question.grades) if question.grades else f"0 to {question.best}"
 
 
-def _list(value: object) -> Sequence[object]:
+def _read_list(value: object) -> Sequence[object]:
+    """Return a list's entries. A single name stands for a list of one. Raises TypeError."""
+    if isinstance(value, str):
+        return [value]
     if not isinstance(value, list | tuple):
         raise TypeError
     return cast("Sequence[object]", value)

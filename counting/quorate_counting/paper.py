@@ -20,11 +20,13 @@ def display_order(question: Question, seed: str, withdrawn: Collection[int] = ()
     """Return the choices to offer. A shuffle depends on `seed`, and moves only candidates."""
     order = list(range(len(question.choices)))
     if question.shuffle:
-        shuffled = sorted(
-            question.candidates,
-            key=lambda n: (sha256(f"{seed}\0{question.id}\0{n}".encode()).digest(), n),
-        )
-        order = shuffled + [choice for choice in order if choice not in shuffled]
+
+        def ticket(choice: int) -> tuple[bytes, int]:
+            return sha256(f"{seed}\0{question.id}\0{choice}".encode()).digest(), choice
+
+        shuffled = sorted(question.candidates, key=ticket)
+        other_choices = [choice for choice in order if choice not in shuffled]
+        order = shuffled + other_choices
     return [choice for choice in order if choice not in withdrawn]
 
 
@@ -32,21 +34,25 @@ def offered(question: Question, withdrawn: Collection[int]) -> Question:
     """Return the question with bounds that the remaining choices can meet."""
     if not withdrawn:
         return question
-    candidates = len(question.candidates)
-    remaining = len(question.choices) - len(withdrawn)
-    shortfall = max(0, min(question.min, candidates) - (candidates - len(withdrawn)))
+    candidate_count = len(question.candidates)
+    remaining_candidates = candidate_count - len(withdrawn)
+    remaining_choices = len(question.choices) - len(withdrawn)
+    # The minimum drops by the candidates that a voter would have to name and no longer can.
+    required_candidates = min(question.min, candidate_count)
+    shortfall = max(0, required_candidates - remaining_candidates)
     return replace(
         question,
         min=max(1, question.min - shortfall),
-        max=max(1, min(question.max, remaining)),
-        blank=question.blank or not remaining,
+        max=max(1, min(question.max, remaining_choices)),
+        blank=question.blank or remaining_choices == 0,
     )
 
 
 def named_choices(question: Question, answer: Answer) -> set[int]:
     """Return the choices that an answer chooses, ranks or scores."""
     if question.kind == "ranking":
-        return {choice for rank in cast("tuple[tuple[int, ...], ...]", answer) for choice in rank}
+        ranks = cast("tuple[tuple[int, ...], ...]", answer)
+        return {choice for rank in ranks for choice in rank}
     numbers = cast("tuple[int, ...]", answer)
     if question.kind == "choosing":
         return set(numbers)
@@ -55,13 +61,19 @@ def named_choices(question: Question, answer: Answer) -> set[int]:
 
 def complete(question: Question, answer: Answer, withdrawn: Collection[int]) -> Answer:
     """Return an answer to the `offered` question as one that the definition accepts."""
-    named = named_choices(question, answer)
-    added = sorted(set(withdrawn) - named)[: max(0, question.min - len(named))]
-    if not added or (not answer and question.blank):
+    if not answer and question.blank:
         return answer
+    named = named_choices(question, answer)
+    shortfall = max(0, question.min - len(named))
+    fillers = sorted(set(withdrawn) - named)[:shortfall]
+    if not fillers:
+        return answer
+
     if question.kind == "ranking":
-        return (*cast("tuple[tuple[int, ...], ...]", answer), *((choice,) for choice in added))
+        ranks = cast("tuple[tuple[int, ...], ...]", answer)
+        last_ranks = [(choice,) for choice in fillers]
+        return (*ranks, *last_ranks)
     if question.kind == "choosing":
-        return tuple(sorted([*named, *added]))
+        return tuple(sorted([*named, *fillers]))
     scores = cast("tuple[int, ...]", answer) or (-1,) * len(question.choices)
-    return tuple(0 if choice in added else score for choice, score in enumerate(scores))
+    return tuple(0 if choice in fillers else score for choice, score in enumerate(scores))

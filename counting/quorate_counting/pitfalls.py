@@ -1,7 +1,7 @@
 """Finds rules in a definition that are valid but probably not what the officer means.
 
-Nodes report them for a draft, and an officer's own program for a sealed election's file. Each says
-what would happen and what to do. None of them stops an election.
+Nodes report them for a draft. For a sealed election's file, the officer's own program does. Each
+warning says what would happen and what to do. None of them stops an election.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -15,8 +15,11 @@ from quorate_counting.rules import Headcount
 from quorate_counting.vocabulary import Words, entries, languages, position_in
 
 _NUMBER = r"(?<![\w.,:/-])([0-9]{1,3}|<numbers.cardinals>)(?![\w%/-]|[.,:][0-9])"
+"""A number of up to three digits or in words, but not part of a date, an amount or a percentage."""
 _SEATS = "questions.seats"
+"""The vocabulary's list of phrases that say how many are elected."""
 _PICKS = "questions.picks"
+"""The vocabulary's list of phrases that say how many a voter chooses."""
 _BLANK = Words("<marks.blank>|<marks.blank_or_name>")
 _NOBODY = Words("<answers.nobody>")
 
@@ -32,20 +35,22 @@ class Pitfall:
 
 def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterator[Pitfall]:
     """Yield the pitfalls. `weights` has the number of entitled voters with each weight."""
-    entitled = Headcount(sum(weights.values()), sum(w * voters for w, voters in weights.items()))
+    total_weight = sum(weight * voters for weight, voters in weights.items())
+    entitled = Headcount(voters=sum(weights.values()), weight=total_weight)
     questions = definition.questions
     for number, question in enumerate(questions, 1):
-        yield from _doubtful_answers(number, question)
+        yield from _check_answer_positions(number, question)
         if question.counting_method.is_motion:
-            yield from _weak_majority(number, question)
+            yield from _check_weak_majority(number, question)
         else:
-            yield from _disguised_motion(number, question)
-            yield from _disguised_vacancy(number, question)
+            yield from _check_disguised_motion(number, question)
+            yield from _check_disguised_vacancy(number, question)
             title = definition.title if len(questions) == 1 else ""
-            yield from _other_seats(number, question, f"{question.text}. {title}")
+            yield from _check_seats_in_text(number, question, f"{question.text}. {title}")
         votes = entitled.weight if definition.is_weighted(question) else entitled.voters
-        yield from _unreachable_majority(number, question, votes)
-    yield from _unreachable_quorums(definition, entitled)
+        yield from _check_majority_reachable(number, question, votes)
+
+    yield from _check_quorums_reachable(definition, entitled)
     if len(weights) > 1 and not definition.states_weighting:
         yield Pitfall(
             "voters have different weights on the roll, and this election ignores them; write "
@@ -54,7 +59,8 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
         )
 
 
-def _doubtful_answers(number: int, question: Question) -> Iterator[Pitfall]:
+def _check_answer_positions(number: int, question: Question) -> Iterator[Pitfall]:
+    """Warn of answers whose words may not mean what their position makes them."""
     for reading in doubtful(question):
         yield Pitfall(
             f"question {number}: {reading.name!r} counts as {reading.counts_as}, because of its "
@@ -65,18 +71,22 @@ def _doubtful_answers(number: int, question: Question) -> Iterator[Pitfall]:
         )
 
 
-def _disguised_motion(number: int, question: Question) -> Iterator[Pitfall]:
-    meanings = {_meaning_among(choice, question.choices): choice for choice in question.choices}
-    are_distinct = len(meanings) == len(question.choices)  # not "Yes, in May" and "Yes, in June"
-    if are_distinct and meanings.keys() - {"Abstain"} == {"Yes", "No"}:
-        lead = f"question {number} is counted as an election between Yes and No"
+def _check_disguised_motion(number: int, question: Question) -> Iterator[Pitfall]:
+    """Warn of an election whose candidates are called Yes, No or Abstain."""
+    choices_by_meaning = {
+        _guess_meaning(choice, question.choices): choice for choice in question.choices
+    }
+    # Two choices with one meaning, such as "Yes, in May" and "Yes, in June", make no motion.
+    are_distinct = len(choices_by_meaning) == len(question.choices)
+    if are_distinct and choices_by_meaning.keys() - {"Abstain"} == {"Yes", "No"}:
+        problem = f"question {number} is counted as an election between Yes and No"
         advice = 'write method = "motion" to have it adopted or rejected'
         if question.ties == "lot":
-            text = f"{lead}, so a tie would go by lot; {advice}"
+            text = f"{problem}, so a tie would go by lot; {advice}"
             yield Pitfall(text, code="yes-no-by-lot", number=number)
         else:
-            yield Pitfall(f"{lead}; {advice}", code="yes-no-elected", number=number)
-    if choice := meanings.get("Abstain"):
+            yield Pitfall(f"{problem}; {advice}", code="yes-no-elected", number=number)
+    if choice := choices_by_meaning.get("Abstain"):
         yield Pitfall(
             f"question {number}: {choice!r} is counted like a candidate and could be elected; "
             'remove it, since voters can leave a question blank, or write method = "motion"',
@@ -86,17 +96,19 @@ def _disguised_motion(number: int, question: Question) -> Iterator[Pitfall]:
         )
 
 
-def _meaning_among(choice: str, choices: Sequence[str]) -> str:
+def _guess_meaning(choice: str, choices: Sequence[str]) -> str:
     """Return a choice's likely meaning. Beside "Voor" and "Tegen", "Blanco" is not a person."""
     if choice in _BLANK and {"Yes", "No"} <= set(map(likely_meaning, choices)):
         return "Abstain"
     return likely_meaning(choice)
 
 
-def _disguised_vacancy(number: int, question: Question) -> Iterator[Pitfall]:
+def _check_disguised_vacancy(number: int, question: Question) -> Iterator[Pitfall]:
+    """Warn of a candidate whose name means "nobody", and who is not `none_of_the_above`."""
     if question.seats == 1 or "none_of_the_above" not in question.counting_method.options:
         return  # with one seat, the count is the same either way
-    for choice in (question.choices[each] for each in question.candidates):
+    for candidate in question.candidates:
+        choice = question.choices[candidate]
         if _means_nobody(choice):
             yield Pitfall(
                 f"question {number}: {choice!r} is counted like a candidate, so it can keep only "
@@ -108,32 +120,41 @@ def _disguised_vacancy(number: int, question: Question) -> Iterator[Pitfall]:
 
 
 def _means_nobody(choice: str) -> bool:
-    abbreviations = (entries("answers.nobody_abbreviations", language) for language in languages())
-    return any(choice in known for known in abbreviations) or _NOBODY.match(choice) is not None
+    for language in languages():
+        if choice in entries("answers.nobody_abbreviations", language):
+            return True
+    return _NOBODY.match(choice) is not None
 
 
-def _other_seats(number: int, question: Question, text: str) -> Iterator[Pitfall]:
-    seats = _numbers(_SEATS, text) or _numbers(_SEATS, question.description)
-    picks = [each for each in _numbers(_PICKS, text) if each <= len(question.choices)]
-    stated = seats or [each for each in picks if each != question.max]
-    if stated and stated[0] > 1 and question.seats not in (seats or picks):
+def _check_seats_in_text(number: int, question: Question, text: str) -> Iterator[Pitfall]:
+    """Warn if the text speaks of another number of seats than the question has."""
+    seats_in_text = _find_numbers(_SEATS, text) or _find_numbers(_SEATS, question.description)
+    picks_in_text = [
+        picks for picks in _find_numbers(_PICKS, text) if picks <= len(question.choices)
+    ]
+    if question.seats in (seats_in_text or picks_in_text):
+        return
+    # "Choose three" says nothing about the seats if three is what a voter may choose.
+    stated_numbers = seats_in_text or [picks for picks in picks_in_text if picks != question.max]
+    if stated_numbers and stated_numbers[0] > 1:
+        stated_seats = stated_numbers[0]
         yield Pitfall(
-            f"question {number} speaks of {stated[0]}, but elects {question.seats}; "
-            f"write seats = {stated[0]}, or change the text",
+            f"question {number} speaks of {stated_seats}, but elects {question.seats}; "
+            f"write seats = {stated_seats}, or change the text",
             code="seats-differ",
             number=number,
-            stated=stated[0],
+            stated=stated_seats,
             seats=question.seats,
         )
 
 
-def _numbers(list_name: str, text: str) -> list[int]:
+def _find_numbers(list_name: str, text: str) -> list[int]:
     """Return the numbers in a text's phrases of one kind."""
     numbers = list[int]()
     for language in languages():
-        phrases = _phrases(list_name, language)
-        for found in phrases.pattern.finditer(phrases.comparable(text)):
-            word = "".join(found.groups(""))
+        phrases = _load_phrases(list_name, language)
+        for match in phrases.pattern.finditer(phrases.comparable(text)):
+            word = "".join(match.groups(""))
             if word.isdecimal():
                 numbers.append(int(word))
             else:
@@ -142,13 +163,14 @@ def _numbers(list_name: str, text: str) -> list[int]:
 
 
 @cache
-def _phrases(list_name: str, language: str) -> Words:
+def _load_phrases(list_name: str, language: str) -> Words:
     """Return a language's phrases with its own numbers only: "due" and "once" are English too."""
-    phrases = "|".join(entries(list_name, language)) or "(?!)"
+    phrases = "|".join(entries(list_name, language)) or "(?!)"  # which matches nothing
     return Words(phrases.replace("{number}", _NUMBER), [language])
 
 
-def _weak_majority(number: int, question: Question) -> Iterator[Pitfall]:
+def _check_weak_majority(number: int, question: Question) -> Iterator[Pitfall]:
+    """Warn of a motion that could be adopted without more yes than no votes."""
     if question.majority is None or not question.majority.of.startswith("yes+no"):
         return
     if question.heads_majority not in {None, question.majority}:
@@ -164,7 +186,8 @@ def _weak_majority(number: int, question: Question) -> Iterator[Pitfall]:
         yield Pitfall(text, code="majority-at-half", number=number)
 
 
-def _unreachable_majority(number: int, question: Question, votes: int) -> Iterator[Pitfall]:
+def _check_majority_reachable(number: int, question: Question, votes: int) -> Iterator[Pitfall]:
+    """Warn of a majority that needs more votes than all voters together have."""
     needed = question.option_quorum
     if question.majority and question.majority.of == "entitled":
         needed = question.majority.threshold.needed(votes)
@@ -179,9 +202,11 @@ def _unreachable_majority(number: int, question: Question, votes: int) -> Iterat
         )
 
 
-def _unreachable_quorums(definition: Definition, entitled: Headcount) -> Iterator[Pitfall]:
+def _check_quorums_reachable(definition: Definition, entitled: Headcount) -> Iterator[Pitfall]:
+    """Warn of each quorum that would be missed even if everybody voted."""
     advice = "lower the quorum, check the groups, or import the voters"
-    for quorum in dict.fromkeys(each.quorum for each in definition.questions if each.quorum):
+    quorums = [question.quorum for question in definition.questions if question.quorum]
+    for quorum in dict.fromkeys(quorums):
         check = check_quorum(quorum, entitled, entitled)
         if check.heads and check.heads.needed > entitled.voters:
             yield Pitfall(

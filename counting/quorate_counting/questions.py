@@ -25,6 +25,14 @@ MAX_SCORE = 100
 MAX_GRADES = 10
 MAX_SEATS = 200
 MAX_LIST_SEATS = 1000
+DEFAULT_TOP = 5
+"""The highest score, unless a question sets `top`."""
+DEFAULT_RUNOFF = 2
+"""The candidates for each open seat in a run-off, unless a question sets `runoff`."""
+_MAX_RUNOFF = 10
+_MIN_GRADES = 2
+_MAX_KEYWORD_BYTES = 64
+"""The limit for a question's id, and for the names of its method and its tie-break."""
 TIE_BREAKS = ("lot", "ballot-order", "reverse-ballot-order", "none")
 YES, NO, ABSTAIN = range(3)
 """The choices of a motion, whatever their names."""
@@ -52,7 +60,7 @@ class Question:
 
     Attributes:
         min: the fewest choices that an answer chooses, ranks or scores.
-        max: the most.
+        max: the most choices that an answer chooses, ranks or scores.
         blank: the question may be left unanswered.
         top: the highest score of `score/1`. `star/1` always has 5.
         grades: the grades of `majority-judgment/1` or `yes-no-abstain/1`, the worst first.
@@ -85,13 +93,13 @@ class Question:
     max: int = 1
     seats: int = 1
     blank: bool = True
-    top: int = 5
+    top: int = DEFAULT_TOP
     grades: tuple[str, ...] = ()
     ties: str = "lot"
     quorum: Quorum | None = None
     majority: Majority | None = None
     casting_vote: bool = False
-    runoff: int = 2
+    runoff: int = DEFAULT_RUNOFF
     weighted: bool | None = None
     none_of_the_above: str = ""
     default_option: str = ""
@@ -133,40 +141,50 @@ class Question:
 
     @property
     def version(self) -> int:
-        """1 if the question uses nothing that release 0.2 lacks, 2 for release 0.3, else 3."""
+        """The oldest version of definitions that can express this question.
+
+        Version 1 has what release 0.2 has, version 2 what release 0.3 has, and version 3 the rest.
+        """
         if self.heads_majority:
             return 3
-        is_old = (
+        fits_version_1 = (
             self.counting_method.since_version == 1
             and self.seats <= len(self.choices)
             and self.ties != "reverse-ballot-order"
             and self.as_json().keys() <= _VERSION_1_FIELDS
         )
-        return 1 if is_old else 2
+        return 1 if fits_version_1 else 2
 
     @property
     def required_majority(self) -> Majority | None:
         """The majority that applies, given or by default."""
-        return self.majority or (Majority() if self.counting_method.yes_or_no else None)
+        if self.majority:
+            return self.majority
+        return Majority() if self.counting_method.yes_or_no else None
 
     @property
     def stated_majorities(self) -> tuple[Majority, ...]:
         """`majority` and `heads_majority`, as far as they are given."""
-        return tuple(each for each in (self.majority, self.heads_majority) if each)
+        return tuple(majority for majority in (self.majority, self.heads_majority) if majority)
 
     @property
     def candidates(self) -> tuple[int, ...]:
         """The choices that stand for election: all but none of the above and the default option."""
         if self.counting_method.is_motion:
             return ()
-        others = (self.none_of_the_above, self.default_option)
-        return tuple(at for at, name in enumerate(self.choices) if not name or name not in others)
+        # Either of these is "" if the question lacks it.
+        special_names = {self.none_of_the_above, self.default_option} - {""}
+        return tuple(
+            choice for choice, name in enumerate(self.choices) if name not in special_names
+        )
 
     @property
     def attachments(self) -> tuple[str, ...]:
-        """The hashes of the photos and long statements."""
-        named = (digest for each in self.details for digest in (each.photo, each.statement_file))
-        return tuple(dict.fromkeys(filter(None, named)))
+        """The hashes of the photos and long statements, each once."""
+        digests: list[str] = []
+        for details in self.details:
+            digests += [details.photo, details.statement_file]
+        return tuple(dict.fromkeys(digest for digest in digests if digest))
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form, for encoding as canonical JSON (RFC 8785)."""
@@ -178,29 +196,34 @@ class Question:
             "min": self.min,
             "text": self.text,
         }
-        details = zip(self.choices, (each.as_json() for each in self.details), strict=False)
+        details_by_name: dict[str, object] = {}
+        for name, details in zip(self.choices, self.details, strict=False):
+            if details_json := details.as_json():
+                details_by_name[name] = details_json
+
+        # Each optional field's value, and the default at which it is left out.
         optional: dict[str, tuple[object, object]] = {
             "blank": (self.blank, True),
             "grades": (list(self.grades), []),
             "seats": (self.seats, 1),
             "ties": (self.ties, "lot"),
-            "top": (self.top, 5),
-            "quorum": (self.quorum and self.quorum.as_json(), None),
-            "majority": (self.majority and self.majority.as_json(), None),
+            "top": (self.top, DEFAULT_TOP),
+            "quorum": (_rule_as_json(self.quorum), None),
+            "majority": (_rule_as_json(self.majority), None),
             "casting_vote": (self.casting_vote, False),
-            "runoff": (self.runoff, 2),
+            "runoff": (self.runoff, DEFAULT_RUNOFF),
             "weighted": (self.weighted, None),
             "none_of_the_above": (self.none_of_the_above, ""),
             "default_option": (self.default_option, ""),
             "ratios": ({name: f"{pro}:{con}" for name, (pro, con) in self.ratios}, {}),
             "option_quorum": (self.option_quorum, 0),
             "no_opinion": (self.no_opinion, False),
-            "threshold": (self.threshold and self.threshold.as_json(), None),
+            "threshold": (_rule_as_json(self.threshold), None),
             "list_sizes": (list(self.list_sizes), []),
             "description": (self.description, ""),
-            "details": ({name: each for name, each in details if each}, {}),
+            "details": (details_by_name, {}),
             "shuffle": (self.shuffle, False),
-            "heads_majority": (self.heads_majority and self.heads_majority.as_json(), None),
+            "heads_majority": (_rule_as_json(self.heads_majority), None),
         }
         changed = {name: value for name, (value, default) in optional.items() if value != default}
         return fields | changed
@@ -218,46 +241,52 @@ class Question:
         if not isinstance(value, dict):
             raise QuestionError("question: must be an object with id, text, choices and method")
         fields = cast("dict[str, object]", value)
-        known = cls.__slots__
-        if unknown := sorted(str(name) for name in fields if name not in known):
-            raise QuestionError(f"{unknown[0]!a:.40}: is none of {', '.join(known)}")
-        name = read_text(fields, "method", 64)
-        method = find_method(name)
+        field_names = cls.__slots__
+        unknown_names = sorted(str(name) for name in fields if name not in field_names)
+        if unknown_names:
+            raise QuestionError(f"{unknown_names[0]!a:.40}: is none of {', '.join(field_names)}")
+
+        method_name = read_text(fields, "method", _MAX_KEYWORD_BYTES)
+        method = find_method(method_name)
         if method is None:
             raise QuestionError(f"method: must be one of {method_names()}")
         _refuse_foreign_options(fields, method)
         fields = _expand_double_majority(fields, method)
+
         none_of_the_above = _read_none_of_the_above(fields)
         default_option = read_text(fields, "default_option", MAX_NAME_BYTES, "")
         choices = _read_choices(fields, method, (none_of_the_above, default_option))
-        count = len(choices)
-        seats = read_int(fields, "seats", 1, 1, MAX_LIST_SEATS if method.lists else MAX_SEATS)
-        most = 1 if method.one_choice else min(seats, count) if method.max_is_seats else count
-        grades = YES_NO_GRADES if method.yes_or_no and method.scale else ()
+        choice_count = len(choices)
+        most_seats = MAX_LIST_SEATS if method.lists else MAX_SEATS
+        seats = read_int(fields, "seats", default=1, least=1, most=most_seats)
+
+        highest_max = 1 if method.one_choice else choice_count
+        default_max = min(seats, highest_max) if method.max_is_seats else highest_max
+        default_grades = YES_NO_GRADES if method.yes_or_no and method.scale else ()
         question = cls(
-            id=read_text(fields, "id", 64),
+            id=read_text(fields, "id", _MAX_KEYWORD_BYTES),
             text=read_text(fields, "text", MAX_TEXT_BYTES),
             choices=choices,
-            method=name.removesuffix("/1"),
-            min=read_int(fields, "min", 1, 1, count),
-            max=read_int(fields, "max", most, 1, 1 if method.one_choice else count),
+            method=method_name.removesuffix("/1"),
+            min=read_int(fields, "min", default=1, least=1, most=choice_count),
+            max=read_int(fields, "max", default=default_max, least=1, most=highest_max),
             seats=seats,
             blank=read_flag(fields, "blank", default=True),
-            top=read_int(fields, "top", 5, 1, MAX_SCORE),
-            grades=read_names(fields, "grades") if "grades" in fields else grades,
-            ties=read_text(fields, "ties", 64, "lot"),
+            top=read_int(fields, "top", default=DEFAULT_TOP, least=1, most=MAX_SCORE),
+            grades=read_names(fields, "grades") if "grades" in fields else default_grades,
+            ties=read_text(fields, "ties", _MAX_KEYWORD_BYTES, "lot"),
             quorum=_read_quorum(fields),
             majority=_read_majority(fields, method),
             casting_vote=read_flag(fields, "casting_vote"),
-            runoff=0 if fields.get("runoff") is False else read_int(fields, "runoff", 2, 0, 10),
+            runoff=_read_runoff(fields),
             weighted=read_flag(fields, "weighted") if "weighted" in fields else None,
             none_of_the_above=none_of_the_above,
             default_option=default_option,
-            ratios=_read_ratios(fields, [each for each in choices if each != default_option]),
-            option_quorum=read_int(fields, "option_quorum", 0, 0, MAX_NUMBER),
+            ratios=_read_ratios(fields, [name for name in choices if name != default_option]),
+            option_quorum=read_int(fields, "option_quorum", default=0, least=0, most=MAX_NUMBER),
             no_opinion=read_flag(fields, "no_opinion"),
             threshold=Threshold.from_json(fields["threshold"]) if "threshold" in fields else None,
-            list_sizes=_read_list_sizes(fields, count),
+            list_sizes=_read_list_sizes(fields, choice_count),
             description=read_text(fields, "description", MAX_TEXT_BYTES, ""),
             details=_read_details(fields, choices),
             shuffle=read_flag(fields, "shuffle"),
@@ -271,13 +300,19 @@ class Question:
 
 def attachments_of(questions: Iterable[Question]) -> tuple[str, ...]:
     """Return the hashes of all photos and long statements, each once."""
-    return tuple(dict.fromkeys(digest for each in questions for digest in each.attachments))
+    digests = (digest for question in questions for digest in question.attachments)
+    return tuple(dict.fromkeys(digests))
+
+
+def _rule_as_json(rule: Quorum | Majority | Threshold | None) -> dict[str, object] | None:
+    return None if rule is None else rule.as_json()
 
 
 def _refuse_foreign_options(fields: Fields, method: CountingMethod) -> None:
     """Raise QuestionError for an option that only other methods have."""
     for option in sorted(fields.keys() - method.options):
-        if owners := [each.short_name for each in METHODS.values() if option in each.options]:
+        owners = [other.short_name for other in METHODS.values() if option in other.options]
+        if owners:
             raise QuestionError(
                 f"{option}: {method.short_name} has no such option; it is for {', '.join(owners)}",
                 code="option-foreign",
@@ -287,18 +322,27 @@ def _refuse_foreign_options(fields: Fields, method: CountingMethod) -> None:
 def _read_choices(
     fields: Fields, method: CountingMethod, implied: tuple[str, ...]
 ) -> tuple[str, ...]:
+    """Return the choices, followed by those `implied` names that the list lacks."""
     if method.is_motion and "choices" not in fields:
         return MOTION_CHOICES
     choices = read_names(fields, "choices")
-    if not any(name not in implied for name in choices):
+    if all(name in implied for name in choices):
         raise QuestionError("choices: there must be at least one", code="list-empty")
     return choices + tuple(name for name in implied if name and name not in choices)
 
 
 def _read_none_of_the_above(fields: Fields) -> str:
-    if isinstance(value := fields.get("none_of_the_above", False), bool):
+    """Return the name of that choice, or "". The field is true, false or a name."""
+    value = fields.get("none_of_the_above", False)
+    if isinstance(value, bool):
         return NONE_OF_THE_ABOVE if value else ""
     return read_text(fields, "none_of_the_above", MAX_NAME_BYTES)
+
+
+def _read_runoff(fields: Fields) -> int:
+    if fields.get("runoff") is False:
+        return 0
+    return read_int(fields, "runoff", default=DEFAULT_RUNOFF, least=0, most=_MAX_RUNOFF)
 
 
 def _read_quorum(fields: Fields) -> Quorum | None:
@@ -310,7 +354,9 @@ def _read_majority(fields: Fields, method: CountingMethod) -> Majority | None:
     if "majority" not in fields:
         return None
     majority = Majority.from_json(fields["majority"], elects=not method.yes_or_no)
-    return None if method.yes_or_no and majority == Majority() else majority
+    if method.yes_or_no and majority == Majority():
+        return None  # the method's default, which the canonical form omits
+    return majority
 
 
 def _read_heads_majority(fields: Fields) -> Majority | None:
@@ -320,8 +366,8 @@ def _read_heads_majority(fields: Fields) -> Majority | None:
 
 def _expand_double_majority(fields: dict[str, object], method: CountingMethod) -> dict[str, object]:
     """Replace a majority `by = "both"` with the same rule twice."""
-    given = fields.get("majority")
-    rule = dict(cast("Fields", given)) if isinstance(given, dict) else {}
+    majority = fields.get("majority")
+    rule = dict(cast("Fields", majority)) if isinstance(majority, dict) else {}
     if "by" not in rule:
         return fields
     if rule.pop("by") != "both":
@@ -337,33 +383,42 @@ def _expand_double_majority(fields: dict[str, object], method: CountingMethod) -
 
 
 def _read_ratios(fields: Fields, names: list[str]) -> tuple[tuple[str, tuple[int, int]], ...]:
-    given = read_table(fields.get("ratios", {}), "ratios", names, '{ "Option A" = "3:1" }')
-    places = ((name, f"ratios.{name}") for name in names)
-    return tuple((name, read_ratio(given[at], at)) for name, at in places if at in given)
+    """Return the supermajorities by the options' names, in ballot order."""
+    table = read_table(fields.get("ratios", {}), "ratios", names, '{ "Option A" = "3:1" }')
+    ratios: list[tuple[str, tuple[int, int]]] = []
+    for name in names:
+        path = f"ratios.{name}"
+        if path in table:
+            ratios.append((name, read_ratio(table[path], path)))
+    return tuple(ratios)
 
 
-def _read_list_sizes(fields: Fields, lists: int) -> tuple[int, ...]:
+def _read_list_sizes(fields: Fields, list_count: int) -> tuple[int, ...]:
     if "list_sizes" not in fields:
         return ()
     value = fields["list_sizes"]
     sizes = cast("list[object]", value) if isinstance(value, list | tuple) else []
-    if len(sizes) != lists:
+    if len(sizes) != list_count:
         raise QuestionError(
-            f"list_sizes: must be {lists} numbers, one for each list",
+            f"list_sizes: must be {list_count} numbers, one for each list",
             code="list-sizes",
-            count=lists,
+            count=list_count,
         )
-    return tuple(read_int({"list_sizes": n}, "list_sizes", 1, 1, MAX_LIST_SEATS) for n in sizes)
+    return tuple(
+        read_int({"list_sizes": size}, "list_sizes", default=1, least=1, most=MAX_LIST_SEATS)
+        for size in sizes
+    )
 
 
 def _read_details(fields: Fields, choices: tuple[str, ...]) -> tuple[ChoiceDetails, ...]:
+    """Return the details of every choice, or none at all if no choice has any."""
     example = '{ "Ann" = { statement = "..." } }'
-    given = read_table(fields.get("details", {}), "details", choices, example)
-    places = (f"details.{name}" for name in choices)
-    details = (
-        tuple(ChoiceDetails.from_json(given.get(at, {}), at) for at in places) if given else ()
-    )
-    return details if any(each.as_json() for each in details) else ()
+    table = read_table(fields.get("details", {}), "details", choices, example)
+    if not table:
+        return ()
+    paths = [f"details.{name}" for name in choices]
+    all_details = tuple(ChoiceDetails.from_json(table.get(path, {}), path) for path in paths)
+    return all_details if any(details.as_json() for details in all_details) else ()
 
 
 def _check_consistent(question: Question) -> None:
@@ -382,6 +437,7 @@ def _check_consistent(question: Question) -> None:
             code="min-above-max",
             most=question.max,
         )
+
     if method.is_motion and question.seats > 1:
         raise QuestionError("seats: a motion has none", code="motion-seats")
     if method.single_seat and question.seats > 1:
@@ -391,10 +447,10 @@ def _check_consistent(question: Question) -> None:
         )
     if question.ties not in TIE_BREAKS:
         raise QuestionError('ties: must be "lot", "ballot-order", "reverse-ballot-order" or "none"')
-    if question.top != 5 and method.scale != "top":  # noqa: PLR2004 - the default
+    if question.top != DEFAULT_TOP and method.scale != "top":
         raise QuestionError(f"top: only {method_names(scale='top')} has one")
     if method.scale == "grades":
-        if not 2 <= len(question.grades) <= MAX_GRADES:  # noqa: PLR2004 - one grade is no scale
+        if not _MIN_GRADES <= len(question.grades) <= MAX_GRADES:
             raise QuestionError(
                 f"grades: {method.short_name} takes 2 to {MAX_GRADES}, the worst first",
                 code="grade-count",
@@ -407,7 +463,10 @@ def _check_consistent(question: Question) -> None:
 def meaning_of(name: str) -> str:
     """Return "Yes", "No" or "Abstain" for one of the frozen words, else "". See `answer_words`."""
     word = name.strip(" .!").lower()
-    return next((meaning for meaning, words in _MEANINGS.items() if word in words), "")
+    for meaning, words in _MEANINGS.items():
+        if word in words:
+            return meaning
+    return ""
 
 
 def _check_yes_or_no(question: Question) -> None:
@@ -415,13 +474,22 @@ def _check_yes_or_no(question: Question) -> None:
     method = question.counting_method
     if not method.yes_or_no:
         return
-    field, names, order, fewest = (
-        ("choices", question.choices, MOTION_CHOICES, 2)
-        if method.is_motion
-        else ("grades", question.grades, YES_NO_GRADES, 3)
+    if method.is_motion:
+        field = "choices"
+        names = question.choices
+        order = MOTION_CHOICES
+        fewest_names = 2  # a motion need not offer Abstain
+    else:
+        field = "grades"
+        names = question.grades
+        order = YES_NO_GRADES
+        fewest_names = 3
+
+    has_right_length = fewest_names <= len(names) <= len(order)
+    is_in_order = all(
+        meaning_of(name) in {"", expected} for name, expected in zip(names, order, strict=False)
     )
-    in_order = (meaning_of(name) in {"", due} for name, due in zip(names, order, strict=False))
-    if not fewest <= len(names) <= len(order) or not all(in_order):
+    if not (has_right_length and is_in_order):
         raise QuestionError(
             f"{field}: must be the words for {', '.join(order)}, in this order; "
             f"leave {field} out to have these",
@@ -445,21 +513,18 @@ def check_weighting(question: Question, *, weighted: bool) -> None:
 def _check_rules(question: Question) -> None:
     """Raise QuestionError for a rule that cannot apply."""
     check_weighting(question, weighted=question.weighted is not False)
-    for majority in question.stated_majorities if question.casting_vote else ():
-        threshold = majority.threshold
-        if not threshold.more_than or threshold.numerator * 2 != threshold.denominator:
-            raise QuestionError(
-                'casting_vote: a tie decides only where the majority is more_than = "1/2"',
-                code="casting-vote-majority",
-            )
+    if question.casting_vote:
+        _check_casting_vote(question)
+
     if question.runoff == 1:
         raise QuestionError(
             "runoff: must be 2 or more candidates for a seat, or false", code="runoff-one"
         )
-    if question.runoff > 2 and not question.majority:  # noqa: PLR2004 - the default
+    if question.runoff > DEFAULT_RUNOFF and not question.majority:
         raise QuestionError(
             'runoff: needs a majority, such as { more_than = "1/2" }', code="runoff-needs-majority"
         )
+
     if not question.default_option:
         if question.ratios or question.option_quorum:
             field = "ratios" if question.ratios else "option_quorum"
@@ -471,3 +536,15 @@ def _check_rules(question: Question) -> None:
             "default_option: is for choosing one option; to elect people, use none_of_the_above",
             code="default-option-seats",
         )
+
+
+def _check_casting_vote(question: Question) -> None:
+    """Raise QuestionError unless every majority is "more than half", which a tie just misses."""
+    for majority in question.stated_majorities:
+        threshold = majority.threshold
+        is_half = threshold.numerator * 2 == threshold.denominator
+        if not (is_half and threshold.more_than):
+            raise QuestionError(
+                'casting_vote: a tie decides only where the majority is more_than = "1/2"',
+                code="casting-vote-majority",
+            )

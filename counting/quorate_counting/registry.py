@@ -18,8 +18,9 @@ Kind = Literal["choosing", "ranking", "scoring"]
 FRACTIONAL_UNIT = 100_000
 """The units in one vote under the Scottish rules, which have five decimals."""
 MEEK_UNIT = 1_000_000_000
-"""The same under Meek's, which have nine."""
+"""The units in one vote under Meek's rules, which have nine decimals."""
 
+# The values of `CountingMethod.options` that several methods share.
 _FOR_PEOPLE = frozenset({"none_of_the_above", "shuffle"})
 _WITH_MAJORITY = _FOR_PEOPLE | {"majority", "runoff"}
 _FOR_LISTS = frozenset({"list_sizes", "shuffle", "threshold"})
@@ -35,11 +36,11 @@ class RoundStep:
     """How to show the rounds that have one value of `Round.step`."""
 
     description: str
-    """What the round does. `{}` stands for the choice `Round.of`."""
+    """A phrase for what the round does. `{}` stands for the choice `Round.of`."""
     moves_votes: bool = False
     """The round transfers votes, so its figures can be compared with the previous round's."""
     heading: str = "votes"
-    """What the figures are."""
+    """The heading of the round's figures."""
     remainder: str = _("(not transferable)")
     """The label of `Round.lost`."""
 
@@ -80,15 +81,15 @@ class CountingMethod:
     summary: str
     """The line in the desk's menu of methods."""
     counts_label: str = _("votes")
-    """What `Result.counts` are."""
+    """The label of `Result.counts`."""
     round_names: tuple[str, str] = (_("Round {}"), _("round {}"))
     """A round's name at the start of a sentence and inside one."""
     round_steps: Mapping[str, RoundStep] = field(default_factory=dict[str, RoundStep])
     """Each `Round.step` that the counter writes."""
     tie_steps: Mapping[str, str] = field(default_factory=dict[str, str])
-    """What a tie was about, for each `Tie.step` other than "elect"."""
+    """A phrase for what a tie was about, for each `Tie.step` other than "elect"."""
     tie_breaks: Mapping[str, str] = field(default_factory=dict[str, str])
-    """What broke a tie, for each `Tie.by` of the method's own. `{}` stands for `Tie.earlier`."""
+    """A phrase for each `Tie.by` of the method's own. `{}` stands for `Tie.earlier`."""
 
     @property
     def rule(self) -> str:
@@ -304,5 +305,5 @@ def find_method(name: str) -> CountingMethod | None:
 
 def method_names(*, scale: str | None = None) -> str:
     """Return the names for a message, sorted: all, or those of the methods with this `scale`."""
-    matching = (each for each in METHODS.values() if scale is None or each.scale == scale)
-    return ", ".join(sorted(each.short_name for each in matching))
+    matching = (method for method in METHODS.values() if scale is None or method.scale == scale)
+    return ", ".join(sorted(method.short_name for method in matching))

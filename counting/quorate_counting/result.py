@@ -70,19 +70,24 @@ class QuorumCheck:
     @property
     def met(self) -> bool:
         """Whether enough ballots were returned."""
-        return all(each.voted >= each.needed for each in (self.heads, self.weight) if each)
+        return self.is_met_with(Headcount())
 
     def is_met_with(self, more: Headcount) -> bool:
         """Return whether it would be met with these further ballots, which may be negative."""
-        checks = zip((self.heads, self.weight), more, strict=True)
-        return all(each.voted + added >= each.needed for each, added in checks if each)
+        if self.heads and self.heads.voted + more.voters < self.heads.needed:
+            return False
+        return not self.weight or self.weight.voted + more.weight >= self.weight.needed
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form."""
         fields: dict[str, object] = {"met": self.met}
-        for name, each in (("heads", self.heads), ("weight", self.weight)):
-            if each:
-                fields[name] = dict(zip(each._fields, map(_json_integer, each), strict=True))
+        for measure, attendance in (("heads", self.heads), ("weight", self.weight)):
+            if attendance:
+                fields[measure] = {
+                    "voted": _json_integer(attendance.voted),
+                    "needed": _json_integer(attendance.needed),
+                    "entitled": _json_integer(attendance.entitled),
+                }
         return fields
 
 
@@ -99,9 +104,13 @@ class HeadsCount:
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form, which always has all five fields."""
-        amounts = {"base": self.base, "blank": self.blank, "needed": self.needed, "void": self.void}
-        fields: dict[str, object] = {name: _json_integer(each) for name, each in amounts.items()}
-        return fields | {"counts": list(map(_json_integer, self.counts))}
+        return {
+            "base": _json_integer(self.base),
+            "blank": _json_integer(self.blank),
+            "needed": _json_integer(self.needed),
+            "void": _json_integer(self.void),
+            "counts": list(map(_json_integer, self.counts)),
+        }
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,7 +171,10 @@ class Round:
 
     def transfers(self, before: "Round") -> tuple[int, ...]:
         """Return each choice's gain or loss since the previous round."""
-        return tuple(now - then for now, then in zip(self.votes, before.votes, strict=True))
+        return tuple(
+            votes - earlier_votes
+            for votes, earlier_votes in zip(self.votes, before.votes, strict=True)
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -231,20 +243,22 @@ class Result:
         fields: dict[str, object] = {"blank": _json_integer(self.blank), "id": question.id}
         if self.valid != sum(self.counts):
             fields["valid"] = _json_integer(self.valid)
-        is_obvious = self.elected == leaders(self.counts, question.seats)
-        if not is_obvious or self.ties or self.rounds or self.decision:
+        # The winners are left out if they simply are the choices with the most votes.
+        follows_from_counts = self.elected == leaders(self.counts, question.seats)
+        if not follows_from_counts or self.ties or self.rounds or self.decision:
             fields["elected"] = list(self.elected)
+
         optional: dict[str, object] = {
             "counts": list(map(_json_integer, self.counts)),
             "grades": [list(map(_json_integer, row)) for row in self.grades],
             "order": [list(level) for level in self.order],
             "pairs": [list(map(_json_integer, row)) for row in self.pairs],
             "quota": _json_integer(self.quota // self.unit),
-            "rounds": [self._round_json(each) for each in self.rounds],
+            "rounds": [self._round_as_json(count_round) for count_round in self.rounds],
             "ties": [tie.as_json() for tie in self.ties],
             "void": _json_integer(self.void),
             "decision": self.decision,
-            "quorum": self.quorum and self.quorum.as_json(),
+            "quorum": self.quorum.as_json() if self.quorum else None,
             "base": _json_integer(self.base),
             "needed": _json_integer(self.needed),
             "needed_by_choice": list(map(_json_integer, self.needed_by_choice)),
@@ -252,7 +266,7 @@ class Result:
             "dropped": list(self.dropped),
             "withdrawn": list(self.withdrawn),
             "casting_vote": self.casting_vote,
-            "heads": self.heads and self.heads.as_json(),
+            "heads": self.heads.as_json() if self.heads else None,
             "seats": list(self.seats_by_choice) if question.counting_method.lists else [],
         }
         return fields | {name: value for name, value in optional.items() if value}
@@ -287,6 +301,7 @@ class Result:
                 casting_vote=_read_string(fields.get("casting_vote", "")),
                 heads=_read_heads(question, fields["heads"]) if question.heads_majority else None,
             )
+            # Writing it again shows up unknown fields, and known ones in another form.
             if result.canonical(question) == rfc8785.dumps(fields):
                 return result
         except (AttributeError, KeyError, TypeError, ValueError, RecursionError):
@@ -295,15 +310,19 @@ class Result:
 
     def place(self, choice: int) -> int:
         """Return a choice's place in `order`, from 1; 0 if it has none. Tied choices share one."""
-        starts = accumulate(map(len, self.order), initial=1)
-        return next(
-            (at for at, level in zip(starts, self.order, strict=False) if choice in level), 0
-        )
+        place = 1
+        for level in self.order:
+            if choice in level:
+                return place
+            place += len(level)
+        return 0
 
     def middle_grade(self, choice: int) -> int:
         """Return a choice's median grade; of two medians, the lower."""
-        upto = accumulate(self.grades[choice])
-        return next((grade for grade, votes in enumerate(upto) if votes * 2 >= self.valid), 0)
+        for grade, votes_so_far in enumerate(accumulate(self.grades[choice])):
+            if votes_so_far * 2 >= self.valid:
+                return grade
+        return 0
 
     def canonical(self, question: Question) -> bytes:
         """Return the canonical form as bytes."""
@@ -317,20 +336,21 @@ class Result:
         """Return an amount from `rounds` as it is published, with all the decimals of its unit."""
         if self.unit == 1:
             return _json_integer(amount)
-        return f"{amount // self.unit}.{amount % self.unit:0{len(str(self.unit)) - 1}}"
+        decimal_places = len(str(self.unit)) - 1
+        return f"{amount // self.unit}.{amount % self.unit:0{decimal_places}}"
 
-    def _round_json(self, each: Round) -> dict[str, object]:
+    def _round_as_json(self, count_round: Round) -> dict[str, object]:
         fields: dict[str, object] = {
-            "step": each.step,
-            "votes": [self.figure(votes) for votes in each.votes],
+            "step": count_round.step,
+            "votes": [self.figure(votes) for votes in count_round.votes],
         }
-        if each.of >= 0:
-            fields["of"] = each.of
-        if each.elected:
-            fields["elected"] = list(each.elected)
-        if each.keep:
-            fields["keep"] = [self.figure(factor) for factor in each.keep]
-        amounts = {"cut": each.cut, "lost": each.lost, "quota": each.quota}
+        if count_round.of >= 0:
+            fields["of"] = count_round.of
+        if count_round.elected:
+            fields["elected"] = list(count_round.elected)
+        if count_round.keep:
+            fields["keep"] = [self.figure(factor) for factor in count_round.keep]
+        amounts = {"cut": count_round.cut, "lost": count_round.lost, "quota": count_round.quota}
         return fields | {name: self.figure(amount) for name, amount in amounts.items() if amount}
 
 
@@ -365,19 +385,23 @@ def _read_string(written: object) -> str:
 
 
 def _read_decision(written: Any) -> Decision:  # noqa: ANN401 - checked here
-    if written not in get_args(Decision) or written == "undecided":
+    if written not in get_args(Decision) or written == "undecided":  # no count writes that
         raise ValueError
     return cast("Decision", written)
 
 
 def _read_quorum(fields: dict[str, Any]) -> QuorumCheck:
-    heads, weight = (
-        Attendance(*(_read_amount(fields[by][name]) for name in Attendance._fields))
-        if by in fields
-        else None
-        for by in ("heads", "weight")
-    )
+    heads = _read_attendance(fields["heads"]) if "heads" in fields else None
+    weight = _read_attendance(fields["weight"]) if "weight" in fields else None
     return QuorumCheck(heads, weight)
+
+
+def _read_attendance(fields: dict[str, Any]) -> Attendance:
+    return Attendance(
+        voted=_read_amount(fields["voted"]),
+        needed=_read_amount(fields["needed"]),
+        entitled=_read_amount(fields["entitled"]),
+    )
 
 
 def _read_heads(question: Question, fields: dict[str, Any]) -> HeadsCount:
@@ -385,7 +409,11 @@ def _read_heads(question: Question, fields: dict[str, Any]) -> HeadsCount:
     if len(counts) != len(question.choices):
         raise ValueError
     return HeadsCount(
-        counts, *_read_amounts(fields[n] for n in ("blank", "void", "base", "needed"))
+        counts=counts,
+        blank=_read_amount(fields["blank"]),
+        void=_read_amount(fields["void"]),
+        base=_read_amount(fields["base"]),
+        needed=_read_amount(fields["needed"]),
     )
 
 
@@ -415,7 +443,8 @@ def _read_round(fields: dict[str, Any]) -> Round:
 
 def leaders(counts: Sequence[int], seats: int) -> tuple[int, ...]:
     """Return the `seats` highest choices that have any votes, tied ones in ballot order."""
-    return tuple(sort_by_votes(counts, (each for each, got in enumerate(counts) if got))[:seats])
+    choices_with_votes = [choice for choice, votes in enumerate(counts) if votes]
+    return tuple(sort_by_votes(counts, choices_with_votes)[:seats])
 
 
 def sort_by_votes(counts: Sequence[int], choices: Iterable[int]) -> list[int]:

@@ -13,6 +13,7 @@ from typing import Literal, NamedTuple, cast
 from quorate_counting.fields import Fields, QuestionError, read_table
 
 MAX_NUMBER = 2**53 - 1
+"""The largest integer that is interoperable in JSON."""
 _FRACTION = re.compile(r"([0-9]{1,6}) ?/ ?([0-9]{1,6})")
 _RATIO = re.compile(r"([1-9][0-9]{0,2}):([1-9][0-9]{0,2})")
 _COMPARISONS = ("at_least", "more_than")
@@ -29,7 +30,9 @@ _BASES: dict[str, Base] = {
     "present": "present",
     "entitled": "entitled",
 }
+"""Each base by its name in a definition."""
 _ELECTION_BASES: dict[str, Base] = {"valid": "yes+no", "valid+invalid": "yes+no+invalid"}
+"""Further names for bases, in an election of people."""
 
 
 class Headcount(NamedTuple):
@@ -72,13 +75,14 @@ class Presence(NamedTuple):
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form: heads and weight for each field."""
-        return {name: list(each) for name, each in zip(self._fields, self, strict=True)}
+        return {name: list(getattr(self, name)) for name in self._fields}
 
     @classmethod
     def from_json(cls, value: object) -> "Presence":
         """Parse the canonical form. Raises QuestionError."""
         fields = read_table(value, "presence", cls._fields, "{ members = [40, 40], ... }")
-        return cls(*(_read_headcount(fields, f"presence.{name}") for name in cls._fields))
+        headcounts = [_read_headcount(fields, f"presence.{name}") for name in cls._fields]
+        return cls(*headcounts)
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,25 +98,26 @@ class Threshold:
 
     def needed(self, base: int) -> int:
         """Return the smallest count that meets the threshold."""
-        whole = self.numerator
-        rest = 0
+        needed = self.numerator
+        has_remainder = False
         if self.denominator:
-            share = base * self.numerator
-            whole = share // self.denominator
-            rest = share % self.denominator
-        return max(1, whole + bool(rest or self.more_than))
+            needed = base * self.numerator // self.denominator
+            has_remainder = base * self.numerator % self.denominator != 0
+        if has_remainder or self.more_than:
+            needed += 1
+        return max(1, needed)
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form."""
         value = f"{self.numerator}/{self.denominator}" if self.denominator else self.numerator
-        return {_COMPARISONS[self.more_than]: value}
+        comparison = "more_than" if self.more_than else "at_least"
+        return {comparison: value}
 
     @classmethod
     def from_json(cls, value: object, name: str = "threshold") -> "Threshold":
         """Parse a fraction of the votes. Raises QuestionError."""
-        return _read_threshold(
-            read_table(value, name, _COMPARISONS, '{ at_least = "5/100" }'), name
-        )
+        fields = read_table(value, name, _COMPARISONS, '{ at_least = "5/100" }')
+        return _read_threshold(fields, name)
 
 
 MORE_THAN_HALF = Threshold(1, 2, more_than=True)
@@ -120,14 +125,17 @@ MORE_THAN_HALF = Threshold(1, 2, more_than=True)
 
 @dataclass(frozen=True, slots=True)
 class Majority:
-    """The votes that a motion or a candidate needs."""
+    """The votes that a motion or a candidate needs: a `threshold` of the base that `of` names."""
 
     threshold: Threshold = MORE_THAN_HALF
     of: Base = "yes+no"
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form."""
-        return self.threshold.as_json() | ({} if self.of == "yes+no" else {"of": self.of})
+        fields = self.threshold.as_json()
+        if self.of != "yes+no":
+            fields["of"] = self.of
+        return fields
 
     @classmethod
     def from_json(
@@ -141,16 +149,19 @@ class Majority:
             raise QuestionError(f"{name}: write casting_vote = true on a line of its own")
         fields = read_table(value, name, (*_COMPARISONS, "of"), '{ at_least = "2/3" }')
         bases = _ELECTION_BASES | _BASES if elects else _BASES
-        of = fields.get(f"{name}.of", "yes+no")
-        if not isinstance(of, str) or of not in bases:
-            names = (f'"{each}"' for each in bases if not (elects and each.startswith("yes")))
-            raise QuestionError(f"{name}.of: must be one of {', '.join(names)}")
-        return cls(_read_threshold(fields, name, default=MORE_THAN_HALF), bases[of])
+        base_name = fields.get(f"{name}.of", "yes+no")
+        if not isinstance(base_name, str) or base_name not in bases:
+            suggestions = list(bases)
+            if elects:  # "yes+no" is accepted there, but "valid" is clearer
+                suggestions = [base for base in bases if not base.startswith("yes")]
+            quoted_names = ", ".join(f'"{base}"' for base in suggestions)
+            raise QuestionError(f"{name}.of: must be one of {quoted_names}")
+        return cls(_read_threshold(fields, name, default=MORE_THAN_HALF), bases[base_name])
 
 
 @dataclass(frozen=True, slots=True)
 class Quorum:
-    """How many must take part.
+    """The turnout that a decision needs, `by` heads, by weight or by both.
 
     It `counts` the ballots returned, blank and invalid ones included. In a meeting it may count the
     members "present" in person instead, or those present or "represented".
@@ -162,8 +173,12 @@ class Quorum:
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form."""
-        fields = self.threshold.as_json() | ({} if self.by == "heads" else {"by": self.by})
-        return fields | ({} if self.counts == "ballots" else {"counts": self.counts})
+        fields = self.threshold.as_json()
+        if self.by != "heads":
+            fields["by"] = self.by
+        if self.counts != "ballots":
+            fields["counts"] = self.counts
+        return fields
 
     @classmethod
     def from_json(cls, value: object) -> "Quorum":
@@ -196,45 +211,51 @@ def read_ratio(value: object, name: str) -> tuple[int, int]:
 
 
 def _read_headcount(fields: Fields, name: str) -> Headcount:
+    """Parse `[voters, weight]`. Every voter has a weight of at least 1."""
     value = fields.get(name)
     pair = cast("list[int]", value) if isinstance(value, list) else []
-    if [type(each) for each in pair] != [int, int] or not 0 <= pair[0] <= pair[1] <= MAX_NUMBER:
-        raise QuestionError(f"{name}: must be a number of members and their weight")
-    return Headcount(*pair)
+    if [type(number) for number in pair] == [int, int]:
+        voters, weight = pair
+        if 0 <= voters <= weight <= MAX_NUMBER:
+            return Headcount(voters, weight)
+    raise QuestionError(f"{name}: must be a number of members and their weight")
 
 
 def _read_threshold(
     fields: Fields, name: str, *, default: Threshold | None = None, may_be_number: bool = False
 ) -> Threshold:
-    given = [key for key in _COMPARISONS if f"{name}.{key}" in fields]
-    if not given and default:
+    """Parse the `at_least` or `more_than` of the table `name`."""
+    comparisons = [key for key in _COMPARISONS if f"{name}.{key}" in fields]
+    if not comparisons and default:
         return default
-    if len(given) != 1:
+    if len(comparisons) != 1:
         raise QuestionError(f"{name}: needs either at_least or more_than", code="amount-missing")
-    place = f"{name}.{given[0]}"
-    more_than = given[0] == "more_than"
-    value = fields[place]
+
+    path = f"{name}.{comparisons[0]}"
+    more_than = comparisons[0] == "more_than"
+    value = fields[path]
     if may_be_number and type(value) is int:
         if not 1 <= value <= MAX_NUMBER:
             raise QuestionError(
-                f"{place}: must be 1 or more; leave the {name} out to have none", code="quorum-zero"
+                f"{path}: must be 1 or more; leave the {name} out to have none", code="quorum-zero"
             )
         return Threshold(value, more_than=more_than)
+
     match = _FRACTION.fullmatch(value) if isinstance(value, str) else None
     if not match:
-        number = ", or a whole number without quotes" if may_be_number else ""
+        number_hint = ", or a whole number without quotes" if may_be_number else ""
         raise QuestionError(
-            f'{place}: must be an exact fraction in quotes, such as "2/3" or "5/100"{number}',
+            f'{path}: must be an exact fraction in quotes, such as "2/3" or "5/100"{number_hint}',
             code="fraction-invalid",
         )
     numerator = int(match[1])
     denominator = int(match[2])
     if not 0 < numerator <= denominator:
         raise QuestionError(
-            f"{place}: must be above 0 and at most 1, and {value} is not", code="fraction-range"
+            f"{path}: must be above 0 and at most 1, and {value} is not", code="fraction-range"
         )
     if more_than and numerator == denominator:
         raise QuestionError(
-            f'{place}: more than all is impossible; write at_least = "1/1"', code="more-than-all"
+            f'{path}: more than all is impossible; write at_least = "1/1"', code="more-than-all"
         )
     return Threshold(numerator, denominator, more_than)

@@ -1,6 +1,6 @@
-"""Shares such as 125.50 or 85/1000, as whole weights of a unit.
+"""Weight units, with which whole weights are shown as shares such as 125.50 or 85/1000.
 
-Every format and every count has whole weights. The unit only says how people read them.
+Every data format and every count has whole weights. The unit only says how people read them.
 """
 
 import re
@@ -40,5 +40,6 @@ class WeightUnit:
         if "/" in self.text:
             return f"{weight}/{self.value.denominator}"
         whole = weight // self.value.denominator
-        rest = weight % self.value.denominator
-        return f"{whole}{decimal_mark}{rest:0{len(self.text) - len('0.')}}"
+        fraction = weight % self.value.denominator
+        decimal_places = len(self.text.removeprefix("0."))
+        return f"{whole}{decimal_mark}{fraction:0{decimal_places}}"

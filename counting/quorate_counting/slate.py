@@ -1,4 +1,4 @@
-"""The candidates who take part in a count, where they differ from the ballot's choices.
+"""The slate: the candidates who take part in a count, which may differ from the ballot's choices.
 
 1. A withdrawn candidate is struck from every answer, so later preferences move up. An answer that
    named nobody else is void.
@@ -26,7 +26,9 @@ def why_cannot_withdraw(question: Question, choice: int, withdrawn: Collection[i
         return "a motion has no candidates"
     if choice not in question.candidates:
         return "this choice is not a candidate"
-    return "this candidate has already withdrawn" if choice in withdrawn else ""
+    if choice in withdrawn:
+        return "this candidate has already withdrawn"
+    return ""
 
 
 class Slate:
@@ -38,92 +40,122 @@ class Slate:
     """
 
     def __init__(self, question: Question, withdrawn: Collection[int]) -> None:
-        self._ballot = question
-        self._withdrawn = tuple(each for each in question.candidates if each in withdrawn)
-        reopens = question.counting_method.transfers_surplus and question.none_of_the_above
+        self._ballot_question = question
+        self._withdrawn = tuple(choice for choice in question.candidates if choice in withdrawn)
         self.originals: list[int] = []
-        self._numbers: list[range] = []  # for each choice of the ballot, its numbers on the slate
+        self._slate_numbers: list[range] = []
+        """For each choice of the ballot, its numbers on the slate: none, one or several."""
+        copies_none = question.counting_method.transfers_surplus and question.none_of_the_above
         for choice, name in enumerate(question.choices):
-            copies = question.seats if reopens and name == question.none_of_the_above else 1
-            first = len(self.originals)
-            self.originals += [] if choice in self._withdrawn else [choice] * copies
-            self._numbers.append(range(first, len(self.originals)))
-        self._is_same = self.originals == list(range(len(question.choices)))
+            if choice in self._withdrawn:
+                copies = 0
+            elif copies_none and name == question.none_of_the_above:
+                copies = question.seats
+            else:
+                copies = 1
+            first_number = len(self.originals)
+            self.originals += [choice] * copies
+            self._slate_numbers.append(range(first_number, first_number + copies))
+
+        self._is_same_as_ballot = self.originals == list(range(len(question.choices)))
         self.question = replace(
             question,
-            choices=self._select(question.choices),
-            list_sizes=self._select(question.list_sizes),
+            choices=self._select_for_slate(question.choices),
+            list_sizes=self._select_for_slate(question.list_sizes),
             details=(),
         )
 
     def translate(self, profile: Profile) -> tuple[Profile, int]:
         """Return answers in the slate's numbers, and the weight of those that name nobody on it."""
-        if self._is_same:
+        if self._is_same_as_ballot:
             return profile, 0
         translated = Counter[bytes]()
         for packed, weight in profile.items():
-            translated[self._translate(packed)] += weight
+            translated[self._translate_answer(packed)] += weight
         void = translated.pop(b"", 0)
         return translated, void
 
     def restore(self, result: Result) -> Result:
         """Return the slate's result in the ballot's numbers."""
-        if self._is_same:
+        if self._is_same_as_ballot:
             return result
-        pairs = [self._spread(row) for row in result.pairs]
+        pairs = [self._restore_amounts(row) for row in result.pairs]
         ties = (
-            replace(tie, among=self._named(tie.among), chosen=self._named(tie.chosen))
+            replace(
+                tie,
+                among=self._restore_choices(tie.among),
+                chosen=self._restore_choices(tie.chosen),
+            )
             for tie in result.ties
         )
-        zeros = (0,) * len(self._ballot.choices)
+        zeros = (0,) * len(self._ballot_question.choices)
+        has_counts = bool(result.counts) or not result.valid  # without a valid answer they are 0
         return replace(
             result,
-            elected=self._named(result.elected),
-            counts=self._spread(result.counts) if result.counts or not result.valid else (),
-            order=tuple(map(self._named, result.order)),
+            elected=self._restore_choices(result.elected),
+            counts=self._restore_amounts(result.counts) if has_counts else (),
+            order=tuple(map(self._restore_choices, result.order)),
             rounds=tuple(map(self._restore_round, result.rounds)),
             ties=tuple(ties),
-            pairs=self._first(pairs, zeros),
-            grades=self._first(result.grades, (0,) * (self._ballot.best + 1)),
-            dropped=self._named(result.dropped),
+            pairs=self._restore_values(pairs, zeros),
+            grades=self._restore_values(result.grades, (0,) * (self._ballot_question.best + 1)),
+            dropped=self._restore_choices(result.dropped),
             withdrawn=self._withdrawn,
         )
 
-    def _translate(self, packed: bytes) -> bytes:
-        answer = unpack(self._ballot, packed)
-        if self._ballot.kind == "ranking":
-            ranks: list[list[int]] = []
-            for rank in cast("Sequence[Sequence[int]]", answer):
-                standing = [self._numbers[choice] for choice in rank if self._numbers[choice]]
-                if standing:
-                    ranks.append([numbers[0] for numbers in standing])
-                    ranks += ([copy] for numbers in standing for copy in numbers[1:])
+    def _translate_answer(self, packed: bytes) -> bytes:
+        """Return an answer in the slate's numbers. It is blank if it names nobody on the slate."""
+        answer = unpack(self._ballot_question, packed)
+        if self._ballot_question.kind == "ranking":
+            ranks = self._translate_ranks(cast("Sequence[Sequence[int]]", answer))
             return pack(self.question, ranks)
-        given = cast("Sequence[int]", answer)
-        if self._ballot.kind == "choosing":
-            return pack(self.question, [n for choice in given for n in self._numbers[choice]])
-        scores = self._select(given)
-        return pack(self.question, scores) if any(score >= 0 for score in scores) else b""
 
-    def _restore_round(self, each: Round) -> Round:
+        entries = cast("Sequence[int]", answer)
+        if self._ballot_question.kind == "choosing":
+            chosen = [number for choice in entries for number in self._slate_numbers[choice]]
+            return pack(self.question, chosen)
+
+        scores = self._select_for_slate(entries)
+        if all(score < 0 for score in scores):
+            return b""
+        return pack(self.question, scores)
+
+    def _translate_ranks(self, ballot_ranks: Sequence[Sequence[int]]) -> list[list[int]]:
+        """Return ranks without the withdrawn. Further copies get ranks of their own, in order."""
+        ranks: list[list[int]] = []
+        for ballot_rank in ballot_ranks:
+            standing = [
+                self._slate_numbers[choice] for choice in ballot_rank if self._slate_numbers[choice]
+            ]
+            if standing:
+                ranks.append([numbers[0] for numbers in standing])
+            for numbers in standing:
+                ranks += [[copy] for copy in numbers[1:]]
+        return ranks
+
+    def _restore_round(self, count_round: Round) -> Round:
         return replace(
-            each,
-            of=self.originals[each.of] if each.of >= 0 else -1,
-            votes=self._spread(each.votes),
-            elected=self._named(each.elected),
-            keep=self._first(each.keep, 0),
+            count_round,
+            of=self.originals[count_round.of] if count_round.of >= 0 else -1,
+            votes=self._restore_amounts(count_round.votes),
+            elected=self._restore_choices(count_round.elected),
+            keep=self._restore_values(count_round.keep, 0),
         )
 
-    def _select(self, by_choice: Sequence[_T]) -> tuple[_T, ...]:
+    def _select_for_slate(self, by_choice: Sequence[_T]) -> tuple[_T, ...]:
+        """Return values by the slate's choices, from values by the ballot's."""
         return tuple(by_choice[choice] for choice in self.originals) if by_choice else ()
 
-    def _named(self, numbers: Iterable[int]) -> tuple[int, ...]:
+    def _restore_choices(self, numbers: Iterable[int]) -> tuple[int, ...]:
+        """Return the ballot's numbers of these choices of the slate."""
         return tuple(self.originals[number] for number in numbers)
 
-    def _spread(self, amounts: Sequence[int]) -> tuple[int, ...]:
+    def _restore_amounts(self, amounts: Sequence[int]) -> tuple[int, ...]:
         """Return amounts by the ballot's choices, those of copies added up."""
-        return tuple(sum(amounts[n] for n in numbers) for numbers in self._numbers)
+        return tuple(sum(amounts[number] for number in numbers) for numbers in self._slate_numbers)
 
-    def _first(self, values: Sequence[_T], missing: _T) -> tuple[_T, ...]:
+    def _restore_values(self, values: Sequence[_T], missing: _T) -> tuple[_T, ...]:
         """Return values by the ballot's choices: the first copy's, or `missing` if withdrawn."""
-        return tuple(values[n[0]] if n else missing for n in self._numbers) if values else ()
+        if not values:
+            return ()
+        return tuple(values[numbers[0]] if numbers else missing for numbers in self._slate_numbers)

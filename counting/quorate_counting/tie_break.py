@@ -59,22 +59,24 @@ class Lot:
         return sorted(choices, key=lambda choice: (self._places[self._originals[choice]], choice))
 
     def _draw(self) -> tuple[int, ...]:
-        """Return the place of each choice."""
-        count = len(self._question.choices)
+        """Return each choice's place in the lot, from 0 for the winner."""
+        choice_count = len(self._question.choices)
         if self._question.ties == "ballot-order":
-            return tuple(range(count))
+            return tuple(range(choice_count))
         if self._question.ties == "reverse-ballot-order":
-            return tuple(reversed(range(count)))
-        start = sha256(b"quorate/lot/1\0" + _length_prefixed(self._seed) + self._hash_profile())
-        start.update(_length_prefixed(self._question.id.encode()))
+            return tuple(reversed(range(choice_count)))
+        prefix_hasher = sha256(
+            b"quorate/lot/1\0" + _prefix_length(self._seed) + self._hash_profile()
+        )
+        prefix_hasher.update(_prefix_length(self._question.id.encode()))
 
         def ticket(choice: int) -> tuple[bytes, int]:
-            drawn = start.copy()
-            drawn.update(choice.to_bytes(4))
-            return drawn.digest(), choice
+            hasher = prefix_hasher.copy()
+            hasher.update(choice.to_bytes(4))
+            return hasher.digest(), choice
 
-        places = [0] * count
-        for place, choice in enumerate(sorted(range(count), key=ticket)):
+        places = [0] * choice_count
+        for place, choice in enumerate(sorted(range(choice_count), key=ticket)):
             places[choice] = place
         return tuple(places)
 
@@ -82,9 +84,9 @@ class Lot:
         hasher = sha256()
         for packed, weight in sorted(self._profile.items()):
             if weight:
-                hasher.update(_length_prefixed(packed) + weight.to_bytes(16))
+                hasher.update(_prefix_length(packed) + weight.to_bytes(16))
         return hasher.digest()
 
 
-def _length_prefixed(data: bytes) -> bytes:
+def _prefix_length(data: bytes) -> bytes:
     return len(data).to_bytes(4) + data

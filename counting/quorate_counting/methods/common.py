@@ -5,7 +5,7 @@ counts as the lowest.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from itertools import groupby
+from itertools import combinations, groupby
 
 from quorate_counting.answers import Profile
 from quorate_counting.questions import Question
@@ -15,29 +15,38 @@ from quorate_counting.tie_break import Lot
 
 def score_distribution(question: Question, profile: Profile) -> list[list[int]]:
     """Return, for each choice, how many voters gave it each score from 0 up."""
-    given = [[0] * (question.best + 2) for _ in question.choices]
+    voters_by_byte = [[0] * (question.best + 2) for _ in question.choices]
     for packed, weight in profile.items():
-        for row, byte in zip(given, packed, strict=True):
+        for row, byte in zip(voters_by_byte, packed, strict=True):
             row[byte] += weight
-    return [[row[0] + row[1], *row[2:]] for row in given]
+    # The bytes 0 (no score) and 1 (the score 0) count alike.
+    return [[row[0] + row[1], *row[2:]] for row in voters_by_byte]
 
 
 def total_scores(question: Question, profile: Profile) -> list[int]:
     """Return the points of each choice."""
-    table = score_distribution(question, profile)
-    return [sum(score * given for score, given in enumerate(row)) for row in table]
+    return [sum_points(row) for row in score_distribution(question, profile)]
+
+
+def sum_points(voters_by_score: Sequence[int]) -> int:
+    """Return the points in one row of `score_distribution`."""
+    return sum(score * voters for score, voters in enumerate(voters_by_score))
 
 
 def head_to_head(profile: Profile, among: Sequence[int]) -> dict[int, int]:
     """Return how often each of these choices was scored higher than another of them."""
-    higher = dict.fromkeys(among, 0)
-    pairs = [(a, b) for place, a in enumerate(among) for b in among[place + 1 :]]
+    wins = dict.fromkeys(among, 0)
+    pairs = list(combinations(among, 2))
     for packed, weight in profile.items():
-        for a, b in pairs:
-            # A missing score equals 0.
-            if (first := packed[a] or 1) != (second := packed[b] or 1):
-                higher[a if first > second else b] += weight
-    return higher
+        for first, second in pairs:
+            # A missing score (the byte 0) equals the score 0 (the byte 1).
+            first_byte = packed[first] or 1
+            second_byte = packed[second] or 1
+            if first_byte > second_byte:
+                wins[first] += weight
+            elif second_byte > first_byte:
+                wins[second] += weight
+    return wins
 
 
 TieBreaker = tuple[str, Callable[[Sequence[int]], Mapping[int, int]]]
@@ -62,16 +71,16 @@ def fill_seats(
 ) -> Seated:
     """Give `seats` to the first choices of an order.
 
-    If a group of tied choices exceeds the vacancies, `tie_breakers` are tried in turn, and then the
-    lot. Seats stay empty where a tie stands.
+    `order` consists of levels: groups of tied choices. If a level exceeds the vacancies,
+    `tie_breakers` are tried in turn, and then the lot. Seats stay empty where a tie stands.
     """
     seated: tuple[int, ...] = ()
     for level in order:
         vacancies = seats - len(seated)
+        if not vacancies:
+            break
         if len(level) > vacancies:
-            chosen, ties = (
-                _break_tie(level, vacancies, lot, tie_breakers, step) if vacancies else ((), ())
-            )
+            chosen, ties = _break_tie(level, vacancies, lot, tie_breakers, step)
             return seated + chosen, ties
         seated += level
     return seated, ()
@@ -80,18 +89,23 @@ def fill_seats(
 def _break_tie(
     among: tuple[int, ...], vacancies: int, lot: Lot, tie_breakers: Sequence[TieBreaker], step: str
 ) -> Seated:
+    """Select as many of the tied choices as there are vacancies."""
     if not tie_breakers:
         if not lot.breaks_ties:
             return (), (Tie(step, among, (), lot.name),)
         drawn = tuple(sorted(lot.order(among)[:vacancies]))
         return drawn, (Tie(step, among, drawn, lot.name),)
-    (name, measure), *others = tie_breakers
+
+    name, measure = tie_breakers[0]
+    later_breakers = tie_breakers[1:]
     order = group_by_value(measure(among))
     if len(order) == 1:
-        return _break_tie(among, vacancies, lot, others, step)
-    left: tuple[int, ...] = ()
+        return _break_tie(among, vacancies, lot, later_breakers, step)
+
+    # This tie-break keeps the best levels. The last of them may need a further one.
+    still_in: tuple[int, ...] = ()
     for level in order:
-        if len(left) < vacancies:
-            left += level
-    chosen, ties = fill_seats(order, vacancies, lot, others, step)
-    return chosen, (Tie(step, among, left, name), *ties)
+        if len(still_in) < vacancies:
+            still_in += level
+    chosen, later_ties = fill_seats(order, vacancies, lot, later_breakers, step)
+    return chosen, (Tie(step, among, still_in, name), *later_ties)

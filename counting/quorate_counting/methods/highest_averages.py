@@ -21,21 +21,27 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     """Give out the seats one by one."""
     votes = [0] * len(question.choices)
     for packed, weight in profile.items():
-        if len(chosen := unpack_numbers(question, packed)) == 1:
+        chosen = unpack_numbers(question, packed)
+        if len(chosen) == 1:
             votes[chosen[0]] += weight
     valid = sum(votes)
     needed = question.threshold.needed(valid) if question.threshold else 0
+
     sizes = question.list_sizes or (question.seats,) * len(votes)
     step = _DIVISOR_STEPS[question.counting_method.name]
-    divisors = {choice: 1 for choice, got in enumerate(votes) if got >= max(needed, 1)}
+    # The next divisor of each list that can still win a seat.
+    divisors = {
+        choice: 1 for choice, list_votes in enumerate(votes) if list_votes >= max(needed, 1)
+    }
     elected: list[int] = []
     ties: tuple[Tie, ...] = ()
     while divisors and not ties and len(elected) < question.seats:
-        winners, ties = fill_seats([_highest(votes, divisors)], question.seats - len(elected), lot)
+        vacancies = question.seats - len(elected)
+        winners, ties = fill_seats([_find_highest(votes, divisors)], vacancies, lot)
         elected += winners
         for choice in winners:
             divisors[choice] += step
-            if divisors[choice] > sizes[choice] * step:
+            if divisors[choice] > sizes[choice] * step:  # rule 4
                 del divisors[choice]
     return Result(
         blank=0,
@@ -46,15 +52,19 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
         ties=ties,
         base=valid if needed else 0,
         needed=needed,
-        dropped=tuple(choice for choice, got in enumerate(votes) if got < needed),
+        dropped=tuple(choice for choice, list_votes in enumerate(votes) if list_votes < needed),
     )
 
 
-def _highest(votes: list[int], divisors: dict[int, int]) -> tuple[int, ...]:
+def _find_highest(votes: list[int], divisors: dict[int, int]) -> tuple[int, ...]:
     """Return the lists with the highest average."""
     best: list[int] = []
     for choice, divisor in divisors.items():
-        lead = votes[choice] * divisors[best[0]] - votes[best[0]] * divisor if best else 1
+        if not best:
+            best = [choice]
+            continue
+        # Multiplying crosswise compares the two averages exactly.
+        lead = votes[choice] * divisors[best[0]] - votes[best[0]] * divisor
         if lead > 0:
             best = [choice]
         elif lead == 0:

@@ -40,20 +40,27 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
 
 
 def order_by_grades(table: Sequence[Sequence[int]], valid: int) -> tuple[tuple[int, ...], ...]:
-    """Return the choices by their grades, the best first, equal ones together."""
-    ends = [list(accumulate(row)) for row in table]
-    lower, upper = (valid - 1) // 2, valid // 2  # the median positions, which may coincide
+    """Return the choices by their grades, the best first, equal ones together.
+
+    `table[choice][grade]` of the `valid` voters gave a choice that grade.
+    """
+    # Think of each choice's grades as a sorted list. These are the positions where each grade ends.
+    grade_ends = [list(accumulate(row)) for row in table]
+    # The two median positions, which coincide if the number of voters is odd.
+    lower_median = (valid - 1) // 2
+    upper_median = valid // 2
+
+    # The distances from the middle at which some choice's grade changes.
     changes = {0}
-    for end in ends:
-        changes.update(lower - (each - 1) for each in end)
-        changes.update(each - upper for each in end)
-    steps = sorted(step for step in changes if 0 <= step <= lower)
+    for ends in grade_ends:
+        changes.update(lower_median - (end - 1) for end in ends)
+        changes.update(end - upper_median for end in ends)
+    positions: list[int] = []
+    for distance in sorted(changes):
+        if 0 <= distance <= lower_median:
+            positions += [lower_median - distance, upper_median + distance]
 
-    def merit(choice: int) -> list[int]:
-        """Return the sequence of removed medians, without repetitions that all choices share."""
-        places = (place for step in steps for place in (lower - step, upper + step))
-        return [bisect_right(ends[choice], place) for place in places]
-
-    merits = [merit(choice) for choice in range(len(table))]
-    ordered = sorted(range(len(table)), key=lambda choice: ([-g for g in merits[choice]], choice))
-    return tuple(tuple(level) for _, level in groupby(ordered, key=merits.__getitem__))
+    # Each choice's grades at these positions, negated so that the best choice sorts first.
+    sort_keys = [[-bisect_right(ends, position) for position in positions] for ends in grade_ends]
+    ordered = sorted(range(len(table)), key=lambda choice: (sort_keys[choice], choice))
+    return tuple(tuple(level) for _, level in groupby(ordered, key=sort_keys.__getitem__))

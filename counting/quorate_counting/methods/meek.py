@@ -26,6 +26,10 @@ from quorate_counting.result import Result, Round, Tie, sort_by_votes
 from quorate_counting.tie_break import Lot
 
 _SURPLUS_LIMIT = MEEK_UNIT // 1_000_000
+"""The surplus of 0.000001 votes below which a round stops iterating (B.2.d)."""
+
+_PileEntry = tuple[int, Sequence[int], int]
+"""Equal ballots in a hopeful candidate's pile: their path's index, remaining ranking and weight."""
 
 
 @dataclass(slots=True)
@@ -36,11 +40,14 @@ class _Path:
     """
 
     parent: int
+    """The index of the path that this one continues."""
     elected: int
+    """The elected candidate that it adds; -1 for the root, where every ballot begins."""
     ballots: int = 0
     children: dict[int, int] = field(default_factory=dict[int, int])
+    """For each elected candidate that ballots reach next, the index of the longer path."""
     ends: dict[int, int] = field(default_factory=dict[int, int])
-    """By hopeful candidate, the ballots that go there next."""
+    """For each hopeful candidate, the ballots that go there next."""
 
 
 class _Ballots:
@@ -50,74 +57,78 @@ class _Ballots:
         self.hopeful = list(range(len(question.choices)))
         self.keep = [MEEK_UNIT for _ in self.hopeful]
         self._elected: set[int] = set()
-        self._paths = [_Path(0, -1)]
-        self._piles: dict[int, list[tuple[int, Sequence[int], int]]] = {c: [] for c in self.hopeful}
+        self._paths = [_Path(parent=0, elected=-1)]
+        self._piles: dict[int, list[_PileEntry]] = {candidate: [] for candidate in self.hopeful}
         self.valid = 0
         for ranking, weight in truncated_rankings(question, profile):
-            self.valid += weight if ranking else 0
-            self._route(0, ranking, weight)
+            if ranking:
+                self.valid += weight
+                self._route(0, ranking, weight)
 
     def distribute(self) -> list[int]:
         """Return each candidate's votes (B.2.a)."""
         votes = [0] * len(self.keep)
         keep = self.keep
-        remaining: list[int] = []
+        remaining_values: list[int] = []
         for path in self._paths:
             value = MEEK_UNIT
-            if remaining:
-                value = remaining[path.parent]
-                kept = _divide_up(value * keep[path.elected], MEEK_UNIT)
-                votes[path.elected] += kept * path.ballots
-                value -= kept
-            remaining.append(value)
+            if remaining_values:  # every path but the root
+                value = remaining_values[path.parent]
+                kept_value = _divide_up(value * keep[path.elected], MEEK_UNIT)
+                votes[path.elected] += kept_value * path.ballots
+                value -= kept_value
+            remaining_values.append(value)
             for candidate, ballots in path.ends.items():
                 votes[candidate] += value * ballots
         return votes
 
     def remove(self, candidates: Sequence[int], *, elected: bool) -> None:
         """Elect or exclude hopeful candidates, and send their ballots on."""
-        self.hopeful = [each for each in self.hopeful if each not in candidates]
-        piles = [(each, self._piles.pop(each)) for each in candidates]
+        self.hopeful = [candidate for candidate in self.hopeful if candidate not in candidates]
+        piles = [(candidate, self._piles.pop(candidate)) for candidate in candidates]
         for candidate in candidates:
             if elected:
                 self._elected.add(candidate)
             else:
                 self.keep[candidate] = 0
         for candidate, pile in piles:
-            for at, ranking, weight in pile:
-                self._paths[at].ends.pop(candidate, None)
-                self._route(at, ranking, weight)
+            for path_index, ranking, weight in pile:
+                self._paths[path_index].ends.pop(candidate, None)
+                self._route(path_index, ranking, weight)
 
-    def _route(self, at: int, ranking: Sequence[int], weight: int) -> None:
+    def _route(self, path_index: int, ranking: Sequence[int], weight: int) -> None:
         """Follow a ranking from a path to its next hopeful candidate."""
         for place, candidate in enumerate(ranking):
-            path = self._paths[at]
+            path = self._paths[path_index]
             if candidate in self._piles:
                 path.ends[candidate] = path.ends.get(candidate, 0) + weight
-                self._piles[candidate].append((at, ranking[place:], weight))
+                self._piles[candidate].append((path_index, ranking[place:], weight))
                 return
             if candidate in self._elected:
                 if candidate not in path.children:
                     path.children[candidate] = len(self._paths)
-                    self._paths.append(_Path(at, candidate))
-                at = path.children[candidate]
-                self._paths[at].ballots += weight
+                    self._paths.append(_Path(path_index, candidate))
+                path_index = path.children[candidate]
+                self._paths[path_index].ballots += weight
 
 
 def count(question: Question, profile: Profile, lot: Lot) -> Result:
     """Count round by round."""
     ballots = _Ballots(question, profile)
-    first = tuple(votes // MEEK_UNIT for votes in ballots.distribute())
+    first_preferences = tuple(votes // MEEK_UNIT for votes in ballots.distribute())
     elected: list[int] = []
     rounds: list[Round] = []
     ties: list[Tie] = []
+    # A round is recorded with the step that led to it.
     step = "first"
     loser = -1
     while len(elected) < question.seats and ballots.hopeful:
         vacancies = question.seats - len(elected)
-        if rest := unopposed(question, ballots.hopeful, vacancies):
-            elected += _fill(question, ballots, rounds, rest, loser)
+        last_winners = unopposed(question, ballots.hopeful, vacancies)
+        if last_winners:
+            elected += _fill_last_seats(question, ballots, rounds, last_winners, loser)
             break
+
         totals, surplus = _iterate(question, ballots, elected)
         rounds.append(replace(totals, step=step, of=loser))
         if totals.elected:
@@ -126,23 +137,31 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
             step = "surplus"
             loser = -1
             continue
-        among = contenders(question, ballots.hopeful)
-        fewest = min(totals.votes[each] for each in among)
-        tied = tuple(each for each in among if totals.votes[each] <= fewest + surplus)
+
+        # B.3
         step = "exclude"
-        loser = lot.order(tied)[-1] if tied[1:] else tied[0]
-        if tied[1:]:
-            ties.append(Tie(step, tied, (loser,) if lot.breaks_ties else (), lot.name, len(rounds)))
-            if not lot.breaks_ties:
-                break
-        left = survivors(question, ballots.hopeful, loser)
-        ballots.remove([each for each in ballots.hopeful if each not in left], elected=False)
+        excludable = contenders(question, ballots.hopeful)
+        fewest_votes = min(totals.votes[choice] for choice in excludable)
+        tied = tuple(
+            choice for choice in excludable if totals.votes[choice] <= fewest_votes + surplus
+        )
+        if len(tied) == 1:
+            loser = tied[0]
+        elif lot.breaks_ties:
+            loser = lot.order(tied)[-1]
+            ties.append(Tie(step, tied, chosen=(loser,), by=lot.name, round=len(rounds)))
+        else:
+            ties.append(Tie(step, tied, chosen=(), by=lot.name, round=len(rounds)))
+            break
+        continuing = survivors(question, ballots.hopeful, loser)
+        excluded = [choice for choice in ballots.hopeful if choice not in continuing]
+        ballots.remove(excluded, elected=False)
     return Result(
         blank=0,
         valid=ballots.valid,
         void=sum(profile.values()) - ballots.valid,
         elected=tuple(elected),
-        counts=first,
+        counts=first_preferences,
         rounds=tuple(rounds),
         ties=tuple(ties),
         unit=MEEK_UNIT,
@@ -151,44 +170,54 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
 
 def _iterate(question: Question, ballots: _Ballots, elected: Sequence[int]) -> tuple[Round, int]:
     """Run step B.2. Return the final totals and the total surplus."""
-    before: int | None = None
+    previous_surplus: int | None = None
     while True:
-        totals = _totals(question, ballots)
+        totals = _compute_totals(question, ballots)
         votes = totals.votes
         quota = totals.quota
-        winners = sort_by_votes(votes, (each for each in ballots.hopeful if votes[each] >= quota))
-        surplus = max(0, sum(votes[each] - quota for each in elected))
-        if winners or surplus < _SURPLUS_LIMIT or (before is not None and surplus >= before):
+        at_quota = [choice for choice in ballots.hopeful if votes[choice] >= quota]
+        winners = sort_by_votes(votes, at_quota)
+        surplus = max(0, sum(votes[choice] - quota for choice in elected))
+        has_stopped_falling = previous_surplus is not None and surplus >= previous_surplus
+        if winners or surplus < _SURPLUS_LIMIT or has_stopped_falling:
             return replace(totals, elected=tuple(winners)), surplus
-        before = surplus
-        for each in elected:
-            share = _divide_up(ballots.keep[each] * quota, MEEK_UNIT)
-            ballots.keep[each] = min(MEEK_UNIT, _divide_up(share * MEEK_UNIT, votes[each] or 1))
+
+        previous_surplus = surplus
+        for choice in elected:  # B.2.f
+            keep_times_quota = _divide_up(ballots.keep[choice] * quota, MEEK_UNIT)
+            keep_factor = _divide_up(keep_times_quota * MEEK_UNIT, votes[choice] or 1)
+            ballots.keep[choice] = min(MEEK_UNIT, keep_factor)
 
 
-def _totals(question: Question, ballots: _Ballots) -> Round:
+def _compute_totals(question: Question, ballots: _Ballots) -> Round:
+    """Return the votes and the quota under the current keep factors (B.2.a and B.2.b)."""
     votes = tuple(ballots.distribute())
     lost = ballots.valid * MEEK_UNIT - sum(votes)
     quota = sum(votes) // (question.seats + 1) + 1
     return Round("first", -1, votes, lost, quota=quota, keep=tuple(ballots.keep))
 
 
-def _fill(
-    question: Question, ballots: _Ballots, rounds: list[Round], rest: list[int], loser: int
+def _fill_last_seats(
+    question: Question, ballots: _Ballots, rounds: list[Round], winners: list[int], loser: int
 ) -> list[int]:
-    """Record that the remaining candidates are elected (B.1), and return them in order."""
+    """Record that the remaining candidates are elected (B.1), and return them in order.
+
+    `loser` is the candidate who has just been excluded, or -1.
+    """
     if not rounds:
-        rounds.append(_totals(question, ballots))
+        rounds.append(_compute_totals(question, ballots))
     elif loser >= 0:  # the rule transfers nothing after the last exclusion
-        last = rounds[-1]
-        votes = tuple(0 if each == loser else got for each, got in enumerate(last.votes))
-        lost = last.lost + last.votes[loser]
+        last_round = rounds[-1]
+        votes = list(last_round.votes)
+        votes[loser] = 0
+        lost = last_round.lost + last_round.votes[loser]
         keep = tuple(ballots.keep)
-        rounds.append(Round("fill", loser, votes, lost, quota=last.quota, keep=keep))
-    rest = sort_by_votes(rounds[-1].votes, rest)
-    rounds[-1] = replace(rounds[-1], elected=(*rounds[-1].elected, *rest))
-    return rest
+        rounds.append(Round("fill", loser, tuple(votes), lost, quota=last_round.quota, keep=keep))
+    winners = sort_by_votes(rounds[-1].votes, winners)
+    rounds[-1] = replace(rounds[-1], elected=(*rounds[-1].elected, *winners))
+    return winners
 
 
 def _divide_up(dividend: int, divisor: int) -> int:
+    """Divide, and round up."""
     return -(-dividend // divisor)

@@ -23,7 +23,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
         for packed, weight in profile.items():
             for choice in unpack_numbers(question, packed):
                 counts[choice] += weight
-    order = group_by_value({choice: got for choice, got in enumerate(counts) if got})
+    order = group_by_value({choice: total for choice, total in enumerate(counts) if total})
     elected, ties = fill_seats(order, question.seats, lot)
     return Result(
         blank=0,

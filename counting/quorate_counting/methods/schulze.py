@@ -33,10 +33,14 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     """Count by strongest paths."""
     valid = sum(profile.values())
     preferred = pairwise_matrix(question, profile)
-    dropped = _dropped(question, preferred)
-    kept = [choice for choice in range(len(preferred)) if choice not in dropped]
-    levels = _ranking(_strongest_paths([[preferred[a][b] for b in kept] for a in kept], valid))
-    order = tuple(tuple(kept[place] for place in level) for level in levels)
+    dropped = _find_dropped(question, preferred)
+
+    # The paths run only through the choices that remain, which are numbered anew for that.
+    remaining = [choice for choice in range(len(preferred)) if choice not in dropped]
+    remaining_pairs = [[preferred[row][column] for column in remaining] for row in remaining]
+    levels = _rank_by_paths(_find_strongest_paths(remaining_pairs, valid))
+    order = tuple(tuple(remaining[index] for index in level) for level in levels)
+
     elected, ties = fill_seats(order, question.seats, lot)
     return Result(
         blank=0,
@@ -49,20 +53,25 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     )
 
 
-def _dropped(question: Question, preferred: Matrix) -> tuple[int, ...]:
+def _find_dropped(question: Question, preferred: Matrix) -> tuple[int, ...]:
     """Return the options that fail against the default option."""
     if not question.default_option:
         return ()
     default = question.choices.index(question.default_option)
-    ratios = dict(question.ratios)
-
-    def passes(option: int) -> bool:
+    dropped: list[int] = []
+    for option in question.candidates:
         pro = preferred[option][default]
         con = preferred[default][option]
-        more, fewer = ratios.get(question.choices[option], (1, 1))
-        return pro > con and pro * fewer >= con * more and pro >= question.option_quorum
+        if not beats_default(question, option, pro, con):
+            dropped.append(option)
+    return tuple(dropped)
 
-    return tuple(option for option in question.candidates if not passes(option))
+
+def beats_default(question: Question, option: int, pro: int, con: int) -> bool:
+    """Return whether an option passes rule 6, with these votes for and against it."""
+    ratio_pro, ratio_con = dict(question.ratios).get(question.choices[option], (1, 1))
+    meets_ratio = pro * ratio_con >= con * ratio_pro
+    return pro > con and meets_ratio and pro >= question.option_quorum
 
 
 def pairwise_matrix(question: Question, profile: Profile) -> Matrix:
@@ -72,58 +81,63 @@ def pairwise_matrix(question: Question, profile: Profile) -> Matrix:
     thus updates a whole row in one addition.
     """
     choices = range(len(question.choices))
-    lane = sum(profile.values()).bit_length()
-    bits = [1 << lane * choice for choice in choices]
-    everybody = sum(bits)
+    field_bits = sum(profile.values()).bit_length()
+    one_vote = [1 << (field_bits * choice) for choice in choices]  # a 1 in that choice's column
+    all_columns = sum(one_vote)
     rows = [0 for _ in choices]
     for packed, weight in profile.items():
         ranks = cast("tuple[tuple[int, ...], ...]", unpack(question, packed))
-        behind = everybody
+        # The columns of the choices that this ballot puts behind the current rank.
+        columns_behind = all_columns
         if question.no_opinion:
-            behind = sum(bits[choice] for rank in ranks for choice in rank)
+            columns_behind = sum(one_vote[choice] for rank in ranks for choice in rank)
         for rank in ranks:
             for choice in rank:
-                behind ^= bits[choice]
-            votes = behind * weight
+                columns_behind ^= one_vote[choice]
+            votes = columns_behind * weight
             for choice in rank:
                 rows[choice] += votes
-    full = (1 << lane) - 1
-    return [[row >> lane * choice & full for choice in choices] for row in rows]
+
+    field_mask = (1 << field_bits) - 1
+    return [[(row >> (field_bits * choice)) & field_mask for choice in choices] for row in rows]
 
 
-def _strongest_paths(preferred: Matrix, valid: int) -> Matrix:
+def _find_strongest_paths(preferred: Matrix, valid: int) -> Matrix:
     """Return the strength of the strongest path between each two choices (Floyd-Warshall).
 
     A win by w votes to l has strength w * (valid + 1) + valid - l, which orders wins by rule 2.
     Strength 0 means that there is no path.
     """
     choices = range(len(preferred))
-    paths = [
-        [
-            preferred[a][b] * (valid + 1) + valid - preferred[b][a]
-            if preferred[a][b] > preferred[b][a]
-            else 0
-            for b in choices
-        ]
-        for a in choices
-    ]
-    for over in choices:
-        onward = paths[over]
-        for a in choices:
-            if (there := paths[a][over]) and a != over:
-                paths[a] = [
-                    max(known, min(there, further))
-                    for known, further in zip(paths[a], onward, strict=True)
+    paths = [[0 for _ in choices] for _ in choices]
+    for start in choices:
+        for end in choices:
+            pro = preferred[start][end]
+            con = preferred[end][start]
+            if pro > con:
+                paths[start][end] = pro * (valid + 1) + valid - con
+
+    for via in choices:
+        for start in choices:
+            strength_to_via = paths[start][via]
+            if strength_to_via and start != via:
+                paths[start] = [
+                    max(best_so_far, min(strength_to_via, strength_from_via))
+                    for best_so_far, strength_from_via in zip(paths[start], paths[via], strict=True)
                 ]
     return paths
 
 
-def _ranking(paths: Sequence[Sequence[int]]) -> tuple[tuple[int, ...], ...]:
-    """Return the order, equal ones together."""
-    left: list[int] = list(range(len(paths)))
+def _rank_by_paths(paths: Sequence[Sequence[int]]) -> tuple[tuple[int, ...], ...]:
+    """Return the choices in the order of rule 4, equal ones together."""
+    unranked = list(range(len(paths)))
+
+    def is_unbeaten(choice: int) -> bool:
+        return all(paths[rival][choice] <= paths[choice][rival] for rival in unranked)
+
     levels: list[tuple[int, ...]] = []
-    while left:
-        level = tuple(b for b in left if all(paths[a][b] <= paths[b][a] for a in left))
+    while unranked:
+        level = tuple(filter(is_unbeaten, unranked))
         levels.append(level)
-        left = [choice for choice in left if choice not in level]
+        unranked = [choice for choice in unranked if choice not in level]
     return tuple(levels)

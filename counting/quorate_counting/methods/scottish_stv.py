@@ -27,12 +27,12 @@ from quorate_counting.tie_break import Lot, UnbrokenTie
 def count(question: Question, profile: Profile, lot: Lot) -> Result:
     """Count by the rules of the Order."""
     state = TransferCount(question, profile, lot, FRACTIONAL_UNIT)
-    first = tuple(votes // FRACTIONAL_UNIT for votes in state.votes)
+    first_preferences = tuple(votes // FRACTIONAL_UNIT for votes in state.votes)
     quota = (state.valid // (question.seats + 1) + 1) * FRACTIONAL_UNIT
     _end_stage(state, "first", -1, quota, question)
     try:
         while state.continuing and len(state.elected) < question.seats:
-            _next_stage(state, quota, question)
+            _run_stage(state, quota, question)
     except UnbrokenTie:
         pass  # the result shows the tie and the stages before it
     return Result(
@@ -40,7 +40,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
         valid=state.valid,
         void=state.void,
         elected=tuple(state.elected),
-        counts=first,
+        counts=first_preferences,
         quota=quota,
         rounds=tuple(state.rounds),
         ties=tuple(state.ties),
@@ -48,10 +48,11 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     )
 
 
-def _next_stage(state: TransferCount, quota: int, question: Question) -> None:
+def _run_stage(state: TransferCount, quota: int, question: Question) -> None:
     """Transfer the largest surplus, or exclude the candidate with the fewest votes."""
-    if above := [choice for choice in state.elected if state.votes[choice] > quota]:
-        source = state.pick("surplus", above, most=True)
+    with_surplus = [choice for choice in state.elected if state.votes[choice] > quota]
+    if with_surplus:
+        source = state.pick("surplus", with_surplus, most=True)
         state.transfer(source, state.votes[source] - quota)
         _end_stage(state, "surplus", source, quota, question)
     else:
@@ -61,9 +62,12 @@ def _next_stage(state: TransferCount, quota: int, question: Question) -> None:
         _end_stage(state, "exclude", loser, quota, question)
 
 
-def _end_stage(state: TransferCount, step: str, of: int, quota: int, question: Question) -> None:
+def _end_stage(
+    state: TransferCount, step: str, source: int, quota: int, question: Question
+) -> None:
     """Elect the candidates who have the quota, and the rest too if they just fill the seats."""
-    now = [choice for choice in state.continuing if state.votes[choice] >= quota]
-    others = [choice for choice in state.continuing if choice not in now]
-    now += unopposed(question, others, question.seats - len(state.elected) - len(now))
-    state.end_round(step, of, sort_by_votes(state.votes, now))
+    winners = [choice for choice in state.continuing if state.votes[choice] >= quota]
+    others = [choice for choice in state.continuing if choice not in winners]
+    vacancies = question.seats - len(state.elected) - len(winners)
+    winners += unopposed(question, others, vacancies)
+    state.end_round(step, source, sort_by_votes(state.votes, winners))

@@ -12,6 +12,7 @@
 5. If there are seats for all the remaining choices, they are elected without a runoff.
 """
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from quorate_counting.answers import Profile
@@ -21,59 +22,63 @@ from quorate_counting.methods.common import (
     group_by_value,
     head_to_head,
     score_distribution,
+    sum_points,
 )
 from quorate_counting.questions import Question
 from quorate_counting.result import Result, Round, Tie, sort_by_votes
 from quorate_counting.tie_break import Lot
 
+_FINALISTS = 2
+
 
 def count(question: Question, profile: Profile, lot: Lot) -> Result:
     """Elect seat by seat."""
     valid = sum(profile.values())
+    is_version_2 = question.counting_method.version > 1
     table = score_distribution(question, profile)
-    points = {choice: sum(s * got for s, got in enumerate(row)) for choice, row in enumerate(table)}
-    more_points: TieBreaker = ("points", lambda among: {choice: points[choice] for choice in among})
-    more_fives: TieBreaker = (
-        "fives",
-        lambda among: {choice: table[choice][-1] for choice in among},
-    )
-    higher: TieBreaker = ("head-to-head", lambda among: head_to_head(profile, among))
+    points = {choice: sum_points(row) for choice, row in enumerate(table)}
 
-    is_official = question.counting_method.version > 1
-    if is_official:
-        higher = (
-            "head-to-head",
-            lambda among: dict.fromkeys(among, 0) if among[2:] else head_to_head(profile, among),
-        )
+    def compare_head_to_head(among: Sequence[int]) -> dict[int, int]:
+        if is_version_2 and len(among) > _FINALISTS:
+            return dict.fromkeys(among, 0)  # rule 4: they stay tied
+        return head_to_head(profile, among)
 
-    left = dict(points)
+    by_preference: TieBreaker = ("head-to-head", compare_head_to_head)
+    by_points: TieBreaker = ("points", lambda among: {choice: points[choice] for choice in among})
+    by_fives: TieBreaker = ("fives", lambda among: {choice: table[choice][-1] for choice in among})
+
+    unelected = dict(points)
     elected: list[int] = []
     rounds: list[Round] = []
     ties: list[Tie] = []
-    while left and len(elected) < question.seats:
-        scores = tuple(left.get(each, 0) for each in points)
-        is_unopposed = len(left) <= question.seats - len(elected) and not question.none_of_the_above
-        if is_official and is_unopposed:
-            elected += (rest := sort_by_votes(scores, left))
-            rounds.append(Round("score", -1, scores, elected=tuple(rest)))
+    while unelected and len(elected) < question.seats:
+        scores = tuple(unelected.get(choice, 0) for choice in points)
+        vacancies = question.seats - len(elected)
+        if is_version_2 and len(unelected) <= vacancies and not question.none_of_the_above:
+            last_winners = sort_by_votes(scores, unelected)  # rule 5
+            elected += last_winners
+            rounds.append(Round("score", -1, scores, elected=tuple(last_winners)))
             break
-        finalists, unclear = fill_seats(
-            group_by_value(left), 2, lot, (higher, more_fives), "runoff"
+
+        # Rule 1
+        finalists, new_ties = fill_seats(
+            group_by_value(unelected), _FINALISTS, lot, (by_preference, by_fives), "runoff"
         )
-        ties += [replace(tie, round=len(rounds) + 1) for tie in unclear]
         rounds.append(Round("score", -1, scores))
-        if len(finalists) < min(2, len(left)):
+        ties += [replace(tie, round=len(rounds)) for tie in new_ties]
+        if len(finalists) < min(_FINALISTS, len(unelected)):
             break  # the tie stands
 
-        votes = head_to_head(profile, finalists)
-        winners, unclear = fill_seats(group_by_value(votes), 1, lot, (more_points, more_fives))
-        ties += [replace(tie, round=len(rounds) + 1) for tie in unclear]
-        runoff = tuple(votes.get(each, 0) for each in points)
-        rounds.append(Round("runoff", -1, runoff, valid - sum(runoff), elected=winners))
+        # Rule 2
+        preferences = head_to_head(profile, finalists)
+        winners, new_ties = fill_seats(group_by_value(preferences), 1, lot, (by_points, by_fives))
+        votes = tuple(preferences.get(choice, 0) for choice in points)
+        rounds.append(Round("runoff", -1, votes, lost=valid - sum(votes), elected=winners))
+        ties += [replace(tie, round=len(rounds)) for tie in new_ties]
         if not winners:
-            break
+            break  # the tie stands
         elected += winners
-        del left[winners[0]]
+        del unelected[winners[0]]
     return Result(
         blank=0,
         valid=valid,

@@ -23,8 +23,9 @@ class _WideRanking(tuple[int, ...]):
 
     __slots__ = ()
 
-    def translate(self, _table: None, gone: Container[int]) -> "_WideRanking":
-        return _WideRanking(choice for choice in self if choice not in gone)
+    def translate(self, _table: None, deleted: Container[int]) -> "_WideRanking":
+        """Return the ranking without these choices, as `bytes.translate` does."""
+        return _WideRanking(choice for choice in self if choice not in deleted)
 
 
 Pile = dict[bytes, int]
@@ -49,6 +50,7 @@ class TransferCount:
         self._history_class = [0 for _ in choices]
         """Equal for choices that had equal votes in every round so far."""
         self._wide = is_wide(question)
+
         piles: list[Pile] = [{} for _ in choices]
         void = 0
         for ranking, ballots in truncated_rankings(question, profile):
@@ -69,46 +71,52 @@ class TransferCount:
         A ballot's new value is amount * value / votes, rounded down. Any continuing choice can
         receive ballots, so `source` must no longer be continuing.
         """
-        held = self.votes[source]
+        source_votes = self.votes[source]
         piles_by_value = self._piles_by_value
+        choice_count = len(piles_by_value)
         recipients = frozenset(self.continuing)
-        gone = [choice for choice in range(len(piles_by_value)) if choice not in recipients]
-        struck = cast("bytes", frozenset(gone)) if self._wide else bytes(gone)
-        got = [0] * len(piles_by_value)
+        departed = [choice for choice in range(choice_count) if choice not in recipients]
+        to_delete = cast("bytes", frozenset(departed)) if self._wide else bytes(departed)
+
+        gains = [0] * choice_count
         lost = 0
-        for value, pile in piles_by_value[source].items():
-            worth = amount * value // held if held else 0
-            to = {
-                choice: piles_by_value[choice].setdefault(worth, {}) for choice in self.continuing
+        for old_value, pile in piles_by_value[source].items():
+            new_value = amount * old_value // source_votes if source_votes else 0
+            target_piles = {
+                choice: piles_by_value[choice].setdefault(new_value, {})
+                for choice in self.continuing
             }
-            ballots_by_choice = [0] * len(piles_by_value)
-            for ballot, ballots in pile.items():
-                ranking = ballot.translate(None, struck)
+            ballots_by_choice = [0] * choice_count
+            for old_ranking, ballots in pile.items():
+                ranking = old_ranking.translate(None, to_delete)
                 if ranking:
                     recipient = ranking[0]
                     ballots_by_choice[recipient] += ballots
-                    onto = to[recipient]
-                    onto[ranking] = onto.get(ranking, 0) + ballots
+                    target_pile = target_piles[recipient]
+                    target_pile[ranking] = target_pile.get(ranking, 0) + ballots
                 else:
-                    lost += ballots * worth
+                    lost += ballots * new_value
             for choice in self.continuing:
-                got[choice] += ballots_by_choice[choice] * worth
+                gains[choice] += ballots_by_choice[choice] * new_value
+
         piles_by_value[source] = {}
         self.votes[source] -= amount
         for choice in self.continuing:
-            self.votes[choice] += got[choice]
+            self.votes[choice] += gains[choice]
         self.lost += lost
-        self.cut += amount - lost - sum(got)
+        self.cut += amount - lost - sum(gains)
 
-    def end_round(self, step: str, of: int, elected: list[int]) -> None:
-        """Record the totals, and the choices elected in this round."""
+    def end_round(self, step: str, source: int, elected: list[int]) -> None:
+        """Record the totals, and the choices elected in this round. `source` is `Round.of`."""
         self.elected += elected
         self.continuing = [choice for choice in self.continuing if choice not in elected]
         votes = tuple(self.votes)
-        self.rounds.append(Round(step, of, votes, self.lost, self.cut, tuple(elected)))
-        past = [(votes[choice], before) for choice, before in enumerate(self._history_class)]
-        numbers = {each: number for number, each in enumerate(sorted(frozenset(past)))}
-        self._history_class = [numbers[each] for each in past]
+        self.rounds.append(Round(step, source, votes, self.lost, self.cut, tuple(elected)))
+
+        # Two choices stay in one class if they were in one, and have equal votes again.
+        histories = list(zip(votes, self._history_class, strict=True))
+        classes = {history: number for number, history in enumerate(sorted(frozenset(histories)))}
+        self._history_class = [classes[history] for history in histories]
 
     def pick(self, step: str, among: list[int], *, most: bool) -> int:
         """Return the choice with the most votes, or the fewest.
@@ -117,42 +125,50 @@ class TransferCount:
         and then by the lot. Raises UnbrokenTie if the question allows no lot.
         """
         extreme = max if most else min
-        best = extreme(self.votes[choice] for choice in among)
-        level: list[int] = [choice for choice in among if self.votes[choice] == best]
-        now = earlier = len(self.rounds)
-        while self._differ(level):
-            earlier -= 1
-            votes = self.rounds[earlier - 1].votes
-            best = extreme(votes[choice] for choice in level)
-            left = [choice for choice in level if votes[choice] == best]
-            if len(left) < len(level):
-                self.ties.append(Tie(step, tuple(level), tuple(left), "round", now, earlier))
-                level = left
-        if len(level) > 1:
-            if not self._lot.breaks_ties:
-                self.ties.append(Tie(step, tuple(level), (), self._lot.name, now))
-                raise UnbrokenTie
-            drawn = self._lot.order(level)[0 if most else -1]
-            self.ties.append(Tie(step, tuple(level), (drawn,), self._lot.name, now))
-            return drawn
-        return level[0]
+        extreme_votes = extreme(self.votes[choice] for choice in among)
+        tied: list[int] = [choice for choice in among if self.votes[choice] == extreme_votes]
 
-    def _differ(self, level: list[int]) -> bool:
+        round_number = len(self.rounds)
+        earlier_number = round_number
+        while self._have_differed(tied):
+            earlier_number -= 1
+            votes = self.rounds[earlier_number - 1].votes
+            extreme_votes = extreme(votes[choice] for choice in tied)
+            still_tied = [choice for choice in tied if votes[choice] == extreme_votes]
+            if len(still_tied) < len(tied):
+                tie = Tie(
+                    step, tuple(tied), tuple(still_tied), "round", round_number, earlier_number
+                )
+                self.ties.append(tie)
+                tied = still_tied
+        if len(tied) == 1:
+            return tied[0]
+
+        if not self._lot.breaks_ties:
+            self.ties.append(Tie(step, tuple(tied), (), self._lot.name, round_number))
+            raise UnbrokenTie
+        lot_order = self._lot.order(tied)
+        drawn = lot_order[0] if most else lot_order[-1]
+        self.ties.append(Tie(step, tuple(tied), (drawn,), self._lot.name, round_number))
+        return drawn
+
+    def _have_differed(self, choices: list[int]) -> bool:
         """Return whether these choices had different votes in any round."""
-        return any(self._history_class[choice] != self._history_class[level[0]] for choice in level)
+        first_class = self._history_class[choices[0]]
+        return any(self._history_class[choice] != first_class for choice in choices)
 
 
 def contenders(question: Question, continuing: Sequence[int]) -> list[int]:
     """Return the continuing choices that can be excluded (rule 4)."""
-    waiting = _copies(question, continuing)[1:]
-    return [choice for choice in continuing if choice not in waiting]
+    waiting_copies = _find_copies_of_none(question, continuing)[1:]
+    return [choice for choice in continuing if choice not in waiting_copies]
 
 
 def survivors(question: Question, continuing: Sequence[int], loser: int) -> list[int]:
     """Return the continuing choices after an exclusion (rule 4)."""
-    copies = _copies(question, continuing)
-    gone = copies if loser in copies else [loser]
-    return [choice for choice in continuing if choice not in gone]
+    copies = _find_copies_of_none(question, continuing)
+    excluded = copies if loser in copies else [loser]
+    return [choice for choice in continuing if choice not in excluded]
 
 
 def unopposed(question: Question, continuing: Sequence[int], vacancies: int) -> list[int]:
@@ -162,13 +178,18 @@ def unopposed(question: Question, continuing: Sequence[int], vacancies: int) -> 
     return []
 
 
-def _copies(question: Question, among: Sequence[int]) -> list[int]:
-    name = question.none_of_the_above
-    return [choice for choice in among if question.choices[choice] == name] if name else []
+def _find_copies_of_none(question: Question, among: Sequence[int]) -> list[int]:
+    """Return the copies of none of the above among these choices."""
+    if not question.none_of_the_above:
+        return []
+    return [choice for choice in among if question.choices[choice] == question.none_of_the_above]
 
 
 def truncated_rankings(question: Question, profile: Profile) -> Iterator[tuple[bytes, int]]:
-    """Yield each ranking up to its first shared rank, with its weight."""
+    """Yield each ranking up to its first shared rank, with its weight.
+
+    The first choice of a shared rank stands before the marker, so it is cut off too.
+    """
     if is_wide(question):
         for packed, ballots in profile.items():
             ranking = _WideRanking(unpack_numbers(question, packed))
@@ -177,4 +198,7 @@ def truncated_rankings(question: Question, profile: Profile) -> Iterator[tuple[b
             yield cast("bytes", ranking), ballots
         return
     for packed, ballots in profile.items():
-        yield (packed[: packed.index(EQUAL_RANK) - 1] if EQUAL_RANK in packed else packed), ballots
+        if EQUAL_RANK in packed:
+            yield packed[: packed.index(EQUAL_RANK) - 1], ballots
+        else:
+            yield packed, ballots

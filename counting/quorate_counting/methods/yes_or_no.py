@@ -14,7 +14,7 @@ from quorate_counting.result import Result
 from quorate_counting.tie_break import Lot
 
 _GRADE_OF_BYTE = (1, 0, 1, 2)
-"""A packed answer has 0 for a skipped candidate, else the grade + 1."""
+"""The grade for each byte of a packed answer: 0 for a skipped candidate, else the grade + 1."""
 
 
 def count(question: Question, profile: Profile, _lot: Lot) -> Result:
@@ -23,12 +23,16 @@ def count(question: Question, profile: Profile, _lot: Lot) -> Result:
     if question.counting_method.is_motion:
         counts = [0] * len(question.choices)
         for packed, weight in profile.items():
-            counts[packed[0]] += weight if len(packed) == 1 else 0
+            if len(packed) == 1:
+                counts[packed[0]] += weight
         void = valid - sum(counts)
         return Result(blank=0, valid=sum(counts), void=void, elected=(), counts=tuple(counts))
+
     grades = [[0, 0, 0] for _ in question.choices]
     for packed, weight in profile.items():
         for row, byte in zip(grades, packed, strict=True):
             row[_GRADE_OF_BYTE[byte]] += weight
-    yes = tuple(row[-1] for row in grades)
-    return Result(blank=0, valid=valid, elected=(), counts=yes, grades=tuple(map(tuple, grades)))
+    yes_votes = tuple(row[-1] for row in grades)
+    return Result(
+        blank=0, valid=valid, elected=(), counts=yes_votes, grades=tuple(map(tuple, grades))
+    )

@@ -1,6 +1,7 @@
-"""Every word that we give a meaning, read from one TOML file for each language.
+"""The vocabulary: the words that Quorate recognises in ballots and files, in every language.
 
-1. A file has lists of regular expressions, named `table.key`. `en.toml` has and explains them all.
+1. Each language has a TOML file of lists of regular expressions, named `table.key`. `en.toml` has
+   and explains them all.
 2. All languages apply at once, since a file or a ballot does not say which one it is in.
 3. No verdict of a node or an audit depends on these words: those use `questions.meaning_of`.
 4. The files are read, and the patterns compiled, on first use.
@@ -20,6 +21,7 @@ FIRST_LANGUAGES = ("en", "de")
 """The languages that every release has read. They take precedence."""
 _LIST_NAME = re.compile(r"<([a-z_]+\.[a-z_0-9]+)>")
 _NOTHING = "(?!)"
+"""A regular expression that never matches."""
 
 
 @cache
@@ -35,7 +37,11 @@ def lists_of(language: str) -> dict[str, list[str]]:
     """Return a language's lists by name."""
     file = FOLDER.joinpath(f"{language}.toml")
     tables = tomllib.loads(file.read_text(encoding="utf-8"))
-    return {f"{table}.{key}": tables[table][key] for table in tables for key in tables[table]}
+    lists: dict[str, list[str]] = {}
+    for table_name, table in tables.items():
+        for key, patterns in table.items():
+            lists[f"{table_name}.{key}"] = patterns
+    return lists
 
 
 def entries(name: str, language: str) -> list[str]:
@@ -47,15 +53,17 @@ def entries(name: str, language: str) -> list[str]:
 
 def in_order(name: str) -> tuple[str, ...]:
     """Return a list's plain words: those in each language's first entry, then in the second."""
-    ordered = list[str]()
-    for same_position in zip_longest(*(entries(name, language) for language in languages())):
-        for entry in filter(None, same_position):
-            ordered += entry.split("|")
-    return tuple(ordered)
+    lists = [entries(name, language) for language in languages()]
+    words = list[str]()
+    for entries_at_position in zip_longest(*lists):
+        for entry in entries_at_position:
+            if entry:
+                words += entry.split("|")
+    return tuple(words)
 
 
 @lru_cache(maxsize=4)
-def _plain(text: str) -> str:
+def _fold_cached(text: str) -> str:
     """Fold a text once for all the lists that it is then compared with."""
     return without_accents(fold(text))
 
@@ -89,22 +97,24 @@ class Words:
 
     def comparable(self, text: str) -> str:
         """Return the form of a text that is matched, and that a match's groups come from."""
-        return _plain(text)
+        return _fold_cached(text)
 
     @cached_property
     def pattern(self) -> re.Pattern[str]:
         """The template with its lists filled in."""
-        return self._compile(_LIST_NAME.sub(self._alternatives, self._template))
+        return self._compile(_LIST_NAME.sub(self._expand_list, self._template))
 
     def _compile(self, expression: str) -> re.Pattern[str]:
         return re.compile(without_accents(expression))
 
-    def _alternatives(self, name: re.Match[str]) -> str:
-        found = dict[str, None]()
+    def _expand_list(self, name: re.Match[str]) -> str:
+        """Return an expression for any entry of the list that `<table.key>` names."""
+        patterns = list[str]()
         for language in self._only or languages():
-            found |= dict.fromkeys(entries(name[1], language))
+            patterns += entries(name[1], language)
+        alternatives = "|".join(dict.fromkeys(patterns))
         # An entry may name further lists.
-        expression = _LIST_NAME.sub(self._alternatives, "|".join(found))
+        expression = _LIST_NAME.sub(self._expand_list, alternatives)
         return f"(?:{expression or _NOTHING})"
 
 
@@ -142,15 +152,18 @@ class ExactHeadings(Words):
 
 
 def position_in(name: str, word: str, only: Sequence[str] = ()) -> int:
-    """Return the number of a word in a list such as the months. It is 0 unless there is one."""
+    """Return a word's position, from 1, in a list such as the months.
+
+    It is 0 if the word is in no language's list, or has different positions.
+    """
     numbers = set[int]()
     for language in only or languages():
-        for number, entry in enumerate(_numbered_entries(name, language), 1):
+        for number, entry in enumerate(_compile_entries(name, language), 1):
             if word in entry:
                 numbers.add(number)
     return numbers.pop() if len(numbers) == 1 else 0
 
 
 @cache
-def _numbered_entries(name: str, language: str) -> list[Words]:
+def _compile_entries(name: str, language: str) -> list[Words]:
     return [Words(entry) for entry in entries(name, language)]
