@@ -1,4 +1,4 @@
-"""The election state machine: pure, total, deterministic.
+"""The election state machine: it holds all replicated data. Start reading at `machine.py`.
 
 Rule 1. State changes only in `Elections.apply`, one batch at a time, in log order.
 Rule 2. The same batches give the same state and the same outcomes: no clock, randomness or

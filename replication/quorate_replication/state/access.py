@@ -6,7 +6,10 @@ from quorate_proto.internal import snapshot_pb2 as pb
 
 
 class Access(NamedTuple):
-    """Without a `read_token` it was always public. The token keeps working after a disclosure."""
+    """The setting of one election or meeting. Without a `read_token`, it has always been public.
+
+    The token keeps working after a disclosure.
+    """
 
     read_token: bytes = b""
     is_disclosed: bool = False
@@ -17,7 +20,7 @@ class Access(NamedTuple):
         return bool(self.read_token) and not self.is_disclosed
 
     def disclosed(self) -> "Access":
-        """Return it as public for good."""
+        """Return a copy that is public for good."""
         return Access(self.read_token, is_disclosed=bool(self.read_token))
 
     def save(self) -> pb.AccessState | None:

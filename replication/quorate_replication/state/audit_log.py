@@ -3,8 +3,8 @@
 Rule 1: an action's id is used once. A repeated action gets its first answer.
 Rule 2: the log is bounded. When it is full, officers' actions are rejected, because nothing is done
 without a row. Unsigned calls may fill only half of it.
-Rule 3: each row belongs to one chain, and a record holds one chain. The records of elections
-without an electorate hold the shared one, so it has nothing that is for members only.
+Rule 3: each row belongs to one chain, and an election's published record holds one chain. Elections
+without an electorate all publish the shared chain, so it has nothing that is for members only.
 """
 
 from bisect import bisect_left
@@ -21,8 +21,11 @@ from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
 
 SHARED = b""
+"""The chain that the records of all elections without an electorate hold."""
 UNPUBLISHED = b"-"
 """The chain that no record holds. Other chains are named by an election hash or a meeting's id."""
+
+_POSITION = attrgetter("position")
 
 
 class Entry(NamedTuple):
@@ -38,7 +41,8 @@ class Entry(NamedTuple):
 class FrozenAuditLog:
     """An immutable view of the audit log, or of a part of it."""
 
-    _rows: Sequence[Entry]  # shared with the live log, which only grows, as are the chains
+    # The rows and the chains are shared with the live log. It only grows, so `count` bounds them.
+    _rows: Sequence[Entry]
     count: int
     _chains: Mapping[bytes, Sequence[Entry]] = field(default_factory=dict[bytes, Sequence[Entry]])
 
@@ -52,13 +56,15 @@ class FrozenAuditLog:
 
     def chain(self, name: bytes) -> "FrozenAuditLog":
         """Return one chain of the whole log."""
-        rows = self._chains.get(name, ())
-        return FrozenAuditLog(rows, bisect_left(rows, self.count, key=attrgetter("position")))
+        entries = self._chains.get(name, ())
+        count = bisect_left(entries, self.count, key=_POSITION)
+        return FrozenAuditLog(entries, count)
 
     def branch(self, shared: int, rows: Iterable[bytes]) -> "FrozenAuditLog":
-        """Return a log that has the first `shared` rows of this one, and then others."""
-        joined = [*self._rows[:shared], *(Entry(b"", row) for row in rows)]
-        return FrozenAuditLog(joined, len(joined))
+        """Return a log that has the first `shared` rows of this one, and then `rows`."""
+        entries = list(self._rows[:shared])
+        entries.extend(Entry(b"", row) for row in rows)
+        return FrozenAuditLog(entries, len(entries))
 
 
 class AuditLog:
@@ -76,18 +82,17 @@ class AuditLog:
         return len(self._rows)
 
     def has_room(self, *, signed: bool = True) -> bool:
-        """Return whether an officer may add a row."""
-        share = 1 if signed else 2
-        return (
-            len(self._rows) < limits.MAX_AUDIT_ROWS // share
-            and self._bytes < limits.MAX_AUDIT_LOG_BYTES // share
-        )
+        """Return whether an officer may add a row. Unsigned calls may fill half (rule 2)."""
+        divisor = 1 if signed else 2
+        max_rows = limits.MAX_AUDIT_ROWS // divisor
+        max_bytes = limits.MAX_AUDIT_LOG_BYTES // divisor
+        return len(self._rows) < max_rows and self._bytes < max_bytes
 
-    def add(self, row: bytes, act_id: bytes, chain: bytes = SHARED) -> None:
+    def add(self, row: bytes, action_id: bytes, chain: bytes = SHARED) -> None:
         """Append a row. The cluster's own rows have an empty id and always fit."""
-        if act_id:
-            self._positions[act_id] = len(self._rows)
-        entry = Entry(act_id, row, chain, len(self._rows))
+        if action_id:
+            self._positions[action_id] = len(self._rows)
+        entry = Entry(action_id, row, chain, len(self._rows))
         self._rows.append(entry)
         self._chains.setdefault(chain, []).append(entry)
         if chain == SHARED:
@@ -95,20 +100,24 @@ class AuditLog:
         self._tree.append(row)
         self._bytes += len(row)
 
-    def has_id(self, act_id: bytes) -> bool:
+    def has_id(self, action_id: bytes) -> bool:
         """Return whether a row has this id."""
-        return act_id in self._positions
+        return action_id in self._positions
 
-    def time_of(self, act_id: bytes) -> int:
+    def time_of(self, action_id: bytes) -> int:
         """Return the time of the row with this id, in microseconds; 0 if there is none."""
-        if act_id not in self._positions:
+        if action_id not in self._positions:
             return 0
-        return cast("dict[str, int]", from_json(self._rows[self._positions[act_id]].row))["at"]
+        return cast("int", self._parse_row(action_id)["at"])
 
-    def is_same(self, act_id: bytes, what: str, act_object: bytes) -> bool:
+    def is_same(self, action_id: bytes, action_name: str, action_object: bytes) -> bool:
         """Return whether the row with this id has this name and object."""
-        row = cast("dict[str, object]", from_json(self._rows[self._positions[act_id]].row))
-        return row["what"] == what and to_json(row["object"]) == act_object
+        row = self._parse_row(action_id)
+        return row["what"] == action_name and to_json(row["object"]) == action_object
+
+    def _parse_row(self, action_id: bytes) -> dict[str, object]:
+        entry = self._rows[self._positions[action_id]]
+        return cast("dict[str, object]", from_json(entry.row))
 
     @property
     def root(self) -> bytes:
@@ -122,10 +131,9 @@ class AuditLog:
 
     def chain_after(self, chain: bytes, position: int) -> Sequence[bytes]:
         """Return the rows of a chain, starting at a position of the whole log."""
-        rows = self._chains.get(chain, [])
-        return [
-            each.row for each in rows[bisect_left(rows, position, key=attrgetter("position")) :]
-        ]
+        entries = self._chains.get(chain, [])
+        first = bisect_left(entries, position, key=_POSITION)
+        return [entry.row for entry in entries[first:]]
 
     def after(self, position: int, limit: int) -> Sequence[bytes]:
         """Return up to `limit` rows, starting at `position`."""
@@ -144,7 +152,9 @@ class Withdrawal(NamedTuple):
     reason: str
     creator: str
     creation_id: bytes
+    """The id of the request that had created the election."""
     annulled: bool
+    """Whether the election had ballots, and so was annulled instead of removed."""
 
     @property
     def outcome(self) -> Outcome:
@@ -160,10 +170,10 @@ class Withdrawals:
     bring it back.
     """
 
-    def __init__(self, known: Iterable[Withdrawal] = ()) -> None:
+    def __init__(self, withdrawals: Iterable[Withdrawal] = ()) -> None:
         self._by_request: dict[bytes, Withdrawal] = {}
-        self._creations: set[tuple[str, str, bytes]] = set()
-        for withdrawal in known:
+        self._creations: set[tuple[str, str, bytes]] = set()  # name, creator and creation id
+        for withdrawal in withdrawals:
             self.add(withdrawal)
 
     def add(self, withdrawal: Withdrawal) -> None:
@@ -171,14 +181,15 @@ class Withdrawals:
         self._by_request[withdrawal.request_id] = withdrawal
         self._creations.add((withdrawal.name, withdrawal.creator, withdrawal.creation_id))
         if len(self._by_request) > limits.MAX_WITHDRAWALS:
-            first = self._by_request.pop(next(iter(self._by_request)))
-            self._creations.discard((first.name, first.creator, first.creation_id))
+            oldest = self._by_request.pop(next(iter(self._by_request)))
+            self._creations.discard((oldest.name, oldest.creator, oldest.creation_id))
 
-    def rename_creator(self, name: str, new: str) -> None:
+    def rename_creator(self, name: str, new_name: str) -> None:
         """Replace a creator's name."""
-        for each in [each for each in self._by_request.values() if each.creator == name]:
-            self._creations.discard((each.name, name, each.creation_id))
-            self.add(each._replace(creator=new))
+        for withdrawal in list(self._by_request.values()):
+            if withdrawal.creator == name:
+                self._creations.discard((withdrawal.name, name, withdrawal.creation_id))
+                self.add(withdrawal._replace(creator=new_name))
 
     def get(self, request_id: bytes) -> Withdrawal | None:
         """Return the withdrawal that a request made."""
@@ -189,5 +200,5 @@ class Withdrawals:
         return (name, creator, creation_id) in self._creations
 
     def freeze(self) -> tuple[Withdrawal, ...]:
-        """Return all of them, oldest first."""
+        """Return all withdrawals, oldest first."""
         return tuple(self._by_request.values())

@@ -6,7 +6,7 @@ infinitely slow. So the clock passes a time only when a majority has read it, an
 skewed clocks closes nothing early and keeps nothing open.
 
 If a majority has read a wrong time, only an officer's action sets the clock back. See
-`commands/clock.py`.
+`commands/clock_back.py`.
 """
 
 from dataclasses import dataclass, field, replace
@@ -39,7 +39,7 @@ class ClusterClock:
     def set_members(self, members: tuple[str, ...]) -> None:
         """Replace the members; readings of those that stay are kept."""
         self.members = members
-        self.readings = {m: self.readings[m] for m in members if m in self.readings}
+        self.readings = {name: self.readings[name] for name in members if name in self.readings}
         self._advance()
 
     def observe(self, member: str, reading_us: int) -> None:
@@ -56,6 +56,6 @@ class ClusterClock:
             self.readings[member] = min(reading_us, to_us)
 
     def _advance(self) -> None:
-        in_order = sorted(self.readings.get(m, NEVER_US) for m in self.members)
+        in_order = sorted(self.readings.get(member, NEVER_US) for member in self.members)
         lower_median = in_order[(len(in_order) - 1) // 2]
         self.now_us = max(self.now_us, lower_median)

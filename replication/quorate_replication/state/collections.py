@@ -23,6 +23,7 @@ V = TypeVar("V")
 D = TypeVar("D")
 
 _FEW_CHUNKS = 4
+"""`SortedView.shared` reads at most this many chunks."""
 CHUNK_KEYS = 682
 """Fills a dict table of 1024 slots. Half a chunk fits a table of half the size."""
 
@@ -81,7 +82,8 @@ class SortedView(Mapping[str, V]):
 
     def keys_after(self, key: str) -> Iterator[str]:
         """Yield the keys that come after `key`, in order."""
-        for chunk in self._chunks[bisect_right(self._bounds, key) - 1 :]:
+        first = bisect_right(self._bounds, key) - 1
+        for chunk in self._chunks[first:]:
             yield from (name for name in sorted(chunk) if name > key)
 
     def unordered(self) -> Iterator[V]:
@@ -90,7 +92,7 @@ class SortedView(Mapping[str, V]):
             yield from chunk.values()
 
     def with_prefix(self, prefix: str, limit: int) -> Iterator[str]:
-        """Yield up to `limit` keys that start with `prefix`, in order."""
+        """Yield up to `limit` keys that start with `prefix`, in order, from at most two chunks."""
         first = bisect_right(self._bounds, prefix) - 1
         for chunk in self._chunks[first : first + 2]:
             names = sorted(chunk)
@@ -104,10 +106,12 @@ class SortedView(Mapping[str, V]):
     def shared(self, keys: Sequence[str]) -> list[str]:
         """Intern keys: return this map's own string objects where it has them, to save memory."""
         positions = {bisect_right(self._bounds, key) - 1 for key in keys}
-        if len(positions) > _FEW_CHUNKS:  # so few keys of each are not worth the work
+        if len(positions) > _FEW_CHUNKS:  # each chunk has too few of the keys to be worth reading
             return list(keys)
-        own = {key: key for position in positions for key in self._chunks[position]}
-        return [own.get(key, key) for key in keys]
+        interned = dict[str, str]()
+        for position in positions:
+            interned.update({key: key for key in self._chunks[position]})
+        return [interned.get(key, key) for key in keys]
 
     def dismantle(self) -> Iterator[None]:
         """Free one chunk at each step. The map is unusable afterwards.
@@ -131,7 +135,7 @@ class SortedMap(SortedView[V]):
         size: int = 0,
     ) -> None:
         super().__init__(bounds, chunks, size)
-        self._shared = self._all_shared()  # by chunk: 1 if a view or copy may share it
+        self._shared = self._all_shared()  # for each chunk, 1 if a view or a copy may share it
 
     def __setitem__(self, key: str, value: V) -> None:
         position = bisect_right(self._bounds, key) - 1
@@ -141,23 +145,29 @@ class SortedMap(SortedView[V]):
             position = bisect_right(self._bounds, key) - 1
             chunk = self._chunks[position]
         if self._shared[position]:
-            chunk = self._chunks[position] = chunk.copy()
+            chunk = chunk.copy()
+            self._chunks[position] = chunk
             self._shared[position] = 0
-        before = len(chunk)
+        length_before = len(chunk)
         chunk[key] = value
-        self._size += len(chunk) - before
+        self._size += len(chunk) - length_before
 
     def extend(self, keys: Sequence[str], values: Sequence[V]) -> None:
         """Append sorted keys that come after all existing ones, as in a snapshot."""
-        at = 0
-        while at < len(keys):
-            self[keys[at]] = values[at]  # finds or starts a chunk, and unshares it
-            at += 1
-            if keys[at - 1] in (chunk := self._chunks[-1]):
-                end = min(len(keys), at + CHUNK_KEYS - len(chunk))
-                chunk.update(zip(keys[at:end], values[at:end], strict=True))
-                self._size = self._size + end - at
-                at = end
+        start = 0
+        while start < len(keys):
+            # The first key goes the ordinary way, which finds or starts a chunk and unshares it.
+            first_key = keys[start]
+            self[first_key] = values[start]
+            start += 1
+
+            # The next keys fill that chunk in one call, if it is the last.
+            chunk = self._chunks[-1]
+            if first_key in chunk:
+                end = min(len(keys), start + CHUNK_KEYS - len(chunk))
+                chunk.update(zip(keys[start:end], values[start:end], strict=True))
+                self._size += end - start
+                start = end
 
     def __delitem__(self, key: str) -> None:
         self.delete_all((key,))
@@ -167,21 +177,28 @@ class SortedMap(SortedView[V]):
         by_position = defaultdict[int, list[str]](list)
         for key in keys:
             by_position[bisect_right(self._bounds, key) - 1].append(key)
-        for position, gone in sorted(by_position.items(), reverse=True):
-            rest = self._chunks[position].copy()  # a frozen view may have this one
-            for key in gone:
-                del rest[key]
-            self._size -= len(gone)
-            if rest or position == 0:
-                self._chunks[position] = rest if len(gone) == 1 else dict(rest.items())  # shrinks
-                self._shared[position] = 0
-            else:  # the chunk before it takes over its keys
-                del self._bounds[position], self._chunks[position], self._shared[position]
 
-    def rename(self, key: str, new: str) -> None:
+        # From the last chunk to the first, so that removing one moves none that is still to come.
+        for position, deleted_keys in sorted(by_position.items(), reverse=True):
+            chunk = self._chunks[position].copy()  # a frozen view may share the original
+            for key in deleted_keys:
+                del chunk[key]
+            self._size -= len(deleted_keys)
+
+            if not chunk and position > 0:  # the chunk before it takes over its range of keys
+                del self._bounds[position]
+                del self._chunks[position]
+                del self._shared[position]
+                continue
+            if len(deleted_keys) > 1:
+                chunk = dict(chunk.items())  # a dict's table shrinks only when it is rebuilt
+            self._chunks[position] = chunk
+            self._shared[position] = 0
+
+    def rename(self, key: str, new_key: str) -> None:
         """Move a key's value, if it has one, to another key."""
         if key in self:
-            self[new] = self[key]
+            self[new_key] = self[key]
             del self[key]
 
     def freeze(self) -> SortedView[V]:
@@ -198,7 +215,11 @@ class SortedMap(SortedView[V]):
         return bytearray(b"\1") * len(self._chunks)
 
     def _split(self, position: int, key: str) -> None:
-        """Make room for `key` in a full chunk. Keys that arrive in order fill each chunk."""
+        """Make room for `key` in a full chunk, by splitting it in half.
+
+        A key beyond the last one starts a new chunk instead, so keys that arrive in order leave
+        every chunk full.
+        """
         chunk = self._chunks[position]
         names = sorted(chunk)
         if position == len(self._chunks) - 1 and key > names[-1]:
@@ -206,6 +227,7 @@ class SortedMap(SortedView[V]):
             self._chunks.append({})
             self._shared.append(0)
             return
+
         middle = len(names) // 2
         self._bounds.insert(position + 1, names[middle])
         self._chunks[position : position + 1] = [
@@ -230,19 +252,20 @@ def paginate(
     Each record comes with its name and size. An oversized record gets a page of its own. The scan
     is bounded too, because readers block the writer.
     """
-    found: list[V] = []
-    room = limits.MAX_PAGE_BYTES
-    last = ""
+    page: list[V] = []
+    bytes_left = limits.MAX_PAGE_BYTES
+    last_name = ""
     for scanned, (name, record, length) in enumerate(records):
-        wanted = belongs(record)
-        room -= length if wanted else 0
-        full = len(found) == size or (room < 0 and found)
-        if scanned == limits.MAX_SCANNED or (wanted and full):
-            return Page(found, last)
-        if wanted:
-            found.append(record)
-        last = name
-    return Page(found, "")
+        if scanned == limits.MAX_SCANNED:
+            return Page(page, last_name)
+        if belongs(record):
+            bytes_left -= length
+            is_too_large = bytes_left < 0 and len(page) > 0
+            if len(page) == size or is_too_large:
+                return Page(page, last_name)
+            page.append(record)
+        last_name = name
+    return Page(page, "")
 
 
 class DeadlineHeap:
@@ -255,13 +278,17 @@ class DeadlineHeap:
         """Add a deadline."""
         heappush(self._ends, (end_us, name))
 
-    def first(self, holds: Callable[[str, int], bool]) -> int | None:
-        """Return the earliest deadline for which `holds` is true, and drop those before it."""
-        while self._ends and not holds(self._ends[0][1], self._ends[0][0]):
+    def first(self, is_current: Callable[[str, int], bool]) -> int | None:
+        """Return the earliest deadline that `is_current` accepts, and drop those before it."""
+        while self._ends:
+            end_us, name = self._ends[0]
+            if is_current(name, end_us):
+                return end_us
             heappop(self._ends)
-        return self._ends[0][0] if self._ends else None
+        return None
 
     def passed(self, now_us: int) -> Iterator[str]:
         """Remove and yield the names whose deadline has passed."""
         while self._ends and self._ends[0][0] <= now_us:
-            yield heappop(self._ends)[1]
+            _, name = heappop(self._ends)
+            yield name

@@ -3,11 +3,11 @@
 Turnout and quorums count as eligible everybody who could vote at any time while it was open:
 
 Rule 1: a name counts once, however often it leaves and returns, as it has only one ballot.
-Rule 2: it counts with the greatest weight that it had while entitled, so the ballots never weigh
-        more than the eligible.
-Rule 3: after the end their number never changes.
+Rule 2: a voter counts with the greatest weight that they had while entitled, so the ballots never
+        weigh more than the eligible voters.
+Rule 3: after the end, the number of eligible voters never changes.
 
-In a meeting's vote they are fixed at the opening instead; see `commands/meetings.py`.
+In a meeting's vote, the opening fixes the eligible voters instead; see `commands/meetings.py`.
 """
 
 from collections.abc import Mapping
@@ -29,13 +29,19 @@ from quorate_replication.state.meetings.meeting import parse_entitled
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.paper import Mark, Paper
 
+SECOND_US = 1_000_000
+_LISTED_OVERHEAD_BYTES = 80
+"""An upper bound on an election's size in a list response, apart from its texts."""
+_LISTED_RESTORE_BYTES = 40
+"""What the times of a restore add to that."""
+
 
 @dataclass(slots=True)
 class Eligible:
     """The eligible voters. Until the end, only their difference from the roll is stored."""
 
     final: Headcount | None = None
-    """Its size, once that can no longer change."""
+    """Their number and weight, once those can no longer change."""
     surplus: Headcount = field(default_factory=Headcount)
     """What `former` adds to the voters entitled now."""
     former: SortedMap[int] = field(default_factory=SortedMap[int])
@@ -46,7 +52,7 @@ class Eligible:
         return replace(self, former=self.former.copy())
 
     def size(self, entitled_now: Headcount) -> Headcount:
-        """Return how many voters it has, and their weight."""
+        """Return how many voters are eligible, and their weight."""
         if self.final is not None:
             return self.final
         return Headcount(
@@ -55,22 +61,30 @@ class Eligible:
 
     def change(self, name: str, before: int, after: int) -> None:
         """Record that a voter's weight changed while voting is open; 0 means not entitled."""
-        counted = self.former.get(name, before)
-        greatest = max(counted, after)
-        was_gone = counted > 0 and not before
-        is_gone = greatest > 0 and not after
-        self.surplus = Headcount(
-            self.surplus.voters + is_gone - was_gone,
-            self.surplus.weight + (greatest - after) - (counted - before),
-        )
+        counted_before = self.former.get(name, before)
+        greatest = max(counted_before, after)
+
+        # The surplus has a voter who counts but is no longer entitled, and any weight that a voter
+        # has lost. This voter's old share of it is replaced by the new one.
+        voters, weight = self.surplus
+        if counted_before > 0 and before == 0:
+            voters -= 1
+        if greatest > 0 and after == 0:
+            voters += 1
+        weight -= counted_before - before
+        weight += greatest - after
+        self.surplus = Headcount(voters, weight)
+
         if greatest > after:
             self.former[name] = greatest
         elif name in self.former:
             del self.former[name]
 
     def finalize(self, size: Headcount) -> None:
-        """Fix its size for good, and forget the names."""
-        self.final, self.surplus, self.former = size, Headcount(), SortedMap[int]()
+        """Fix the number and weight for good, and forget the names."""
+        self.final = size
+        self.surplus = Headcount()
+        self.former = SortedMap[int]()
 
 
 class Deletion(NamedTuple):
@@ -81,21 +95,26 @@ class Deletion(NamedTuple):
     result: bytes = b""
     """Of an election with a definition: the result, compressed with zlib."""
     unopened: int = 0
-    """Of a sealed election: the ballots that did not open. `copies` were left out."""
+    """Of a sealed election: the ballots that could not be decrypted."""
     copies: int = 0
+    """Of a sealed election: the ballots that were left out as copies."""
     withheld_ballots: int = 0
-    """Of a sealed election: the ballots that stayed sealed. The next is their weight."""
+    """Of a sealed election: the ballots that stayed sealed."""
     withheld_weight: int = 0
+    """The weight of the withheld ballots."""
     missing_weight: int = 0
-    """From format 7, the properties of `Election` with this name and the next."""
+    """`Election.missing_weight` at the deletion. Kept from format 7 on."""
     disputed_marks: int | None = None
+    """`Election.disputed_marks` at the deletion. Kept from format 7 on."""
 
 
 class Restore(NamedTuple):
-    """A restore: the time of the data that it brought back, and its own."""
+    """A restore of the cluster from a backup."""
 
     to_us: int
+    """The time of the data that it brought back."""
     at_us: int
+    """When it was carried out."""
 
     def save(self) -> pb.RestoreState:
         """Return its part of a snapshot."""
@@ -112,10 +131,13 @@ class Corrections:
     """What officers have changed since the announcement, apart from the end."""
 
     added: int = 0
+    """The number of latecomers who were added to the electorate."""
     may_add: int = 0
+    """The limit on `added`."""
     rekeyed: int = 0
+    """How often an entry got new keys."""
     notices: tuple[bytes, ...] = ()
-    """Their rows of the audit log."""
+    """The audit log's row of each notice."""
     disputed: dict[int, int] = field(default_factory=dict[int, int])
     """The weight of each disputed ballot, by its entry's number."""
 
@@ -156,8 +178,10 @@ class Election(Generic[Box_co]):
     box: Box_co
     end_us: int
     born_closed: bool
+    """Whether its end had passed when it was created, by the proposer's clock."""
     participation: SortedMap[bytes] = field(default_factory=SortedMap[bytes])
     extensions: dict[bytes, int] = field(default_factory=dict[bytes, int])
+    """The new end that each extension set, by request id, in log order."""
     late: SortedMap[tuple[bytes, ...]] = field(default_factory=SortedMap[tuple[bytes, ...]])
     """By voter, the requests that only the proposer's clock found late. They are remembered, or a
     repeat through a node with a slower clock would be counted.
@@ -171,20 +195,21 @@ class Election(Generic[Box_co]):
     eligible: Eligible | None = None
     """None until the cluster writes format 5."""
     entitled: bytes = b""
-    """The entitled set, if it is a meeting's vote. The meeting stores it, and the next field."""
+    """The entitled set as canonical JSON, if it is a meeting's vote."""
     presence: Presence | None = None
+    """The totals of `entitled`. Snapshots hold both with the meeting, and not with the election."""
     deletion: Deletion | None = None
     electorate_id: bytes = b""
-    """Of its own electorate, or its meeting's; empty if the roll says who may vote."""
+    """The id of its own or its meeting's electorate; empty if the roll says who may vote."""
     access: Access = PUBLIC
-    """A meeting's vote has that of its meeting instead; see `StateStore.access`."""
+    """Who may read it. A meeting's vote follows its meeting instead; see `StateStore.access`."""
     corrections: Corrections = field(default_factory=Corrections)
     paper: Paper | None = None
     """None unless its definition allows paper ballots."""
     entered: int = 0
-    """The ballots that `participation` lacks: unsealed papers, or hands."""
+    """The number of ballots that `participation` lacks: unsealed papers, or raised hands."""
     restore: Restore | None = None
-    """The latest that may have lost some of its ballots."""
+    """The latest restore that may have lost some of its ballots."""
     reached_us: int = 0
     """The last of its times that the cluster clock had reached before it was set back, or 0."""
 
@@ -219,14 +244,18 @@ class Election(Generic[Box_co]):
     @property
     def listed_bytes(self) -> int:
         """An upper bound on its size in a list response."""
-        fixed = 80 if self.restore is None else 120
-        return self.text_bytes + len((self.creator + self.annulled_because).encode()) + fixed
+        size = self.text_bytes + len((self.creator + self.annulled_because).encode())
+        if self.restore is not None:
+            size += _LISTED_RESTORE_BYTES
+        return size + _LISTED_OVERHEAD_BYTES
 
     @property
     def voted(self) -> Headcount:
         """How many have voted, and the weight of their ballots where that is known."""
-        cast = len(self.participation) + self.entered
-        ballots = cast if self.deletion is None else self.deletion.ballots
+        if self.deletion is None:
+            ballots = len(self.participation) + self.entered
+        else:
+            ballots = self.deletion.ballots
         return Headcount(ballots, self.box.total_weight(ballots))
 
     @property
@@ -245,18 +274,21 @@ class Election(Generic[Box_co]):
         """The weight of the marks without a ballot; 0 if a deletion has not kept it."""
         if self.deletion is not None:
             return self.deletion.missing_weight
-        return sum(each.weight for each in self.marks.values() if not each.counted)
+        return sum(mark.weight for mark in self.marks.values() if not mark.counted)
 
     @property
     def disputed_marks(self) -> int | None:
         """How many of the disputes are about marks; None if a deletion has not kept that."""
         if self.deletion is not None and self.paper is not None and self.paper.totals.marks:
             return self.deletion.disputed_marks
-        return sum(number in self.marks for number in self.corrections.disputed)
+        return len(self.marks.keys() & self.corrections.disputed.keys())
 
     @property
     def has_uncounted_paper(self) -> bool:
-        """Whether the deadline, and not `paper-done`, has left marks without a ballot."""
+        """Whether it stopped taking paper at the deadline, while some marks had no ballot.
+
+        It is false if an officer stopped it earlier, with the action `paper-done`.
+        """
         paper = self.paper
         if paper is None or paper.totals.ballots == paper.totals.marks:
             return False
@@ -269,8 +301,10 @@ class Election(Generic[Box_co]):
 
     @property
     def deadline_us(self) -> int:
-        """When it takes no more paper; its end, if it takes none."""
-        return self.end_us + (0 if self.paper is None else self.paper.wait_s * 1_000_000)
+        """When it stops taking paper ballots; its end, if it takes none."""
+        if self.paper is None:
+            return self.end_us
+        return self.end_us + self.paper.wait_s * SECOND_US
 
     @property
     def closes_us(self) -> int:
@@ -283,20 +317,22 @@ class Election(Generic[Box_co]):
         return self.deadline_us if self.awaits_paper else self.end_us
 
     def member_of(self, number: int) -> int:
-        """Return whose ballot a number casts: its own, unless it is a card of the entitled set."""
+        """Return the member whom a voting card represents. Any other number stands for itself."""
         entitled = self.entitlement
         return number if entitled is None else entitled.voters.get(number, number)
 
     def is_closed(self, cluster_us: int) -> bool:
         """Return whether online voting is over by the cluster clock. It never reopens."""
-        over = self.born_closed or bool(self.annulled_because) or cluster_us >= self.end_us
-        return over or self.box.closed or self.awaits_paper or self._had_reached(self.end_us)
+        if self.born_closed or self.annulled_because or cluster_us >= self.end_us:
+            return True
+        return self.box.closed or self.awaits_paper or self._had_reached(self.end_us)
 
     def has_opened(self, now_us: int) -> bool:
-        """Return whether its opening has come by a clock, or came before that was set back."""
+        """Return whether it has opened by `now_us`, or had opened before the clock was set back."""
         return now_us >= self.box.opens_us or self._had_reached(self.box.opens_us)
 
     def _had_reached(self, time_us: int) -> bool:
+        """Return whether the cluster clock had reached a time before it was set back."""
         return self.reached_us != 0 and self.reached_us >= time_us
 
     def is_over(self, cluster_us: int) -> bool:
@@ -304,13 +340,19 @@ class Election(Generic[Box_co]):
         return self.is_closed(cluster_us) and not self.awaits_paper
 
     def takes_paper_at(self, reading_us: int) -> bool:
-        """Like `accepts_at`, for a mark or a paper. The cluster clock closes the box."""
-        return not (self.box.closed or self.annulled_because) and reading_us < self.closes_us
+        """Return whether a mark or a paper that its proposer read at `reading_us` is in time.
+
+        The cluster clock needs no check here, because it closes the box at the deadline.
+        """
+        if self.box.closed or self.annulled_because:
+            return False
+        return reading_us < self.closes_us
 
     def stop_paper(self, at_us: int) -> None:
         """Take no more marks and papers."""
         if self.paper is not None:
-            self.paper.is_awaited, self.paper.closed_us = False, min(at_us, self.deadline_us)
+            self.paper.is_awaited = False
+            self.paper.closed_us = min(at_us, self.deadline_us)
 
     def accepts_at(self, cluster_us: int, reading_us: int) -> bool:
         """Return whether a request that its proposer read at `reading_us` is in time.
@@ -322,8 +364,10 @@ class Election(Generic[Box_co]):
 
     def has_counted(self, voter: str, request_id: bytes) -> bool:
         """Return whether the voter's request was accepted, even if they have voted again since."""
-        last = self.participation.get(voter)
-        return last is not None and (last == request_id or self.box.was_replaced(voter, request_id))
+        last_request = self.participation.get(voter)
+        if last_request is None:
+            return False
+        return last_request == request_id or self.box.was_replaced(voter, request_id)
 
     def count(  # noqa: PLR0913, PLR0917 - a ballot, and its voter's weight and number
         self,
@@ -334,25 +378,30 @@ class Election(Generic[Box_co]):
         weight: int = 1,
         number: int = 0,
     ) -> Outcome:
-        """Count a ballot: the answers in `vote`, or one named `choice` if `vote` is empty."""
+        """Count a ballot: the answers in `vote`, or one named `choice` if `vote` is empty.
+
+        It rejects a voter who has voted and may not vote again, and then an invalid choice.
+        `number` is that of the voter or the voting card, for a roll call.
+        """
         box = self.box
-        previous = self.participation.get(voter)
-        if previous is not None and not box.may_revote(voter):
+        previous_request = self.participation.get(voter)
+        if previous_request is not None and not box.may_revote(voter):
             return Outcome.ALREADY_CAST
+
         try:
             packed = read_vote(self.questions, vote) if vote else box.pack_choice(choice)
-            box.add(voter, packed, weight, previous)
+            box.add(voter, packed, weight, previous_request)
         except VoteError:
             return Outcome.VOTE_INVALID if vote else Outcome.CHOICE_NOT_FOUND
+
         if self.entitled and isinstance(box, ContestBox):
             box.call_roll(self.member_of(number), packed)
         self.participation[voter] = request_id
         return Outcome.ACCEPTED
 
     def extend(self, request_id: bytes, end_us: int, *, bounded: bool = True) -> Outcome:
-        """Move the end later. `bounded` selects the limit that applies since batch version 2."""
-        old = limits.MAX_EXTENSIONS_V1
-        limit = limits.MAX_EXTENSIONS if bounded else old
+        """Move the end later. `bounded` selects the limit that applies since format 2."""
+        limit = limits.MAX_EXTENSIONS if bounded else limits.MAX_EXTENSIONS_V1
         if not limits.is_time(end_us):
             return Outcome.END_TIME_INVALID
         if end_us <= self.end_us:
@@ -376,7 +425,7 @@ class Election(Generic[Box_co]):
         self.box.annul()
 
     def delete_ballots(self, deletion: Deletion) -> None:
-        """Drop the ballots, and everything that says who voted or could."""
+        """Drop the ballots, and everything that says who voted or was entitled to."""
         self.deletion = deletion
         self.participation = SortedMap[bytes]()
         self.late = SortedMap[tuple[bytes, ...]]()

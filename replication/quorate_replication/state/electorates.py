@@ -1,6 +1,8 @@
-"""Electorates: the signed roll of one election or meeting. `commands/electorates` has their rules.
+"""Electorates: each is the signed roll of one election or meeting.
 
-An electorate has the roll's batches, log and entries. An entry's group is its kind.
+An electorate has batches, a log and entries, as the cluster's roll does. An entry's group states
+its kind: a member, a member with keys of their own, a guest or a voting card.
+`commands/electorates.py` has the rules for changing one.
 
 Rule 1: the first batch creates it, and an announcement binds it to one election or meeting.
 Rule 2: the id of a bound electorate is never free again, so no old token becomes valid in another.
@@ -13,11 +15,12 @@ from quorate_counting.rules import Headcount
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS, electorate_message
 from quorate_replication.state.collections import SortedView
-from quorate_replication.state.roll.signed import FrozenRollLog, SignedRoll, Signers
+from quorate_replication.state.roll.signed import FrozenRollLog, SignedRoll
+from quorate_replication.state.roll.signers import Signers
 from quorate_replication.state.roll.voters import Roll, Voter
 
 KINDS = (MEMBER, OWN_KEYS)
-"""The kinds of the entries that are people."""
+"""The kinds of entry that count as voters. Guests and voting cards have other groups."""
 
 
 class FrozenElectorate(NamedTuple):
@@ -35,13 +38,14 @@ class Electorate(SignedRoll):
         super().__init__(Roll(filters_keys=False), signers, is_electorate=True)
         self.id = electorate_id
         self.name = ""
-        """Of its election or meeting; empty until that is announced."""
+        """The name of its election or meeting; empty until that is announced."""
         self.is_meeting = False
         self.last_added = 0
-        """The number in its last change."""
+        """The voter number in its latest change."""
         self.is_sorted = True
-        """Whether it has only additions of people, ascending by number. The order then tells
-        nothing about the member list.
+        """Whether it has only additions of voters, ascending by number.
+
+        The order of its log then reveals nothing about the member list.
         """
 
     @property
@@ -49,13 +53,14 @@ class Electorate(SignedRoll):
         """How many people it has, and their weight."""
         return self.roll.groups.of(KINDS)
 
-    def message(self, cluster: bytes, seq: int, acts: Sequence[bytes]) -> bytes:
+    def message(self, cluster: bytes, seq: int, changes: Sequence[bytes]) -> bytes:
         """Return what a registrar signs for the next batch. It names this electorate."""
-        return electorate_message(cluster, self.id, seq, self.log.before, acts)
+        return electorate_message(cluster, self.id, seq, self.log.before, changes)
 
     def erase(self, name: str, alias: str) -> None:
         """Replace a login id by an opaque id, and drop the details and the salt."""
-        if (entry := self.roll.get_any(name)) is not None:
+        entry = self.roll.get_any(name)
+        if entry is not None:
             self.voters.index(entry.number, "", registered=False)
             self.roll.erase(entry, alias)
 
@@ -109,20 +114,33 @@ class Electorates:
     def drop(self, electorate_id: bytes) -> bool:
         """Drop an electorate with its entries and its log. Return whether there was one."""
         electorate = self._by_id.pop(electorate_id, None)
-        if electorate is not None and electorate.name:
-            self.retired[electorate_id] = None
-        return electorate is not None
+        if electorate is None:
+            return False
+        if electorate.name:
+            self.retired[electorate_id] = None  # rule 2
+        return True
 
     def with_code(self, lookup: bytes) -> Iterator[tuple[Electorate, Voter]]:
-        """Yield the announced electorates that have a code's lookup key, newest first."""
+        """Yield each announced electorate that has a code's lookup key, and the entry.
+
+        The newest comes first.
+        """
         for electorate in reversed(self._by_id.values()):
-            name = electorate.roll.name_by_code(lookup) if electorate.name else ""
-            if name and (entry := electorate.roll.get(name)) is not None:
+            if not electorate.name:
+                continue
+            name = electorate.roll.name_by_code(lookup)
+            entry = electorate.roll.get(name) if name else None
+            if entry is not None:
                 yield electorate, entry
 
     def entries_of(self, name: str) -> Iterable[tuple[Electorate, Voter]]:
-        """Return the entries of a login id, also struck ones, oldest first."""
-        return [(each, entry) for each in self if (entry := each.roll.get_any(name)) is not None]
+        """Return a login id's entries with their electorates, oldest first, removed ones too."""
+        entries = list[tuple[Electorate, Voter]]()
+        for electorate in self:
+            entry = electorate.roll.get_any(name)
+            if entry is not None:
+                entries.append((electorate, entry))
+        return entries
 
     def load(self, record: pb.ElectorateRecord) -> Electorate:
         """Add an electorate from a snapshot, without entries and rows. Raises ValueError."""

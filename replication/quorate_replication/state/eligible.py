@@ -1,4 +1,4 @@
-"""Keeps each election's `Eligible` in step with the roll and the cluster clock.
+"""Keeps each election's count of eligible voters in step with the roll and the cluster clock.
 
 The indexes here follow from the elections, so no snapshot holds them. An election from before
 format 5 gets its `Eligible` with the first batch of that format: from the roll as it is then, and
@@ -13,7 +13,8 @@ from quorate_replication.state.clock import NEVER_US
 from quorate_replication.state.collections import DeadlineHeap, SortedMap
 from quorate_replication.state.election import Election, Eligible, holds
 from quorate_replication.state.electorates import Electorates
-from quorate_replication.state.roll.signed import Freezes, SignedVoters
+from quorate_replication.state.roll.freezes import Freezes
+from quorate_replication.state.roll.signed import SignedVoters
 from quorate_replication.state.roll.voters import Roll, Voter
 
 
@@ -22,7 +23,7 @@ class EligibleTracker:
 
     Args:
         signed_voters: the signed roll's voters, and through them the whole roll.
-        electorates: those of elections and meetings.
+        electorates: the electorates of elections and meetings.
         freezes: the signed roll's freezes, which record who joined late.
         elections: all elections by name.
         mutable: returns the copy of an election that may be changed.
@@ -45,12 +46,14 @@ class EligibleTracker:
         self._elections = elections
         self._mutable = mutable
         self._now_us = now_us
-        self._missing: set[str] = set()  # elections that have no count yet
-        self._running: dict[str, frozenset[str]] = {}  # unsealed and not final: their groups
+        self._missing: set[str] = set()
+        """The names of the elections that have no count yet."""
+        self._open_groups: dict[str, frozenset[str]] = {}
+        """By name, the groups of each election that voters may still leave."""
         self._ends = DeadlineHeap()
 
     def size(self, election: Election) -> Headcount:
-        """Return an election's eligible voters; before format 5, who is in its groups now."""
+        """Return an election's eligible voters. Before format 5, they are its groups as of now."""
         if election.eligible is None:
             return self._roll.groups.of(election.box.groups)
         return election.eligible.size(self._entitled_now(election))
@@ -61,8 +64,9 @@ class EligibleTracker:
             self._missing.add(election.name)
         elif election.eligible.final is None:
             self._ends.add(election.end_us, election.name)
-            if not election.box.is_sealed and not election.electorate_id:  # else nobody leaves
-                self._running[election.name] = frozenset(election.box.groups)
+            # Nobody leaves an electorate, or the frozen roll of a sealed election.
+            if not election.box.is_sealed and not election.electorate_id:
+                self._open_groups[election.name] = frozenset(election.box.groups)
 
     def ended(self, name: str) -> None:
         """Note that an election was closed or annulled, perhaps before its end."""
@@ -71,15 +75,18 @@ class EligibleTracker:
     def forget(self, name: str) -> None:
         """Stop following an election that was withdrawn."""
         self._missing.discard(name)
-        self._running.pop(name, None)
+        self._open_groups.pop(name, None)
 
     def settle(self, *, may_start: bool) -> None:
         """Start missing counts if the format allows it, and finalize those that are over.
 
-        Call it whenever the clock or an election may have changed, before the roll does.
+        Call it whenever the clock or an election may have changed, and before the roll changes.
+        `may_start` is true from format 5 on.
         """
         while may_start and self._missing:
-            self._start(self._mutable(self._elections[self._missing.pop()]))
+            name = self._missing.pop()
+            self._start(self._mutable(self._elections[name]))
+
         now_us = self._now_us()
         for name in self._ends.passed(now_us):
             election = self._elections.get(name)
@@ -88,36 +95,45 @@ class EligibleTracker:
 
     def voter_changed(self, before: Voter, after: Voter) -> None:
         """Record in every open election that a voter left, returned, or changed group or weight."""
-        for name, groups in self._running.items():
-            had = _weight_in(groups, before)
-            has = _weight_in(groups, after)
-            if had == has:
+        for name, groups in self._open_groups.items():
+            old_weight = _weight_in(groups, before)
+            new_weight = _weight_in(groups, after)
+            if old_weight == new_weight:
                 continue
             election = self._elections[name]
             if election.box.opens_us and not election.has_opened(self._now_us()):
-                continue
+                continue  # a voter who leaves before the opening was never eligible
             if (eligible := self._mutable(election).eligible) is not None:
-                eligible.change(after.name, had, has)
+                eligible.change(after.name, old_weight, new_weight)
 
     def _start(self, election: Election) -> None:
-        eligible = election.eligible = Eligible()
+        """Give a mutable election its count of eligible voters."""
+        eligible = Eligible()
+        election.eligible = eligible
         if election.is_closed(self._now_us()):
             self._finalize(election)
         elif election.electorate_id:
-            pass  # it only grows
+            pass  # an electorate only grows, so its size is the count
         elif not holds(election, SealedBox):
-            groups = frozenset(election.box.groups)
-            for voter in filter(None, map(self._roll.get_any, election.participation)):
-                if not _weight_in(groups, voter):
-                    eligible.change(voter.name, voter.weight, 0)
+            self._count_departed_voters(election, eligible)
         elif not election.box.terms.late_roll:  # nobody can join it or leave it any more
             self._finalize(election)
         self.watch(election)
 
+    def _count_departed_voters(self, election: Election, eligible: Eligible) -> None:
+        """Count as eligible the voters who have cast a ballot, and are no longer entitled."""
+        groups = frozenset(election.box.groups)
+        for name in election.participation:
+            voter = self._roll.get_any(name)
+            if voter is not None and not _weight_in(groups, voter):
+                eligible.change(voter.name, before=voter.weight, after=0)
+
     def _finalize(self, election: Election) -> None:
-        self._running.pop(election.name, None)
+        """Fix an election's count for good, unless it has none or it is fixed already."""
+        self._open_groups.pop(election.name, None)
         if election.eligible is None or election.eligible.final is not None:
             return
+
         size = self.size(election)
         voted = election.voted
         if holds(election, SealedBox) and not election.box.terms.late_roll:
@@ -129,27 +145,41 @@ class EligibleTracker:
             eligible.finalize(size)
 
     def _entitled_now(self, election: Election) -> Headcount:
+        """Return the voters who are entitled by the roll or the electorate as it is now."""
         if election.electorate_id:
             return self._electorates.get_or_empty(election.electorate_id).size
         if not holds(election, SealedBox):
             return self._roll.groups.of(election.box.groups)
-        voters = self._roll.signed_groups.weights(election.box.groups)
-        if election.box.terms.by_heads:
-            return Headcount(sum(voters.values()), sum(voters.values()))
-        weights = {each.weight for each in election.box.terms.classes} & voters.keys()
-        return Headcount(sum(voters[w] for w in weights), sum(voters[w] * w for w in weights))
 
-    def _joined_late(self, sealed: SealedBox) -> Headcount:
-        """Return how many of `_entitled_now` joined after the roll was frozen."""
-        terms = sealed.terms
-        freeze = self._freezes.get(terms.election_id)
-        allowed = {each.weight for each in terms.classes}
-        late = filter(
-            None, map(self._signed_voters.sealed_voter, () if freeze is None else freeze.added)
+        # A sealed election takes only the signed roll, and only the weights of its classes.
+        terms = election.box.terms
+        voters_by_weight = self._roll.signed_groups.weights(election.box.groups)
+        if terms.by_heads:
+            voters = sum(voters_by_weight.values())
+            return Headcount(voters, voters)
+        weights = election.box.class_weights & voters_by_weight.keys()
+        return Headcount(
+            sum(voters_by_weight[weight] for weight in weights),
+            sum(voters_by_weight[weight] * weight for weight in weights),
         )
-        joined = (terms.class_of(voter.weight) for voter in late if voter.group in terms.groups)
-        weights = [weight for weight in joined if weight in allowed]
-        return Headcount(len(weights), sum(weights))
+
+    def _joined_late(self, box: SealedBox) -> Headcount:
+        """Return how many of `_entitled_now` joined after the roll was frozen."""
+        terms = box.terms
+        freeze = self._freezes.get(terms.election_id)
+        if freeze is None:
+            return Headcount()
+
+        class_weights = box.class_weights
+        late_weights = list[int]()
+        for number in freeze.added:
+            voter = self._signed_voters.sealed_voter(number)
+            if voter is None or voter.group not in terms.groups:
+                continue
+            weight = terms.class_of(voter.weight)
+            if weight in class_weights:
+                late_weights.append(weight)
+        return Headcount(len(late_weights), sum(late_weights))
 
 
 def _weight_in(groups: frozenset[str], voter: Voter) -> int:

@@ -4,9 +4,9 @@ Those copies are the log, older snapshots and backups. Each node purges its own 
 and the backup scheduler replaces the backups.
 
 Rule 1: the counter never falls, and is equal on all nodes at the same log index.
-Rule 2: the part that comes from plain elections follows from the elections, so no snapshot holds
-        it. An older log therefore gives the same bytes as ever, and elections that ended under an
-        older version count too.
+Rule 2: an unsealed election raises the counter by its end alone. That part is computed from the
+        elections, so no snapshot holds it. An older log therefore gives the same snapshot as ever,
+        and elections that ended under an older version count too.
 Rule 3: a late ballot, or a request that names an erased voter, is in the log but in no backup. It
         only raises `residue`, which is local to a node.
 """
@@ -33,8 +33,8 @@ class Forgetting:
         """The part of the counter that commands raised with `record`. Snapshots hold it."""
         self.residue = 0
         """Rises whenever the log may hold a choice or a name that must go. Not replicated."""
-        self._steps: dict[str, int] = {}  # what each plain election that is over adds
-        self._total = 0
+        self._steps: dict[str, int] = {}  # by name, what each closed unsealed election adds
+        self._total = 0  # the sum of `_steps`
         self._ends = DeadlineHeap()
 
     @property
@@ -44,20 +44,22 @@ class Forgetting:
         return self.recorded + self._total
 
     def record(self, election: Election | None = None) -> None:
-        """Raise the counter. Pass the election if the command drops its participation."""
+        """Raise the counter. Pass the election if the command is about to drop its ballots."""
         self.recorded += 1
         if election is not None:
-            self.recorded += self._steps.get(election.name, 0)  # which it may now lose
+            # Without ballots the election adds less, and the counter must not fall (rule 1).
+            self.recorded += self._steps.get(election.name, 0)
             self.watch(election)
 
     def watch(self, election: Election) -> None:
         """Follow an election that is new, has a new end, or was closed or annulled."""
         if not election.box.is_sealed:
-            is_over = election.is_closed(self._now_us())
-            self._ends.add(NEVER_US if is_over else election.end_us, election.name)
+            is_closed = election.is_closed(self._now_us())
+            due_us = NEVER_US if is_closed else election.end_us  # NEVER_US is due at once
+            self._ends.add(due_us, election.name)
 
     def settle(self) -> None:
-        """Count the plain elections that have ended since the last call."""
+        """Count the unsealed elections that have ended since the last call."""
         now_us = self._now_us()
         for name in self._ends.passed(now_us):
             election = self._elections.get(name)
@@ -73,9 +75,14 @@ class Forgetting:
 def _steps_of(election: Election) -> int:
     """Return what a closed election adds: one for its online ballots, and one for its papers.
 
-    One without either adds nothing, because an officer can still remove it.
+    An election without either adds nothing, because an officer can still remove it, and the counter
+    would then fall. An annulled one adds more than it could have added before.
     """
     if election.annulled_because:
         return 2 if election.paper is None else 3
-    has_papers = election.paper is not None and election.box.closed and election.entered > 0
-    return bool(election.participation) + has_papers
+    steps = 0
+    if election.participation:
+        steps += 1
+    if election.paper is not None and election.box.closed and election.entered > 0:
+        steps += 1
+    return steps

@@ -14,7 +14,7 @@ from quorate_proto.signing import electorate
 from quorate_record import action_types, meetings
 
 MAX_NAME_BYTES = 256
-"""UTF-8 length of any name: of a voter, a group, an election, a choice, a member."""
+"""UTF-8 length of any name: of a voter, a group, an election, a choice or a node."""
 
 MAX_REQUEST_ID_BYTES = 64
 """A request id has 1 to this many bytes (the native API asks clients for at least 16)."""
@@ -44,7 +44,10 @@ MAX_DEFINITION_BYTES = 64 << 10
 MAX_ANNOUNCEMENT_BYTES = 160 << 10
 """A sealed election's definition, plus the signed documents of seven trustees."""
 MAX_ADOPTION_BYTES = 224 << 10
-"""What an adopted record adds, but for its files: about 700 rows. It must fit into a log entry."""
+"""What the old cluster's record adds after a restore, apart from its files: about 700 rows.
+
+It must fit into a log entry.
+"""
 MAX_DRAFTS = 100
 
 MAX_MEETINGS = 1000
@@ -54,7 +57,7 @@ MAX_MEETING_VOTES = meetings.MAX_MEETING_VOTES
 MAX_AGENDA_BYTES = 1 << 20
 """The drafts of one meeting, which one response holds."""
 MAX_PRESENT = 10_000
-"""Members who are present at one meeting, and also its proxies. An entitled set is one record."""
+"""Members present at one meeting, and likewise its proxies. An entitled set must fit one record."""
 MAX_EVENTS = 100_000
 """Changes of one meeting's attendance. After that, members can only leave."""
 MAX_OWN_CHECK_INS = 50
@@ -74,7 +77,7 @@ MAX_AUDIT_LOG_BYTES = 96 << 20
 MAX_OBJECT_BYTES = action_types.MAX_OBJECT_BYTES
 
 MAX_SEALED_OBJECT_BYTES = action_types.MAX_SEALED_OBJECT_BYTES
-"""A snapshot record must hold 64 rows of this size."""
+"""The object of an action on a sealed election. A snapshot record must hold 64 such rows."""
 
 MAX_REASON_BYTES = action_types.MAX_REASON_BYTES
 
@@ -83,22 +86,21 @@ MAX_WITHDRAWALS = 10_000
 
 MAX_ELECTIONS_V1 = 10_000
 MAX_EXTENSIONS_V1 = 100
-"""These two apply to batches of version 1."""
+"""These two apply to batches of format 1."""
 
 MAX_ROLL_NAMES = 2_000_000
 """Names that were ever on the roll, unregistered ones included."""
 
 MAX_WEIGHT = 1_000_000
 
-
 MAX_ROLL_BATCH = 1000
 """Changes that a registrar signs at once."""
 MAX_ROLL_LOG_BYTES = 384 << 20
-"""The signed roll's log. A million voters take 240 MiB."""
+"""The signed roll's log, and likewise all electorates' logs. A million voters take 240 MiB."""
 MAX_ENTRIES = electorate.MAX_ENTRIES
-"""Of all electorates, whose logs together have the limit of the roll's. Deletion frees them."""
+"""Entries of all electorates together. Deleting an election frees its entries."""
 MAX_WAITING_ELECTORATES = 20
-"""Electorates that nothing is announced with."""
+"""Electorates for which no election has been announced yet."""
 MAX_OWN_KEYS_BYTES = 64 << 20
 """The part of the roll's log that voters' own key replacements may take."""
 MAX_KEY_PAIRS = 16
@@ -111,10 +113,12 @@ MAX_REMEMBERED_REQUESTS = 16
 """The latest changes of a registration are remembered, so that their requests can be repeated."""
 
 MAX_PAGE_BYTES = 63 << 10
+"""One page of a list, which stays within 64 KiB with its frame."""
 MAX_SCANNED = 1001
-"""One page of a list has at most 64 KiB with its frame, and scans at most this many records."""
+"""Records that are scanned for one page of a list."""
 
 MAX_MEMBERS = 15
+"""Nodes whose readings make the cluster clock."""
 
 EARLIEST_US = -62_135_596_800_000_000
 """0001-01-01T00:00:00Z in microseconds since 1970, as in google.protobuf.Timestamp."""
@@ -134,7 +138,7 @@ def is_time(time_us: int) -> bool:
 
 
 SNAPSHOT_VERSION = 8
-"""The newest version that this code reads and writes."""
+"""The newest version of snapshots that this code reads and writes."""
 PARTICIPANTS_PER_RECORD = 1000
 ANSWERED_PER_RECORD = 100
 """One voter's answers may take 16 KiB."""
@@ -148,13 +152,13 @@ class SnapshotError(ValueError):
     """The snapshot is damaged, incomplete or of an unknown version."""
 
 
-def late_chunk(known: Iterable[tuple[str, tuple[bytes, ...]]]) -> pb.LateChunk:
-    """Return a record of voters, each with some of their request ids."""
-    voters = (pb.LateVoter(voter_name=name, request_ids=ids) for name, ids in known)
+def late_chunk(requests_by_voter: Iterable[tuple[str, tuple[bytes, ...]]]) -> pb.LateChunk:
+    """Return a snapshot chunk of voters, each with their late or replaced requests' ids."""
+    voters = (pb.LateVoter(voter_name=name, request_ids=ids) for name, ids in requests_by_voter)
     return pb.LateChunk(voters=voters)
 
 
 def batched(entries: Iterator[T], size: int) -> Iterator[list[T]]:
     """Yield the entries in lists of at most `size`."""
-    while some := list(islice(entries, size)):
-        yield some
+    while batch := list(islice(entries, size)):
+        yield batch

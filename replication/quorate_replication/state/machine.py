@@ -18,10 +18,11 @@ from quorate_replication.state.commands import (
     office_store,
     restored,
     restores,
-    sealed,
+    sealed_audit,
 )
 from quorate_replication.state.commands.officers import apply_action
-from quorate_replication.state.commands.sealed import cast_sealed, close_sealed
+from quorate_replication.state.commands.sealed_ballots import cast_sealed
+from quorate_replication.state.commands.sealed_counting import attest, close_sealed, put_step
 from quorate_replication.state.commands.voting import (
     cast_ballot,
     create_election,
@@ -31,14 +32,16 @@ from quorate_replication.state.commands.voting import (
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.details import put_details
-from quorate_replication.state.roll.signed import Signer
+from quorate_replication.state.roll.signers import Signer
 from quorate_replication.state.store import FrozenElections, StateStore
 
 __all__ = ["Elections", "FrozenElections", "decode_batch"]
 
 DIGEST_BYTES = 32
 SIGNER_BYTES = 16
+"""The length of an officer's id: the start of their certificate's SHA-256."""
 _NO_SUCH_VOTER = frozenset((Outcome.INVALID_TOKEN, Outcome.VOTER_NOT_FOUND))
+"""The outcomes of a command that names an unknown voter, who may be one that was erased."""
 
 
 def decode_batch(entry: bytes) -> pb.Batch | None:
@@ -55,15 +58,18 @@ class Elections(StateStore):
     def apply(self, batch: pb.Batch) -> list[Outcome]:
         """Apply a batch; return one outcome for each of its commands, in order."""
         self.cast.clear()
+
+        # The batch's clock reading may end elections. That happens before any of its commands.
         self.clock.observe(batch.proposer, batch.clock_us)
         self._close_due()
         self.forgetting.settle()
         self.office.expire_uploads(self.clock.now_us)
-        may_start = batch.version >= DataFormat.V5
-        self.eligible.settle(may_start=may_start)
+        counts_eligible = batch.version >= DataFormat.V5
+        self.eligible.settle(may_start=counts_eligible)
+
         outcomes = list[Outcome]()
         for command in batch.commands:
-            if command.HasField("cast_ballot"):  # nearly all are
+            if command.HasField("cast_ballot"):  # first, because nearly all commands are ballots
                 outcomes.append(self._cast_ballot(command.cast_ballot, batch))
             elif command.HasField("check_in"):
                 outcomes.append(self._check_in(command.check_in, batch))
@@ -71,24 +77,28 @@ class Elections(StateStore):
                 outcomes.append(office_store.apply(self, command, batch))
             else:
                 outcomes.append(self._apply_command(command, batch))
-                self.eligible.settle(may_start=may_start)
+                self.eligible.settle(may_start=counts_eligible)
                 if not command.HasField("cast_sealed"):
                     self.version = object()
+
         if self.roll.erased and not _NO_SUCH_VOTER.isdisjoint(outcomes):
             self.forgetting.residue += 1  # the entry may have brought an erased name into the log
         return outcomes
 
     def set_cluster_config(self, config: ClusterConfig) -> None:
         """Apply a new cluster configuration. Its voting members drive the cluster clock."""
-        self.cluster_config, self.version = config, object()
+        self.cluster_config = config
+        self.version = object()
         self.clock.set_members(config.voters)
         self._close_due()
 
     def summary_of(self, election: Election) -> BoxSummary:
         """Return what queries show of a ballot box. Counts are hidden until there is a result."""
         summary = election.box.summary(election.name, election.end_us)
-        if holds(election, SealedBox) and election.box.outcome:  # the audit log says if published
-            return summary._replace(published=bool(sealed.history_of(self, election.box).outcome))
+        if holds(election, SealedBox) and election.box.outcome:
+            # Only the audit log says whether an officer has published a sealed outcome.
+            history = sealed_audit.history_of(self, election.box)
+            return summary._replace(published=bool(history.outcome))
         has_result = self.is_closed(election) and not election.annulled_because
         return summary if has_result else summary._replace(counts=())
 
@@ -106,26 +116,28 @@ class Elections(StateStore):
 
     def _apply_command(self, command: pb.Command, batch: pb.Batch) -> Outcome:
         """Apply a command, and log it if it is an officer's unsigned call."""
-        kind = command.WhichOneof("kind")
-        if (
-            batch.version < DataFormat.V4
-            or not command.by
-            or kind not in audit_rows.UNSIGNED_COMMANDS
-        ):
+        is_unsigned_call = command.WhichOneof("kind") in audit_rows.UNSIGNED_COMMANDS
+        # The audit log came with format 4. In a lab cluster, `by` names no officer.
+        leaves_row = is_unsigned_call and bool(command.by) and batch.version >= DataFormat.V4
+        if not leaves_row:
             return self._dispatch(command, batch)
-        can_name = audit_rows.can_name_officer(command.officer, batch.version)
-        if len(command.by) != SIGNER_BYTES or not can_name:
+
+        can_name_officer = audit_rows.can_name_officer(command.officer, batch.version)
+        if len(command.by) != SIGNER_BYTES or not can_name_officer:
             return Outcome.MALFORMED
-        known = self.audit_log.has_id(audit_rows.row_id(command))
-        if not known and not self.audit_log.has_room(signed=False):
+        is_repeat = self.audit_log.has_id(audit_rows.row_id(command))
+        if not is_repeat and not self.audit_log.has_room(signed=False):
             return Outcome.LOG_FULL
-        chain = audit_rows.chain_of_call(self, command)  # the command may remove its election
+
+        # The chain is looked up first, because the command may remove its election.
+        chain = audit_rows.chain_of_call(self, command)
         outcome = self._dispatch(command, batch)
-        if outcome.is_acceptance and not known:
+        if outcome.is_acceptance and not is_repeat:
             audit_rows.log_unsigned_call(self, command, batch.clock_us, chain)
         return outcome
 
     def _dispatch(self, command: pb.Command, batch: pb.Batch) -> Outcome:
+        """Pass a command to its handler."""
         match command.WhichOneof("kind"):
             case "register_voter" | "unregister_voter":
                 return self._change_roll(command, batch)
@@ -140,28 +152,27 @@ class Elections(StateStore):
             case "set_members":
                 return self._set_members(command.set_members, batch)
             case _ if batch.version >= DataFormat.V4:
-                return self._dispatch_signed(command, batch)
+                return self._dispatch_since_format_4(command, batch)
             case _:
                 return Outcome.MALFORMED  # as an older node would answer
 
-    def _dispatch_signed(self, command: pb.Command, batch: pb.Batch) -> Outcome:  # noqa: C901, PLR0911, PLR0912 - a dispatch table
-        """Apply a command that came with officers' signed actions, in format 4."""
+    def _dispatch_since_format_4(self, command: pb.Command, batch: pb.Batch) -> Outcome:  # noqa: C901, PLR0911, PLR0912 - a dispatch table
+        """Pass a command that came with format 4 or later to its handler."""
         match command.WhichOneof("kind"):
             case "cast_sealed":
                 return cast_sealed(self, command.cast_sealed, batch)
             case "attest":
-                return sealed.attest(self, command.attest)
+                return attest(self, command.attest)
             case "put_step":
-                return sealed.put_step(self, command.put_step)
+                return put_step(self, command.put_step)
             case "put_note":
-                return sealed.put_note(self, command.put_note, batch.clock_us)
+                return sealed_audit.put_note(self, command.put_note, batch.clock_us)
             case "act":
                 return apply_action(self, command.act, batch)
             case "record_result":
                 return self._record_result(command.record_result, batch)
             case "enter_signer":
-                new = command.enter_signer
-                return self.signed.signers.enter(Signer(new.certificate, new.key, tuple(new.roles)))
+                return self.signed.signers.enter(Signer.from_message(command.enter_signer))
             case "put_roll_batch":
                 return electorates.put_batch(self, command.put_roll_batch, batch)
             case "replace_keys":
@@ -182,9 +193,11 @@ class Elections(StateStore):
                 return Outcome.MALFORMED
 
     def _set_members(self, command: pb.SetMembers, batch: pb.Batch) -> Outcome:
+        """Set the members whose readings make the cluster clock."""
         members = tuple(sorted(set(command.members)))
-        sane = 0 < len(members) <= limits.MAX_MEMBERS and all(map(limits.is_name, members))
-        if not sane or len(members) < len(command.members):
+        if not 0 < len(members) <= limits.MAX_MEMBERS or not all(map(limits.is_name, members)):
+            return Outcome.MALFORMED
+        if len(members) < len(command.members):  # one is listed twice
             return Outcome.MALFORMED
         if self.cluster_config is None:  # otherwise the cluster configuration decides
             self.clock.set_members(members)
@@ -192,6 +205,8 @@ class Elections(StateStore):
         return Outcome.ACCEPTED
 
     def _change_roll(self, command: pb.Command, batch: pb.Batch) -> Outcome:
+        """Register or unregister a voter."""
+        # The command has one of the two. The other reads as an empty message.
         register = command.register_voter
         unregister = command.unregister_voter
         if not _is_request_id(register.request_id or unregister.request_id):
@@ -213,13 +228,18 @@ class Elections(StateStore):
         return create_election(self, command, batch)
 
     def _extend_election(self, command: pb.ExtendElection, batch: pb.Batch) -> Outcome:
+        """Move an election's end later, if the voter who asks has created it."""
         if not _is_request_id(command.request_id):
             return Outcome.MALFORMED
         election = self.elections.get(command.name)
-        name = command.bearer.voter_name
-        own = election is not None and election.creator == name
-        if election is not None and own and command.request_id in election.extensions:
+        is_repeat = (
+            election is not None
+            and election.creator == command.bearer.voter_name
+            and command.request_id in election.extensions
+        )
+        if is_repeat:
             return Outcome.ACCEPTED
+
         voter = self.login(command.bearer)
         if voter is None:
             return Outcome.INVALID_TOKEN
@@ -227,7 +247,8 @@ class Elections(StateStore):
             return Outcome.ELECTION_NOT_FOUND
         if election.annulled_because:
             return Outcome.ELECTION_ANNULLED
-        is_creator = (election.creator, election.creator_since) == (voter.name, voter.since)
+        # A name that has left the roll and returned may belong to another person now.
+        is_creator = election.creator == voter.name and election.creator_since == voter.since
         if not is_creator or command.bearer.electorate:
             return Outcome.NOT_CREATOR
         return extend(self, election, command.request_id, command.end_us, batch)
@@ -235,25 +256,30 @@ class Elections(StateStore):
     def _withdraw_election(self, command: pb.WithdrawElection) -> Outcome:
         if not _is_request_id(command.request_id):
             return Outcome.MALFORMED
-        known = self.withdrawals.get(command.request_id)
-        if known is not None:
-            return known.outcome if known.name == command.name else Outcome.REQUEST_ID_REUSED
+        earlier = self.withdrawals.get(command.request_id)
+        if earlier is not None:
+            return earlier.outcome if earlier.name == command.name else Outcome.REQUEST_ID_REUSED
         return withdraw(self, command.request_id, command.name, command.reason)
 
     def _set_creators(self, command: pb.SetCreators, batch: pb.Batch) -> Outcome:
+        """Set the groups that may create elections."""
         if not _is_request_id(command.request_id):
             return Outcome.MALFORMED
-        knows = batch.version >= DataFormat.V4
-        if knows and command.at_first and self.creators.request_ids:
+        # `at_first` and `officers_alone` came with format 4. An older node ignores them.
+        has_format_4 = batch.version >= DataFormat.V4
+        was_set_before = bool(self.creators.request_ids)
+        if has_format_4 and command.at_first and was_set_before:
             return Outcome.ACCEPTED
+
         groups = tuple(dict.fromkeys(command.groups))
-        alone = knows and command.officers_alone and not groups
+        officers_alone = has_format_4 and command.officers_alone and not groups
         self.creators, outcome = self.creators.change(
-            command.request_id, groups, officers_alone=alone
+            command.request_id, groups, officers_alone=officers_alone
         )
         return outcome
 
     def _record_result(self, command: pb.RecordResult, batch: pb.Batch) -> Outcome:
+        """Commit the digest of the first result that a node reports, and compare later ones."""
         election = self.elections.get(command.name)
         if not holds(election, ContestBox):
             return Outcome.ELECTION_NOT_FOUND
@@ -263,8 +289,10 @@ class Elections(StateStore):
             return Outcome.ELECTION_OPEN
         if len(command.digest) != DIGEST_BYTES:
             return Outcome.MALFORMED
-        if known := election.box.result:
-            return Outcome.ACCEPTED if known == command.digest else Outcome.RESULT_DIFFERS
+        if election.box.result:
+            is_same = election.box.result == command.digest
+            return Outcome.ACCEPTED if is_same else Outcome.RESULT_DIFFERS
+
         self.record_result(election, command.digest)
         fields = {"hash": to_base64(command.digest), "name": election.name}
         chain = audit_rows.chain_of(self, election.name)

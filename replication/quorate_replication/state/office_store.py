@@ -4,11 +4,12 @@ Rule 1. A commit takes the next revision for itself, and one more for each recor
         has a revision of its own, which is the cursor of a page.
 Rule 2. A repeated commit is recognised by its request id. Once the id is forgotten, the commit's
         revision has passed, so it is never applied twice.
-Rule 3. A deletion leaves a tombstone. Dropping one, or clearing the store, moves the horizon to
-        that revision.
+Rule 3. A deletion leaves a tombstone: the record's id without a value. Dropping a tombstone, or
+        clearing the store, moves the horizon to that revision.
 Rule 4. A lease or an upload lasts from its proposer's clock reading, because the cluster clock
-        is frozen while a majority proposes nothing. It ends by the cluster clock.
-Rule 5. An expired lease keeps its holder until somebody else takes it, or needs its room.
+        stands still while a majority proposes nothing. It ends by the cluster clock.
+Rule 5. An expired lease keeps its holder until somebody else takes it, or the limit on leases
+        evicts it.
 """
 
 from collections import deque
@@ -16,8 +17,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from hashlib import sha256
-from itertools import islice
-from operator import lt
+from itertools import islice, pairwise
 from typing import NamedTuple
 
 from google.protobuf.message import DecodeError
@@ -36,12 +36,20 @@ MAX_TOMBSTONES = 100_000
 MAX_UPLOADED_BYTES = 128 << 20
 MAX_UPLOADS = 100
 UPLOAD_LIFETIME_US = 600 * 10**6
-"""From an upload's latest part."""
+"""Counted from an upload's latest part."""
 REMEMBERED_COMMITS = 1000
 PAGE_BYTES = 2 << 20
 SNAPSHOT_CHUNK_BYTES = 32 << 10
 """Part of the snapshot format, because replicas compare digests."""
-_HAS_LENGTH, _MAX_VARINT_BITS = 2, 64  # of protobuf's wire format
+_FRAMING_BYTES = 8
+"""What a change takes in a page besides its own bytes."""
+
+# Protobuf's wire format.
+_WIRE_TYPE_MASK = 0x07
+_HAS_LENGTH = 2  # the wire type of bytes and messages
+_VARINT_CONTINUES = 0x80
+_VARINT_VALUE_MASK = 0x7F
+_MAX_VARINT_BITS = 64
 
 
 class Lease(NamedTuple):
@@ -70,6 +78,7 @@ class Summary:
     revision: int = 0
     head: bytes = b""
     horizon: int = 0
+    """The latest revision whose deletion no page reports any more (rule 3)."""
     recovery_key: bytes = b""
     public_record: bytes | None = None
     public_hash: bytes = b""
@@ -80,10 +89,12 @@ class Summary:
 
 
 class ChangePage(NamedTuple):
-    """Changes, each an id followed by its value, and the revision after which more follow, or 0."""
+    """One page of the store's changes."""
 
     changes: list[bytes]
+    """Each is a record's id, followed by its value."""
     next_after: int
+    """The revision after which more changes follow, or 0 on the last page."""
 
 
 @dataclass(slots=True)
@@ -93,6 +104,20 @@ class _Changes:
     records: dict[bytes, bytes]
     clear: bool = False
     public_record: bytes | None = None
+
+    def merge(self, message: pb.StoreChanges) -> bool:
+        """Add some fields of the message. Return false if one of their records is malformed."""
+        for record in message.records:
+            record_id = record.id
+            value = record.value
+            if len(record_id) != RECORD_ID_BYTES or len(value) > api.MAX_RECORD_BYTES:
+                return False
+            self.records[record_id] = record_id + value
+        if message.clear:
+            self.clear = True
+        if message.HasField("public_record"):
+            self.public_record = message.public_record
+        return True
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,9 +147,10 @@ class FrozenOfficeStore:
                 ],
             )
             yield snapshot_pb2.SnapshotRecord(store=state)
-        for some in _chunks(self.changes.in_order()):
+        for keyed_changes in _chunks(self.changes.in_order()):
             chunk = snapshot_pb2.StoreChunk(
-                revisions=[int(key, 16) for key, _ in some], changes=[change for _, change in some]
+                revisions=[_revision_of(key) for key, _ in keyed_changes],
+                changes=[change for _, change in keyed_changes],
             )
             yield snapshot_pb2.SnapshotRecord(store_chunk=chunk)
         for request_id, upload in sorted(self.uploads.items()):
@@ -144,9 +170,9 @@ class OfficeStore:
         """The bytes that count towards `MAX_STORE_BYTES`."""
         self.leases: dict[str, Lease] = {}
         self._changes = SortedMap[bytes]()  # by `_key`: each record's id, followed by its value
-        self._keys: dict[bytes, str] = {}  # by id
+        self._keys: dict[bytes, str] = {}  # each record's key in `_changes`, by the record's id
         self._tombstones: dict[str, None] = {}  # their keys, oldest first
-        self._request_ids: dict[bytes, None] = {}  # oldest first
+        self._request_ids: dict[bytes, None] = {}  # of the latest commits, oldest first
         self._uploads: dict[bytes, Upload] = {}
 
     # ------------------------------------------------------------------ reading
@@ -154,18 +180,19 @@ class OfficeStore:
     def page(self, after: int) -> ChangePage:
         """Return the changes after a revision: up to `PAGE_BYTES`, and at least one."""
         changes = list[bytes]()
-        room = PAGE_BYTES
+        bytes_left = PAGE_BYTES
         if after < self.summary.revision:
             for change in self._changes.after(_key(after)):
-                room -= len(change) + 8  # with its framing
-                if room < 0 and changes:
-                    return ChangePage(changes, int(self._keys[changes[-1][:RECORD_ID_BYTES]], 16))
+                bytes_left -= len(change) + _FRAMING_BYTES
+                if bytes_left < 0 and changes:
+                    last_id = changes[-1][:RECORD_ID_BYTES]
+                    return ChangePage(changes, _revision_of(self._keys[last_id]))
                 changes.append(change)
         return ChangePage(changes, 0)
 
     def running_leases(self, now_us: int) -> dict[str, Lease]:
         """Return the leases that have not expired, in the order of their names."""
-        return {name: each for name, each in sorted(self.leases.items()) if each.end_us > now_us}
+        return {name: lease for name, lease in sorted(self.leases.items()) if lease.end_us > now_us}
 
     def next_end_us(self, now_us: int) -> int | None:
         """Return when the next lease or upload expires."""
@@ -190,35 +217,40 @@ class OfficeStore:
     # ------------------------------------------------------------------ leases and uploads
 
     def put_lease(self, command: pb.PutLeaseRequest, now_us: int, start_us: int) -> Outcome:
-        """Take, renew or release a lease. `start_us` is as in rule 4."""
+        """Take, renew or release a lease.
+
+        `now_us` is the cluster clock, and `start_us` the time from which the lease lasts (rule 4).
+        """
         if lease_error(command):
             return Outcome.MALFORMED
         name = command.lease.name
         holder = command.lease.holder
-        is_own = self._holds(command.lease)
-        if not command.duration_ms:
-            if is_own:
+        is_holder = self._holds(command.lease)
+
+        if not command.duration_ms:  # a release
+            if is_holder:
                 self.leases.pop(name, None)
             return Outcome.LEASE_NOT_HELD
-        if not is_own:
+
+        if not is_holder:
             running = self.running_leases(now_us)
             if command.renew or name in running or len(running) >= api.MAX_LEASES:
                 return Outcome.LEASE_NOT_HELD
             if name not in self.leases and len(self.leases) >= api.MAX_LEASES:
-                self.leases = running
+                self.leases = running  # evicts the expired ones (rule 5)
         self.leases[name] = Lease(holder, start_us + 1000 * command.duration_ms)
         return Outcome.ACCEPTED
 
     def put_part(self, command: pb.PutCommitPartRequest, start_us: int) -> Outcome:
-        """Store a part of a commit. `start_us` is as in rule 4."""
+        """Store a part of a commit. `start_us` is the time from which the upload lasts (rule 4)."""
         if part_error(command):
             return Outcome.MALFORMED
         request_id = command.request_id
         if self.has_committed(request_id):  # a late copy
             return Outcome.ACCEPTED
-        known = self._uploads.get(request_id)
-        parts = {**(known.parts if known else {}), command.number: command.content}
-        uploads = {**self._uploads, request_id: Upload(parts, start_us + UPLOAD_LIFETIME_US)}
+
+        parts = self._parts_of(request_id) | {command.number: command.content}
+        uploads = self._uploads | {request_id: Upload(parts, start_us + UPLOAD_LIFETIME_US)}
         size = sum(upload.size for upload in uploads.values())
         if len(uploads) > MAX_UPLOADS or size > MAX_UPLOADED_BYTES:
             return Outcome.STORE_FULL
@@ -228,7 +260,11 @@ class OfficeStore:
     def expire_uploads(self, now_us: int) -> None:
         """Drop the uploads that have expired."""
         if self._uploads:
-            self._uploads = {key: of for key, of in self._uploads.items() if of.end_us > now_us}
+            self._uploads = {
+                request_id: upload
+                for request_id, upload in self._uploads.items()
+                if upload.end_us > now_us
+            }
 
     def shift_ends(self, by_us: int) -> None:
         """Move the ends of leases and uploads with the clock, so that each keeps its time left."""
@@ -238,13 +274,19 @@ class OfficeStore:
             self._uploads[request_id] = upload._replace(end_us=upload.end_us + by_us)
 
     def leave_cluster(self) -> None:
-        """Drop the leases and uploads, whose desks belong to the former cluster."""
+        """Drop the leases and uploads after a restore, because they belong to the old cluster."""
         self.leases = {}
         self._uploads = {}
 
     def _holds(self, lease: pb.StoreLease) -> bool:
-        known = self.leases.get(lease.name)
-        return known is not None and known.holder == lease.holder
+        """Return whether a lease has this holder. It may have expired (rule 5)."""
+        current = self.leases.get(lease.name)
+        return current is not None and current.holder == lease.holder
+
+    def _parts_of(self, request_id: bytes) -> dict[int, bytes]:
+        """Return a new dict of the parts that a commit has uploaded so far, by number."""
+        upload = self._uploads.get(request_id)
+        return {} if upload is None else dict(upload.parts)
 
     # ------------------------------------------------------------------ committing
 
@@ -258,57 +300,70 @@ class OfficeStore:
             return Outcome.LEASE_NOT_HELD
         if command.revision != self.summary.revision:
             return Outcome.REVISION_DIFFERS
+
         pieces = self._take_parts(command.request_id, command.parts)
         if pieces is None:
             return Outcome.PARTS_MISSING
         pieces.append(command.changes)
         changes = _parse_changes(pieces)
-        return changes if isinstance(changes, Outcome) else self._commit_changes(command, changes)
+        if isinstance(changes, Outcome):
+            return changes
+        return self._commit_changes(command, changes)
 
     def _take_parts(self, request_id: bytes, count: int) -> deque[bytes] | None:
         """Remove an upload and return its parts, unless one is missing."""
-        parts = self._uploads.get(request_id, Upload({}, 0)).parts
+        parts = self._parts_of(request_id)
         if not all(number in parts for number in range(count)):
             return None
         self._uploads.pop(request_id, None)
         return deque(parts[number] for number in range(count))
 
     def _commit_changes(self, command: pb.CommitRecordsRequest, changes: _Changes) -> Outcome:
+        """Apply a commit's parsed changes, if the store has room for them."""
         records = changes.records
-        replaced = [] if changes.clear else list(filter(None, map(self._keys.get, records)))
-        kept = 0 if changes.clear else self.size - _size(map(self._changes.__getitem__, replaced))
-        size = kept + _size(records.values())
-        if size > max(MAX_STORE_BYTES, self.size):
+        replaced_keys = list[str]()
+        size = _size(records.values())
+        if not changes.clear:
+            replaced_keys = [key for key in map(self._keys.get, records) if key is not None]
+            size += self.size - _size(self._changes[key] for key in replaced_keys)
+        if size > max(MAX_STORE_BYTES, self.size):  # a store beyond the limit may still shrink
             return Outcome.STORE_FULL
-        own = self.summary.revision + 1
-        summary = replace(self.summary, revision=own + len(records), head=command.head)
+
+        commit_revision = self.summary.revision + 1  # rule 1
+        summary = replace(self.summary, revision=commit_revision + len(records), head=command.head)
         if changes.clear:
             self._changes = SortedMap[bytes]()
             self._keys = {}
             self._tombstones = {}
-            summary = replace(summary, horizon=own)
+            summary = replace(summary, horizon=commit_revision)
         if changes.public_record is not None:
             summary = summary.with_public_record(changes.public_record)
         if command.HasField("recovery_key"):
             summary = replace(summary, recovery_key=command.recovery_key)
         self.summary = summary
         self.size = size
-        self._remove(replaced)
-        self._append(range(own + 1, summary.revision + 1), records)
+
+        self._remove(replaced_keys)
+        self._append(range(commit_revision + 1, summary.revision + 1), records)
         self._drop_tombstones()
-        self._request_ids[command.request_id] = None
-        if len(self._request_ids) > REMEMBERED_COMMITS:
-            del self._request_ids[next(iter(self._request_ids))]
+        self._remember_commit(command.request_id)
         if command.purge:
             self._uploads = {}  # they may hold earlier values
         return Outcome.ACCEPTED
 
+    def _remember_commit(self, request_id: bytes) -> None:
+        self._request_ids[request_id] = None
+        if len(self._request_ids) > REMEMBERED_COMMITS:
+            oldest = next(iter(self._request_ids))
+            del self._request_ids[oldest]
+
     def _append(self, revisions: Iterable[int], changes: Mapping[bytes, bytes]) -> None:
+        """Add changes, given by record id, under revisions that follow all existing ones."""
         keys = list(map(_key, revisions))
         self._changes.extend(keys, list(changes.values()))
         self._keys.update(zip(changes, keys, strict=True))
         for key, change in zip(keys, changes.values(), strict=True):
-            if len(change) == RECORD_ID_BYTES:
+            if len(change) == RECORD_ID_BYTES:  # an id without a value
                 self._tombstones[key] = None
 
     def _remove(self, keys: list[str]) -> None:
@@ -317,12 +372,16 @@ class OfficeStore:
             del self._tombstones[key]
 
     def _drop_tombstones(self) -> None:
-        if (excess := len(self._tombstones) - MAX_TOMBSTONES) > 0:
-            oldest = list(islice(self._tombstones, excess))
-            for key in oldest:
-                del self._keys[self._changes[key]]  # a tombstone is only its id
-            self._remove(oldest)
-            self.summary = replace(self.summary, horizon=int(oldest[-1], 16))
+        """Drop the oldest tombstones beyond the limit, and move the horizon (rule 3)."""
+        excess = len(self._tombstones) - MAX_TOMBSTONES
+        if excess <= 0:
+            return
+        oldest_keys = list(islice(self._tombstones, excess))
+        for key in oldest_keys:
+            record_id = self._changes[key]  # a tombstone is only its id
+            del self._keys[record_id]
+        self._remove(oldest_keys)
+        self.summary = replace(self.summary, horizon=_revision_of(oldest_keys[-1]))
 
     # ------------------------------------------------------------------ loading
 
@@ -334,8 +393,7 @@ class OfficeStore:
             self._load_chunk(record.store_chunk)
         else:
             part = record.store_part
-            known = self._uploads.get(part.request_id)
-            parts = {**(known.parts if known else {}), part.number: part.content}
+            parts = self._parts_of(part.request_id) | {part.number: part.content}
             self._uploads[part.request_id] = Upload(parts, part.end_us)
 
     def _load_summary(self, state: snapshot_pb2.StoreState) -> None:
@@ -343,18 +401,22 @@ class OfficeStore:
         if state.HasField("public_record"):
             self.summary = self.summary.with_public_record(state.public_record)
         self._request_ids = dict.fromkeys(state.request_ids)
-        self.leases = {each.name: Lease(each.holder, each.end_us) for each in state.leases}
+        self.leases = {lease.name: Lease(lease.holder, lease.end_us) for lease in state.leases}
 
     def _load_chunk(self, chunk: snapshot_pb2.StoreChunk) -> None:
         revisions = chunk.revisions[:]
         changes = chunk.changes[:]
-        last = int(next(reversed(self._keys.values()), "0"), 16)
-        if not all(map(lt, (last, *revisions), (*revisions, self.summary.revision + 1))):
+
+        # The revisions ascend from the last one that was loaded, up to the store's own.
+        last_key = next(reversed(self._keys.values()), _key(0))
+        in_order = [_revision_of(last_key), *revisions, self.summary.revision + 1]
+        if any(earlier >= later for earlier, later in pairwise(in_order)):
             raise SnapshotError("snapshot: the store's records are not in sorted order")
         if len(revisions) != len(changes) or min(map(len, changes), default=0) < RECORD_ID_BYTES:
             raise SnapshotError("snapshot: a record of the store is incomplete")
+
         by_id = {change[:RECORD_ID_BYTES]: change for change in changes}
-        if len(by_id) < len(changes) or any(map(self._keys.__contains__, by_id)):
+        if len(by_id) < len(changes) or not self._keys.keys().isdisjoint(by_id):
             raise SnapshotError("snapshot: the store has a record twice")
         self._append(revisions, by_id)
         self.size += _size(changes)
@@ -365,41 +427,46 @@ def _key(revision: int) -> str:
     return revision.to_bytes(8).hex()
 
 
+def _revision_of(key: str) -> int:
+    """Return the revision that `_key` has turned into this string."""
+    return int(key, 16)
+
+
 def _size(changes: Iterable[bytes]) -> int:
     """Return what changes count towards the quota. A tombstone is free."""
     return sum(length + OVERHEAD_BYTES for length in map(len, changes) if length > RECORD_ID_BYTES)
 
 
 def _parse_changes(pieces: deque[bytes]) -> _Changes | Outcome:
-    """Parse a `StoreChanges` that is cut anywhere, or return why it is rejected.
+    """Parse a `StoreChanges` that is cut into pieces at any bytes, or return why it is rejected.
 
     Each piece is freed once it is parsed. Joining them first would take four times the memory.
     """
     changes = _Changes({})
-    count = 0
-    rest = b""
+    record_count = 0
+    unparsed = b""  # the start of a field that the next piece continues
     while pieces:
-        content = rest + pieces.popleft()
+        content = unparsed + pieces.popleft()
         end = _end_of_whole_fields(content)
+        unparsed = content[end:]
         try:
-            some, rest = pb.StoreChanges.FromString(content[:end]), content[end:]
+            message = pb.StoreChanges.FromString(content[:end])
         except DecodeError:
             return Outcome.MALFORMED
-        if (count := count + len(some.records)) > api.MAX_COMMIT_RECORDS:
+
+        record_count += len(message.records)
+        if record_count > api.MAX_COMMIT_RECORDS:
             return Outcome.STORE_FULL
-        for record in some.records:
-            record_id = record.id
-            value = record.value
-            if len(record_id) != RECORD_ID_BYTES or len(value) > api.MAX_RECORD_BYTES:
-                return Outcome.MALFORMED
-            changes.records[record_id] = record_id + value
-        changes.clear |= some.clear
-        if some.HasField("public_record"):
-            changes.public_record = some.public_record
-        if len(rest) > 2 * api.MAX_RECORD_BYTES:
-            break
-    is_too_long = len(changes.public_record or b"") > api.MAX_PUBLIC_RECORD_BYTES
-    return Outcome.MALFORMED if rest or is_too_long or len(changes.records) < count else changes
+        if not changes.merge(message):
+            return Outcome.MALFORMED
+        if len(unparsed) > 2 * api.MAX_RECORD_BYTES:  # no valid field is that long
+            return Outcome.MALFORMED
+
+    has_repeated_id = len(changes.records) < record_count
+    is_public_record_too_long = len(changes.public_record or b"") > api.MAX_PUBLIC_RECORD_BYTES
+    if unparsed or has_repeated_id or is_public_record_too_long:
+        return Outcome.MALFORMED
+    return changes
 
 
 def _end_of_whole_fields(content: bytes) -> int:
@@ -408,38 +475,49 @@ def _end_of_whole_fields(content: bytes) -> int:
     Each field is a tag of one byte and a varint, which is the value or the length of what follows.
     """
     end = 0
-    with suppress(IndexError):
+    with suppress(IndexError):  # the content ends here, or within a varint
         while True:
-            at = end + 1
-            number = 0
-            shift = 0
-            while content[at] & 0x80 and shift < _MAX_VARINT_BITS:
-                at, number, shift = at + 1, number | (content[at] & 0x7F) << shift, shift + 7
-            at += 1 + (number | content[at] << shift if content[end] & 7 == _HAS_LENGTH else 0)
-            if at > len(content):
+            varint, field_end = _read_varint(content, end + 1)
+            wire_type = content[end] & _WIRE_TYPE_MASK
+            if wire_type == _HAS_LENGTH:
+                field_end += varint
+            if field_end > len(content):
                 break
-            end = at
+            end = field_end
     return end
 
 
-def _chunks(changes: Iterable[tuple[str, bytes]]) -> Iterator[list[tuple[str, bytes]]]:
-    some = list[tuple[str, bytes]]()
-    room = SNAPSHOT_CHUNK_BYTES
-    for change in changes:
-        some.append(change)
-        room -= len(change[1])
-        if room <= 0:
-            yield some
-            some = []
-            room = SNAPSHOT_CHUNK_BYTES
-    if some:
-        yield some
+def _read_varint(content: bytes, offset: int) -> tuple[int, int]:
+    """Return the varint at an offset, and the offset after it. Raises IndexError if it is cut."""
+    value = 0
+    shift = 0
+    while content[offset] & _VARINT_CONTINUES and shift < _MAX_VARINT_BITS:
+        value |= (content[offset] & _VARINT_VALUE_MASK) << shift
+        offset += 1
+        shift += 7
+    value |= content[offset] << shift
+    return value, offset + 1
+
+
+def _chunks(keyed_changes: Iterable[tuple[str, bytes]]) -> Iterator[list[tuple[str, bytes]]]:
+    """Yield the changes with their keys, in lists of about `SNAPSHOT_CHUNK_BYTES`."""
+    chunk = list[tuple[str, bytes]]()
+    chunk_bytes = 0
+    for key, change in keyed_changes:
+        chunk.append((key, change))
+        chunk_bytes += len(change)
+        if chunk_bytes >= SNAPSHOT_CHUNK_BYTES:
+            yield chunk
+            chunk = []
+            chunk_bytes = 0
+    if chunk:
+        yield chunk
 
 
 # ---------------------------------------------------------------------- well-formed requests
 
-_REQUEST_ID = f"request_id must have {api.REQUEST_ID_BYTES} bytes"
-_LEASE = (
+_BAD_REQUEST_ID = f"request_id must have {api.REQUEST_ID_BYTES} bytes"
+_BAD_LEASE = (
     f"a lease needs a name of 1 to {api.MAX_LEASE_NAME_BYTES} bytes, and a holder of "
     f"{api.HOLDER_BYTES} bytes"
 )
@@ -449,7 +527,7 @@ def lease_error(request: pb.PutLeaseRequest) -> str:
     """Return why a request is malformed, or ""."""
     if request.duration_ms > api.MAX_LEASE_MS:
         return f"duration_ms must be at most {api.MAX_LEASE_MS}"
-    return "" if _is_lease(request.lease) else _LEASE
+    return "" if _is_lease(request.lease) else _BAD_LEASE
 
 
 def part_error(request: pb.PutCommitPartRequest) -> str:
@@ -458,7 +536,7 @@ def part_error(request: pb.PutCommitPartRequest) -> str:
         return f"content must have at most {api.MAX_PART_BYTES} bytes"
     if request.number >= api.MAX_PARTS:
         return f"a commit has at most {api.MAX_PARTS} parts"
-    return "" if len(request.request_id) == api.REQUEST_ID_BYTES else _REQUEST_ID
+    return "" if len(request.request_id) == api.REQUEST_ID_BYTES else _BAD_REQUEST_ID
 
 
 def commit_error(request: pb.CommitRecordsRequest) -> str:
@@ -472,8 +550,8 @@ def commit_error(request: pb.CommitRecordsRequest) -> str:
     if len(request.fences) > api.MAX_LEASES:
         return f"a commit has at most {api.MAX_LEASES} fences"
     if not all(map(_is_lease, request.fences)):
-        return _LEASE
-    return "" if len(request.request_id) == api.REQUEST_ID_BYTES else _REQUEST_ID
+        return _BAD_LEASE
+    return "" if len(request.request_id) == api.REQUEST_ID_BYTES else _BAD_REQUEST_ID
 
 
 def _is_lease(lease: pb.StoreLease) -> bool:

@@ -50,8 +50,9 @@ class Outcome(enum.IntEnum):
     TOO_MANY_OPEN = 36
     """The creator has reached the limit of open elections."""
     TOO_MANY_OF_CREATOR = 37
+    """The creator's quota of elections is used up."""
     TOO_MUCH_TEXT_OF_CREATOR = 38
-    """These two: the creator's quota is used up."""
+    """The creator's quota of text is used up."""
     TOO_MANY_EXTENSIONS = 29
 
     LOG_FULL = 40

@@ -1,6 +1,7 @@
 """The paper ballots of one election: who is marked for one, and how many are counted.
 
-`commands/paper.py` has the rules. A mark has numbers only, so erasure leaves it alone.
+A mark takes one voter out of online voting, and lets them hand in a paper instead.
+`commands/paper.py` has the rules. A mark holds no name, so erasure leaves it alone.
 """
 
 from dataclasses import dataclass, field, replace
@@ -10,14 +11,18 @@ from quorate_proto.internal import snapshot_pb2 as pb
 
 
 class Mark(NamedTuple):
-    """One entry or voting card that votes on paper. The fields are those of `quorate.v1`."""
+    """The mark of one entry or voting card, as in `quorate.v1.PaperMark`."""
 
     member: int
+    """Whose ballot it is: the marked number, or the member whom a marked card represents."""
     weight: int
     at_us: int
     late: bool
+    """Whether online voting had ended when it was made."""
     key: bytes = b""
+    """In a sealed election, the key that signs the paper's ballot."""
     counted: bool = False
+    """Whether a paper has used it up."""
 
 
 class PaperTotals(NamedTuple):
@@ -33,7 +38,7 @@ class Paper:
     """The marks, and the totals that outlive them."""
 
     wait_s: int
-    """From the end of online voting to the deadline."""
+    """The seconds from the end of online voting to the deadline for papers."""
     totals: PaperTotals = field(default_factory=PaperTotals)
     marks: dict[int, Mark] = field(default_factory=dict[int, Mark])
     """By the number of the entry or card."""
@@ -42,10 +47,11 @@ class Paper:
     is_awaited: bool = False
     """Whether online voting is over, and the election is not."""
     closed_us: int = 0
+    """When it stopped taking marks and papers; 0 until then."""
 
     @classmethod
     def allowing(cls, wait_s: int) -> Self | None:
-        """Return the paper of a new election, or None if its definition allows none."""
+        """Return the empty state for a new election, or None if its definition allows no paper."""
         return cls(wait_s) if wait_s else None
 
     def copy(self) -> Self:
@@ -58,7 +64,9 @@ class Paper:
         if mark.key:
             self.keys.add(mark.key)
         ballots, late_marks, marks = self.totals
-        self.totals = PaperTotals(ballots, late_marks + mark.late, marks + 1)
+        if mark.late:
+            late_marks += 1
+        self.totals = PaperTotals(ballots, late_marks, marks + 1)
 
     def count(self, number: int) -> None:
         """Record that a paper is counted for a mark that had none."""
@@ -67,15 +75,20 @@ class Paper:
 
     def drop_marks(self) -> None:
         """Forget who was marked. The totals stay."""
-        self.marks, self.keys = {}, set()
+        self.marks = {}
+        self.keys = set()
 
     def save(self) -> pb.PaperState:
         """Return its part of a snapshot record."""
+        marked = [
+            pb.MarkState(number=number, **mark._asdict())
+            for number, mark in sorted(self.marks.items())
+        ]
         return pb.PaperState(
             wait_s=self.wait_s,
             is_awaited=self.is_awaited,
             closed_us=self.closed_us,
-            marked=(pb.MarkState(number=n, **it._asdict()) for n, it in sorted(self.marks.items())),
+            marked=marked,
             **self.totals._asdict(),
         )
 
@@ -83,7 +96,11 @@ class Paper:
     def load(cls, record: pb.PaperState) -> Self:
         """Restore it from a snapshot."""
         paper = cls(record.wait_s, is_awaited=record.is_awaited, closed_us=record.closed_us)
-        for it in record.marked:
-            paper.add(it.number, Mark(it.member, it.weight, it.at_us, it.late, it.key, it.counted))
+        for saved in record.marked:
+            mark = Mark(
+                saved.member, saved.weight, saved.at_us, saved.late, saved.key, saved.counted
+            )
+            paper.add(saved.number, mark)
+        # The totals outlive the marks, so they are not those that `add` has counted.
         paper.totals = PaperTotals(record.ballots, record.late_marks, record.marks)
         return paper

@@ -1,10 +1,10 @@
 """Quotas on creating elections, and the groups that may create them.
 
-Even a deleted election stays, so no voter may use up the shared capacity. A creator's quota shrinks
-with the capacity that is left: it is an eighth while nearly all is left, an eighth of half of the
-rest when half is left, and so on. One greedy voter gets a tenth of the total. Ten leave 45 percent,
-and a hundred leave 7. A voter without an election may create one until nothing is left. An election
-that is withdrawn before its first ballot is released.
+Even a deleted election stays in the state, so no voter may use up the shared capacity. A creator's
+quota is `left * left / (8 * capacity)`, so it shrinks with the capacity that is left. One greedy
+voter gets a tenth of the total. Ten such voters leave 45 percent, and a hundred leave 7. A voter
+without an election may create one until nothing is left. An election that is withdrawn before its
+first ballot no longer counts.
 
 Usage follows from the elections, so snapshots omit it.
 """
@@ -20,14 +20,14 @@ from quorate_replication.state.outcome import Outcome
 
 @dataclass(slots=True)
 class _Usage:
-    """One creator's usage."""
+    """The usage of one creator, or of all together."""
 
     elections: int = 0
     text_bytes: int = 0
     maybe_open: set[str] = field(default_factory=set[str])
     """All of the creator's open elections, and possibly closed ones."""
     same_until_us: int = NEVER_US
-    """None of them ends before this time on the cluster clock."""
+    """No election of `maybe_open` ends before this time on the cluster clock."""
 
     def count_open(self, now_us: int, open_until: Callable[[str], int | None]) -> int:
         """Return the number of open elections.
@@ -36,11 +36,13 @@ class _Usage:
         and again stays cheap.
         """
         if now_us >= self.same_until_us:
-            ends = {name: open_until(name) for name in self.maybe_open}
-            self.maybe_open = {name for name, end_us in ends.items() if end_us is not None}
-            self.same_until_us = min(
-                (end_us for end_us in ends.values() if end_us is not None), default=NEVER_US
-            )
+            open_ends = dict[str, int]()
+            for name in self.maybe_open:
+                end_us = open_until(name)
+                if end_us is not None:
+                    open_ends[name] = end_us
+            self.maybe_open = set(open_ends)
+            self.same_until_us = min(open_ends.values(), default=NEVER_US)
         return len(self.maybe_open)
 
 
@@ -56,17 +58,17 @@ class Quotas:
         usage = self._by_creator.setdefault(creator, _Usage())
         usage.maybe_open.add(name)
         usage.same_until_us = NEVER_US
-        for each in (self._all, usage):
-            each.elections += 1
-            each.text_bytes += text_bytes
+        for counters in (self._all, usage):
+            counters.elections += 1
+            counters.text_bytes += text_bytes
 
     def release(self, creator: str, name: str, text_bytes: int) -> None:
         """Stop counting an election."""
         usage = self._by_creator[creator]
         usage.maybe_open.discard(name)
-        for each in (self._all, usage):
-            each.elections -= 1
-            each.text_bytes -= text_bytes
+        for counters in (self._all, usage):
+            counters.elections -= 1
+            counters.text_bytes -= text_bytes
         if not usage.elections:
             del self._by_creator[creator]
 
@@ -90,26 +92,32 @@ class Quotas:
         `now_us` is the cluster clock. `open_until` returns an election's end, or None if it is
         over.
         """
-        room = self.check_all(text_bytes)
-        if room is not Outcome.ACCEPTED:
-            return room
+        outcome = self.check_all(text_bytes)
+        if outcome is not Outcome.ACCEPTED:
+            return outcome
+
         usage = self._by_creator.get(creator) or _Usage()
-        left = limits.MAX_ELECTIONS - self._all.elections
-        text_left = limits.MAX_TEXT_BYTES - self._all.text_bytes
-        at_limit = len(usage.maybe_open) >= limits.MAX_OPEN_PER_CREATOR
-        if at_limit and usage.count_open(now_us, open_until) >= limits.MAX_OPEN_PER_CREATOR:
+        max_open = limits.MAX_OPEN_PER_CREATOR
+        may_be_at_limit = len(usage.maybe_open) >= max_open
+        if may_be_at_limit and usage.count_open(now_us, open_until) >= max_open:
             return Outcome.TOO_MANY_OPEN
-        if usage.elections >= max(1, _quota(left, limits.MAX_ELECTIONS)):
+
+        # Each quota allows at least one election, of any size.
+        elections_left = limits.MAX_ELECTIONS - self._all.elections
+        election_quota = max(1, _quota(elections_left, limits.MAX_ELECTIONS))
+        if usage.elections >= election_quota:
             return Outcome.TOO_MANY_OF_CREATOR
-        limit = max(limits.MAX_BALLOT_PAPER_BYTES, _quota(text_left, limits.MAX_TEXT_BYTES))
-        if usage.text_bytes + text_bytes > limit:
+
+        text_left = limits.MAX_TEXT_BYTES - self._all.text_bytes
+        text_quota = max(limits.MAX_BALLOT_PAPER_BYTES, _quota(text_left, limits.MAX_TEXT_BYTES))
+        if usage.text_bytes + text_bytes > text_quota:
             return Outcome.TOO_MUCH_TEXT_OF_CREATOR
         return Outcome.ACCEPTED
 
 
-def _quota(left: int, of_all: int) -> int:
+def _quota(left: int, capacity: int) -> int:
     """Return one creator's quota, given the capacity that is left."""
-    return left * left // (limits.QUOTA_DIVISOR * of_all)
+    return left * left // (limits.QUOTA_DIVISOR * capacity)
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,7 +133,9 @@ class Creators:
 
     def allows(self, group: str) -> bool:
         """Return whether voters of a group may create elections."""
-        return not self.officers_alone and (not self.groups or group in self.groups)
+        if self.officers_alone:
+            return False
+        return not self.groups or group in self.groups
 
     def change(
         self, request_id: bytes, groups: tuple[str, ...], *, officers_alone: bool = False

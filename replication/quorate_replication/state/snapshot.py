@@ -13,10 +13,10 @@ without repeats. So each state has exactly one stream.
 
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from dataclasses import asdict
-from functools import partial, reduce
+from functools import partial
 from hashlib import sha256
-from itertools import chain, groupby
-from operator import attrgetter, lt, methodcaller
+from itertools import groupby
+from operator import methodcaller
 from struct import Struct
 from typing import TypeVar
 
@@ -33,12 +33,10 @@ from quorate_replication.state.access import Access
 from quorate_replication.state.audit_log import Withdrawal
 from quorate_replication.state.ballot_box import BallotBox
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
-from quorate_replication.state.ballot_box.sealed import (
-    SealedBox,
-)
+from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_paper
 from quorate_replication.state.clock import ClusterClock
-from quorate_replication.state.collections import SortedView
+from quorate_replication.state.collections import SortedMap, SortedView
 from quorate_replication.state.commands.meetings import attach
 from quorate_replication.state.election import Corrections, Deletion, Election, Eligible, Restore
 from quorate_replication.state.limits import (
@@ -53,7 +51,17 @@ from quorate_replication.state.meetings.meeting import Meeting
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.paper import Paper
 from quorate_replication.state.quotas import Creators
-from quorate_replication.state.roll.signed import Freeze, FrozenRollLog, SignedRoll, Signer
+from quorate_replication.state.roll.freezes import Freeze
+from quorate_replication.state.roll.signed import FrozenRollLog, SignedRoll
+from quorate_replication.state.roll.signers import Signer
+
+AUDIT_ROWS_PER_RECORD = 64
+MAX_RECORD_BYTES = 4 << 20
+STEP_BYTES = 32 << 10
+"""`load_steps` yields after about this much. A voter's record has about 130 bytes."""
+
+_LENGTH = Struct("<I")
+"""The start of a frame: the length of its record."""
 
 _RECORD_ORDER = {
     "header": 0,
@@ -88,9 +96,26 @@ _RECORD_ORDER = {
     "store_part": 21,
     "restore": 22,
 }
-_ONCE = {"clock", "roster", "creators", "signed_roll", "forgotten", "retention_s", "store"}
-_OF_A_ROLL = ("voter", "signed_roll", "roll_row")
-"""These follow each electorate too, in the same order."""
+"""The section of each kind of record. A stream never returns to an earlier section."""
+_SINGLE_RECORDS = {
+    "clock",
+    "roster",
+    "creators",
+    "signed_roll",
+    "forgotten",
+    "retention_s",
+    "store",
+}
+"""The kinds that never appear twice in a row."""
+_ROLL_RECORDS = ("voter", "signed_roll", "roll_row")
+"""The kinds that make up a roll. They follow each electorate too, in the same order."""
+_PART_ORDER = ("participation", "late", "former", "replaced", "answers", "roll_call", "profile")
+"""The kinds that follow an election's own record, in their order."""
+_PARTS = {kind: position for position, kind in enumerate(_PART_ORDER, 1)}
+_OUTCOMES = frozenset(map(int, Outcome))
+
+
+# ---------------------------------------------------------------------- loading records
 
 
 class SnapshotLoader:
@@ -98,54 +123,63 @@ class SnapshotLoader:
 
     def __init__(self) -> None:
         self.state = Elections()
-        self._signed: SignedRoll = self.state.signed
-        self._roll_section = 0  # within an electorate
+
+        # The roll or electorate, the election and the meeting that further records belong to.
+        self._signed_roll: SignedRoll = self.state.signed
         self._election: Election | None = None
         self._meeting: Meeting | None = None
-        self._section = 0
+
+        # How far the stream has come, for checking its order.
         self._has_header = False
-        self._last_voter = self._last_election = self._last_draft = ""
-        self._part = 0
-        self._last_key = ""
-        self._fresh = True
+        self._section = 0  # see `_RECORD_ORDER`
+        self._roll_section = 0  # likewise, within an electorate
+        self._last_voter = ""
+        self._last_election = ""
+        self._last_draft = ""
+        self._part = 0  # within an election; see `_PARTS`
+        self._last_key = ""  # within that part
+        self._is_first_key = True
 
     def take(self, records: Sequence[pb.SnapshotRecord]) -> None:
         """Load consecutive records of one kind. Raises SnapshotError."""
         if records[0].HasField("voter") and self._has_header:
             self._check_order("voter")
-            self._voters(records)
+            self._load_voters(records)
         else:
             for record in records:
                 self._take(record)
 
     def _take(self, record: pb.SnapshotRecord) -> None:  # noqa: C901, PLR0912 - a dispatch table
         kind = record.WhichOneof("kind")
-        if (kind == "header") is self._has_header:
+        is_header = kind == "header"
+        expects_header = not self._has_header
+        if is_header != expects_header:
             raise SnapshotError("snapshot: does not begin with its one header")
         if kind is None or kind == "footer":
             raise SnapshotError("snapshot: a record of an unknown kind")
         self._check_order(kind)
+
         match kind:
             case "header":
-                self._header(record.header)
+                self._load_header(record.header)
             case "clock" | "roster":
-                self._members(record)
+                self._load_clock_or_config(record)
             case "creators" | "withdrawal" | "acts" | "draft":
-                self._admin_record(record)
+                self._load_officers_record(record)
             case "signer" | "signed_roll" | "roll_row":
-                self._roll(record)
+                self._load_roll_record(record)
             case "retired_electorate":
                 self.state.electorates.retired[record.retired_electorate] = None
             case "electorate":
-                self._signed = _parsed(self.state.electorates.load, record.electorate)
+                self._signed_roll = _parse_or_refuse(self.state.electorates.load, record.electorate)
                 self._roll_section = 0
                 self._last_voter = ""
             case "freeze":
-                self.state.freezes.begin(record.freeze.election_id, _freeze(record.freeze))
+                self.state.freezes.begin(record.freeze.election_id, _load_freeze(record.freeze))
             case "relay":
                 self.state.relays.load(record.relay)
             case "meeting" | "meeting_part":
-                self._meeting_record(record)
+                self._load_meeting_record(record)
             case "forgotten":
                 self.state.forgetting.recorded = record.forgotten
             case "retention_s":
@@ -155,22 +189,26 @@ class SnapshotLoader:
             case "store" | "store_chunk" | "store_part":
                 self.state.office.load(record)
             case "election":
-                self._begin_election(record.election)
+                self._load_election(record.election)
             case _:
-                self._election_part(record)
+                self._load_election_part(record)
 
     def _check_order(self, kind: str) -> None:
+        """Raise SnapshotError unless a record of this kind may come next."""
         section = _RECORD_ORDER[kind]
-        last = self._section
-        if kind in _OF_A_ROLL and last == _RECORD_ORDER["electorate"]:
-            last = self._roll_section
+        is_in_electorate = self._section == _RECORD_ORDER["electorate"]
+        if is_in_electorate and kind in _ROLL_RECORDS:
+            previous_section = self._roll_section
             self._roll_section = section
         else:
+            previous_section = self._section
             self._section = section
-        if section < last or (section == last and kind in _ONCE):
+
+        is_repeated = section == previous_section and kind in _SINGLE_RECORDS
+        if section < previous_section or is_repeated:
             raise SnapshotError(f"snapshot: a {kind} record is out of order")
 
-    def _header(self, header: pb.SnapshotHeader) -> None:
+    def _load_header(self, header: pb.SnapshotHeader) -> None:
         if header.version > SNAPSHOT_VERSION:
             raise SnapshotError(
                 f"snapshot: version {header.version} is newer than this program's "
@@ -180,31 +218,36 @@ class SnapshotLoader:
             raise SnapshotError("snapshot: the header has no version")
         self._has_header = True
 
-    def _members(self, record: pb.SnapshotRecord) -> None:
-        """Load the cluster clock or the cluster configuration."""
+    def _load_clock_or_config(self, record: pb.SnapshotRecord) -> None:
         if record.HasField("roster"):
-            self.state.cluster_config = _parsed(cluster_config.decode_config, record.roster)
+            self.state.cluster_config = _parse_or_refuse(
+                cluster_config.decode_config, record.roster
+            )
             return
         clock = record.clock
         readings = {reading.member: reading.clock_us for reading in clock.readings}
         self.state.clock = ClusterClock(tuple(clock.members), readings, clock.cluster_us)
 
-    def _admin_record(self, work: pb.SnapshotRecord) -> None:
-        if work.HasField("creators"):
-            creators = work.creators
+    def _load_officers_record(self, record: pb.SnapshotRecord) -> None:
+        """Load the groups of creators, a withdrawal, a draft, or rows of the audit log."""
+        if record.HasField("creators"):
+            creators = record.creators
             self.state.creators = Creators(
                 tuple(creators.groups), tuple(creators.request_ids), creators.officers_alone
             )
-        elif work.HasField("withdrawal"):
-            self._withdrawal(work.withdrawal)
-        elif work.HasField("draft"):
-            self._last_draft = _next(self._last_draft, work.draft.name)
-            _parsed(parse_definition, work.draft.definition)
-            self.state.drafts[work.draft.name] = work.draft.definition
-        for act in work.acts.acts:
-            self.state.audit_log.add(act.row, act.id, act.chain)
+        elif record.HasField("withdrawal"):
+            self._load_withdrawal(record.withdrawal)
+        elif record.HasField("draft"):
+            draft = record.draft
+            _check_ascending(self._last_draft, [draft.name])
+            self._last_draft = draft.name
+            _parse_or_refuse(parse_definition, draft.definition)
+            self.state.drafts[draft.name] = draft.definition
+        else:
+            for entry in record.acts.acts:
+                self.state.audit_log.add(entry.row, entry.id, entry.chain)
 
-    def _withdrawal(self, record: pb.WithdrawalState) -> None:
+    def _load_withdrawal(self, record: pb.WithdrawalState) -> None:
         self.state.forgetting.residue += 1  # as when it was applied
         self.state.withdrawals.add(
             Withdrawal(
@@ -217,69 +260,79 @@ class SnapshotLoader:
             )
         )
 
-    def _voters(self, records: Sequence[pb.SnapshotRecord]) -> None:
+    def _load_voters(self, records: Sequence[pb.SnapshotRecord]) -> None:
         """Load voters in bulk, because there may be a million."""
         voters = [record.voter for record in records]
-        if max(map(attrgetter("weight"), voters)) > limits.MAX_WEIGHT:
+        if max(voter.weight for voter in voters) > limits.MAX_WEIGHT:
             raise SnapshotError("snapshot: a weight that no voter can have")
-        if not {answer.outcome for voter in voters for answer in voter.answers[:]} <= _OUTCOMES:
+        outcomes = set[int]()
+        for voter in voters:
+            for answer in voter.answers[:]:
+                outcomes.add(answer.outcome)
+        if not outcomes <= _OUTCOMES:
             raise SnapshotError("snapshot: an unknown outcome")
         names = [voter.name for voter in voters]
-        self._last_voter = _last(self._last_voter, names)
+        _check_ascending(self._last_voter, names)
+        self._last_voter = names[-1]
+
         for record, voter, name in zip(records, voters, names, strict=True):
+            # The roll stores each record's bytes, which must be those that `pack` would give.
             record.DiscardUnknownFields()
             if voter.number and not voter.erased:
-                self._signed.voters.index(voter.number, name, registered=voter.registered)
-        self._signed.roll.load(names, voters, [record.SerializeToString() for record in records])
+                self._signed_roll.voters.index(voter.number, name, registered=voter.registered)
+        packed = [record.SerializeToString() for record in records]
+        self._signed_roll.roll.load(names, voters, packed)
 
-    def _roll(self, record: pb.SnapshotRecord) -> None:
+    def _load_roll_record(self, record: pb.SnapshotRecord) -> None:
         """Load a signer, or a part of the log of the signed roll or of an electorate."""
-        signed = self._signed
+        signed_roll = self._signed_roll
         if record.HasField("signer"):
-            signer = record.signer
-            entered = Signer(signer.certificate, signer.key, tuple(signer.roles))
-            if signed.signers.enter(entered) is not Outcome.ACCEPTED:
+            outcome = signed_roll.signers.enter(Signer.from_message(record.signer))
+            if outcome is not Outcome.ACCEPTED:
                 raise SnapshotError("snapshot: a certificate that no officer signs with")
         elif record.HasField("signed_roll"):
-            begins = record.signed_roll
-            signed.log.begin(begins.cluster, begins.seq, begins.before)
+            head = record.signed_roll
+            signed_roll.log.begin(head.cluster, head.seq, head.before)
         else:
-            _parsed(signed.load_row, record.roll_row)
+            _parse_or_refuse(signed_roll.load_row, record.roll_row)
 
-    def _meeting_record(self, record: pb.SnapshotRecord) -> None:
+    def _load_meeting_record(self, record: pb.SnapshotRecord) -> None:
         """Load a meeting or a part of it. An opened vote gives its election the entitled set."""
         meetings = self.state.meetings
-        last = self._meeting
         if record.HasField("meeting"):
-            _next("" if last is None else last.name, record.meeting.name)
-            self._meeting = _parsed(meetings.load, record.meeting)
+            last_name = "" if self._meeting is None else self._meeting.name
+            _check_ascending(last_name, [record.meeting.name])
+            self._meeting = _parse_or_refuse(meetings.load, record.meeting)
             return
-        if last is None:
+
+        if self._meeting is None:
             raise SnapshotError("snapshot: a part of no meeting")
-        _parsed(partial(meetings.load_part, last), record.meeting_part)
-        if (election := self.state.elections.get(record.meeting_part.vote.name)) is not None:
+        _parse_or_refuse(partial(meetings.load_part, self._meeting), record.meeting_part)
+        election = self.state.elections.get(record.meeting_part.vote.name)
+        if election is not None:
             attach(self.state, election)
 
-    def _begin_election(self, record: pb.ElectionState) -> None:
-        self._last_election = _next(self._last_election, record.name)
+    def _load_election(self, record: pb.ElectionState) -> None:
+        _check_ascending(self._last_election, [record.name])
+        self._last_election = record.name
         self._part = 0
         self._last_key = ""
         self._election = Election(
             name=record.name,
             creator=record.creator,
             request_id=record.request_id,
-            box=_box(record),
+            box=_load_box(record),
             end_us=record.end_us,
             born_closed=record.born_closed,
-            extensions={known.request_id: known.end_us for known in record.extensions},
+            extensions={extension.request_id: extension.end_us for extension in record.extensions},
             late_extensions=tuple(record.late_extensions),
             annulled_because=record.annulled_because,
             creator_since=record.creator_since,
-            eligible=_eligible(record.eligible) if record.HasField("eligible") else None,
+            eligible=_load_eligible(record.eligible) if record.HasField("eligible") else None,
             electorate_id=record.electorate,
             access=Access.load(record.access),
-            corrections=_parsed(Corrections.load, record.corrections),
-            deletion=_deletion(record.deletion) if record.HasField("deletion") else None,
+            corrections=_parse_or_refuse(Corrections.load, record.corrections),
+            deletion=_load_deletion(record.deletion) if record.HasField("deletion") else None,
             paper=Paper.load(record.paper) if record.HasField("paper") else None,
             entered=record.entered,
             restore=Restore.load(record.restore) if record.HasField("restore") else None,
@@ -287,111 +340,128 @@ class SnapshotLoader:
         )
         self.state.add_election(self._election)
 
-    def _election_part(self, record: pb.SnapshotRecord) -> None:
-        election = self._election_of(record)
-        if record.HasField("former"):
-            self._former_voters(election.eligible, record.former)
+    def _load_election_part(self, record: pb.SnapshotRecord) -> None:
+        """Load one of the records that follow an election's own."""
+        election = self._begin_part(record)
+        if record.HasField("participation"):
+            self._load_participation(election, record.participation)
+        elif record.HasField("late"):
+            for voter in record.late.voters:
+                election.late[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
+        elif record.HasField("former"):
+            self._load_former_voters(election.eligible, record.former)
         else:
-            self._ballots(election, record)
+            self._load_contest_part(election.box, record)
 
-    def _former_voters(self, eligible: Eligible | None, chunk: pb.FormerChunk) -> None:
+    def _load_former_voters(self, eligible: Eligible | None, chunk: pb.FormerChunk) -> None:
         if eligible is None or eligible.final is not None:
             raise SnapshotError("snapshot: former voters of an election that keeps none")
         for voter in chunk.voters:
             eligible.former[self._next_key(voter.voter_name)] = voter.weight
 
-    def _ballots(self, election: Election, record: pb.SnapshotRecord) -> None:
-        """Load participants, late requests or answers, and check their order."""
-        if voted := record.participation.participants[:]:
-            names = [each.voter_name for each in voted]
-            self._last_key = _last(self._last_key, names)
-            if election.box.is_sealed:  # saves memory where it is scarcest
-                names = self.state.roll_of(election.electorate_id).roll.names.shared(names)
-            election.participation.extend(names, [each.request_id for each in voted])
-        for voter in record.late.voters:
-            election.late[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
-        contest = election.box
-        question = record.profile.question
-        if self._part < _PARTS["replaced"]:
+    def _load_participation(self, election: Election, chunk: pb.ParticipationChunk) -> None:
+        participants = chunk.participants[:]
+        if not participants:
             return
-        if not isinstance(contest, ContestBox) or question >= len(contest.profiles):
-            raise SnapshotError("snapshot: answers to no question")
-        for voter in record.replaced.voters:
-            contest.replaced[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
-        answers = contest.roll_call if record.HasField("roll_call") else contest.answers
-        for answer in (*record.answers.voters, *record.roll_call.voters):
-            name = self._next_key(answer.voter_name)
-            kept = pb.AnswerState(packed=answer.packed, weight=answer.weight)
-            answers[name] = kept.SerializeToString(deterministic=True)
-        for entry in record.profile.entries:
-            packed = self._next_key(entry.packed.decode("latin-1"), blank=True)
-            contest.profiles[question][packed] = entry.weight
+        names = [participant.voter_name for participant in participants]
+        _check_ascending(self._last_key, names)
+        self._last_key = names[-1]
 
-    def _election_of(self, record: pb.SnapshotRecord) -> Election:
-        """Return the election that a record belongs to, and check the order of its parts."""
+        if election.box.is_sealed:  # sharing the roll's strings saves memory where it is scarcest
+            names = self.state.roll_of(election.electorate_id).roll.names.shared(names)
+        request_ids = [participant.request_id for participant in participants]
+        election.participation.extend(names, request_ids)
+
+    def _load_contest_part(self, box: BallotBox, record: pb.SnapshotRecord) -> None:
+        """Load replaced requests, voters' answers, a roll call, or a part of a profile."""
+        profile_index = record.profile.question  # 0 for the other kinds
+        if not isinstance(box, ContestBox) or profile_index >= len(box.profiles):
+            raise SnapshotError("snapshot: answers to no question")
+
+        if record.HasField("replaced"):
+            for voter in record.replaced.voters:
+                box.replaced[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
+        elif record.HasField("answers"):
+            self._load_answers(box.answers, record.answers)
+        elif record.HasField("roll_call"):
+            self._load_answers(box.roll_call, record.roll_call)
+        else:
+            for entry in record.profile.entries:
+                answer = self._next_key(entry.packed.decode("latin-1"), may_be_blank=True)
+                box.profiles[profile_index][answer] = entry.weight
+
+    def _load_answers(self, answers: SortedMap[bytes], chunk: pb.AnswerChunk) -> None:
+        for voter in chunk.voters:
+            name = self._next_key(voter.voter_name)
+            without_name = pb.AnswerState(packed=voter.packed, weight=voter.weight)
+            answers[name] = without_name.SerializeToString(deterministic=True)
+
+    def _begin_part(self, record: pb.SnapshotRecord) -> Election:
+        """Check the order of an election's parts. Return the election that a record belongs to."""
+        # The profiles come last, and each counts as a part of its own.
         part = _PARTS[str(record.WhichOneof("kind"))] + record.profile.question
         if self._election is None or part < self._part:
             raise SnapshotError("snapshot: participation that follows no election")
         if part > self._part:
             self._part = part
             self._last_key = ""
-            self._fresh = True
+            self._is_first_key = True
         return self._election
 
-    def _next_key(self, key: str, *, blank: bool = False) -> str:
-        """Return a key that comes after the last one; only the first may be blank."""
-        if key <= self._last_key and not (blank and self._fresh and not key):
-            _next(self._last_key, key)  # raises
+    def _next_key(self, key: str, *, may_be_blank: bool = False) -> str:
+        """Return a key, after checking that it follows the last one of its part.
+
+        With `may_be_blank`, the first key may be empty, as a blank answer is.
+        """
+        is_leading_blank = may_be_blank and self._is_first_key and not key
+        if key <= self._last_key and not is_leading_blank:
+            raise _unsorted_error(key)
         self._last_key = key
-        self._fresh = False
+        self._is_first_key = False
         return key
 
 
-_PART_ORDER = ("participation", "late", "former", "replaced", "answers", "roll_call", "profile")
-_PARTS = {kind: place for place, kind in enumerate(_PART_ORDER, 1)}
-_OUTCOMES = frozenset(map(int, Outcome))
+def _check_ascending(last_name: str, names: Iterable[str]) -> None:
+    """Raise SnapshotError unless the names ascend without repeats, and follow `last_name`."""
+    for name in names:
+        if name <= last_name:
+            raise _unsorted_error(name)
+        last_name = name
 
 
-def _next(last: str, name: str) -> str:
-    if name <= last:
-        raise SnapshotError(f"snapshot: {name!r} is not in sorted order")
-    return name
+def _unsorted_error(name: str) -> SnapshotError:
+    return SnapshotError(f"snapshot: {name!r} is not in sorted order")
 
 
-def _last(last: str, names: Sequence[str]) -> str:
-    """Return the last of the names, after checking that they ascend."""
-    return names[-1] if all(map(lt, (last, *names), names)) else reduce(_next, names, last)
-
-
-def _box(record: pb.ElectionState) -> BallotBox:
+def _load_box(record: pb.ElectionState) -> BallotBox:
     if record.HasField("sealed"):
-        return _parsed(SealedBox.load, record.sealed)
+        return _parse_or_refuse(SealedBox.load, record.sealed)
     if record.HasField("contest"):
-        return _parsed(ContestBox.load, record.contest)
+        return _parse_or_refuse(ContestBox.load, record.contest)
     return SimpleBox(pack_ballot_paper(record.groups, record.choices), list(record.tally))
 
 
-def _freeze(record: pb.FreezeState) -> Freeze:
+def _load_freeze(record: pb.FreezeState) -> Freeze:
     head = Head(record.roll.count, record.roll.root)
     return Freeze(head, dict.fromkeys(record.added), record.reissued)
 
 
-def _eligible(record: pb.EligibleState) -> Eligible:
-    heads = Headcount(record.voters, record.weight)
-    return Eligible(final=heads) if record.final else Eligible(surplus=heads)
+def _load_eligible(record: pb.EligibleState) -> Eligible:
+    headcount = Headcount(record.voters, record.weight)
+    return Eligible(final=headcount) if record.final else Eligible(surplus=headcount)
 
 
-def _deletion(record: pb.DeletionState) -> Deletion:
+def _load_deletion(record: pb.DeletionState) -> Deletion:
     return Deletion(
-        record.at_us,
-        record.ballots,
-        record.result,
-        record.unopened,
-        record.copies,
-        record.withheld_ballots,
-        record.withheld_weight,
-        record.missing_weight,
-        record.disputed_marks if record.HasField("disputed_marks") else None,
+        at_us=record.at_us,
+        ballots=record.ballots,
+        result=record.result,
+        unopened=record.unopened,
+        copies=record.copies,
+        withheld_ballots=record.withheld_ballots,
+        withheld_weight=record.withheld_weight,
+        missing_weight=record.missing_weight,
+        disputed_marks=record.disputed_marks if record.HasField("disputed_marks") else None,
     )
 
 
@@ -399,21 +469,15 @@ _Raw = TypeVar("_Raw")
 _Parsed = TypeVar("_Parsed")
 
 
-def _parsed(parse: Callable[[_Raw], _Parsed], raw: _Raw) -> _Parsed:
-    """Return `parse(raw)`, whose ValueError means a damaged snapshot."""
+def _parse_or_refuse(parse: Callable[[_Raw], _Parsed], raw: _Raw) -> _Parsed:
+    """Return `parse(raw)`. Its ValueError means a damaged snapshot, and becomes a SnapshotError."""
     try:
         return parse(raw)
     except ValueError as error:
         raise SnapshotError(f"snapshot: {error}") from None
 
 
-ACTS_PER_RECORD = 64
-
-MAX_RECORD_BYTES = 4 << 20
-STEP_BYTES = 32 << 10
-"""`load_steps` yields after about this much. A voter's record has about 130 bytes."""
-
-_LENGTH = Struct("<I")
+# ---------------------------------------------------------------------- whole streams
 
 
 def dump(state: Elections | FrozenElections) -> Iterator[bytes]:
@@ -452,41 +516,85 @@ def load(chunks: Iterable[bytes]) -> Elections:
 
 def load_steps(chunks: Iterable[bytes]) -> Generator[None, None, Elections]:
     """Do what `load` does in short steps, as a background job."""
-    rebuilder = SnapshotLoader()
+    loader = SnapshotLoader()
     sha = sha256()
-    records = 0
+    record_count = 0
     footer = None
-    for frames in _steps(chunks):
-        some = list[pb.SnapshotRecord]()
-        try:
-            some.extend(pb.SnapshotRecord.FromString(frame[_LENGTH.size :]) for frame in frames)
-        except DecodeError:
-            raise SnapshotError(f"snapshot: record {records + len(some)} does not decode") from None
-        for kind, group in groupby(some, methodcaller("WhichOneof", "kind")):
-            run = list(group)
-            if footer is not None or (kind == "footer" and len(run) > 1):
+    for frames in _split_into_frames(chunks):
+        records = _decode_frames(frames, record_count)
+        for kind, group in groupby(records, methodcaller("WhichOneof", "kind")):
+            same_kind = list(group)
+            if footer is not None or (kind == "footer" and len(same_kind) > 1):
                 raise SnapshotError("snapshot: bytes after the footer")
             if kind == "footer":
-                footer = run[0].footer
-                frames.pop()
+                footer = same_kind[0].footer
+                frames.pop()  # the count and the digest cover everything but the footer
             else:
-                rebuilder.take(run)
+                loader.take(same_kind)
         sha.update(b"".join(frames))
-        records += len(frames)
+        record_count += len(frames)
         yield
-    if records == 0 or footer is None or footer.records != records or footer.digest != sha.digest():
+
+    is_whole = (
+        footer is not None and footer.records == record_count and footer.digest == sha.digest()
+    )
+    if record_count == 0 or not is_whole:
         raise SnapshotError("snapshot: damaged or cut off (the digest does not match)")
-    return rebuilder.state
+    return loader.state
+
+
+def _decode_frames(frames: Sequence[bytes], first_number: int) -> list[pb.SnapshotRecord]:
+    """Return the records in some frames. `first_number` is the first one's place in the stream."""
+    records = list[pb.SnapshotRecord]()
+    for number, frame in enumerate(frames, first_number):
+        try:
+            records.append(pb.SnapshotRecord.FromString(frame[_LENGTH.size :]))
+        except DecodeError:
+            raise SnapshotError(f"snapshot: record {number} does not decode") from None
+    return records
+
+
+def _split_into_frames(chunks: Iterable[bytes]) -> Iterator[list[bytes]]:
+    """Yield a stream's frames in lists of about `STEP_BYTES`."""
+    unfinished = b""  # the start of a frame that the next chunk continues
+    frames = list[bytes]()
+    step_bytes = 0
+    for chunk in chunks:
+        data = unfinished + chunk
+        offset = 0
+        while offset + _LENGTH.size <= len(data):
+            (record_length,) = _LENGTH.unpack_from(data, offset)
+            frame_length = _LENGTH.size + record_length
+            if frame_length > MAX_RECORD_BYTES:
+                raise SnapshotError("snapshot: a record is longer than the limit")
+            frame_end = offset + frame_length
+            if frame_end > len(data):
+                break
+            frames.append(data[offset:frame_end])
+            offset = frame_end
+
+            step_bytes += frame_length
+            if step_bytes >= STEP_BYTES:
+                yield frames
+                frames = list[bytes]()
+                step_bytes = 0
+        unfinished = data[offset:]
+    yield frames
+    if unfinished:
+        raise SnapshotError("snapshot: cut off in the middle of a record")
+
+
+# ---------------------------------------------------------------------- writing records
 
 
 def _dump(frozen: FrozenElections) -> Iterator[bytes]:
     sha = sha256()
-    records = 0
+    record_count = 0
     for frame in _frames_of(frozen):
         sha.update(frame)
-        records += 1
+        record_count += 1
         yield frame
-    footer = pb.SnapshotFooter(records=records, digest=sha.digest())
+    footer = pb.SnapshotFooter(records=record_count, digest=sha.digest())
     yield _frame(pb.SnapshotRecord(footer=footer))
 
 
@@ -497,61 +605,34 @@ def _dump_and_dismantle(frozen: FrozenElections) -> Iterator[bytes]:
 
 
 def _frame(record: pb.SnapshotRecord) -> bytes:
-    return _framed(record.SerializeToString(deterministic=True))
+    return _prefix_length(record.SerializeToString(deterministic=True))
 
 
-def _framed(content: bytes) -> bytes:
-    return _LENGTH.pack(len(content)) + content
-
-
-def _steps(chunks: Iterable[bytes]) -> Iterator[list[bytes]]:
-    """Yield a stream's frames in lists of about `STEP_BYTES`."""
-    rest = b""
-    frames = list[bytes]()
-    room = STEP_BYTES
-    head = _LENGTH.size
-    length_at = _LENGTH.unpack_from
-    for chunk in chunks:
-        data = rest + chunk
-        offset = 0
-        size = len(rest) + len(chunk)
-        while size - offset >= head:
-            length = head + length_at(data, offset)[0]
-            if length > MAX_RECORD_BYTES:
-                raise SnapshotError("snapshot: a record is longer than the limit")
-            if size - offset < length:
-                break
-            frames.append(data[offset : offset + length])
-            offset = offset + length
-            room = room - length
-            if room <= 0:
-                yield frames
-                frames = list[bytes]()
-                room = STEP_BYTES
-        rest = data[offset:]
-    yield frames
-    if rest:
-        raise SnapshotError("snapshot: cut off in the middle of a record")
+def _prefix_length(serialized_record: bytes) -> bytes:
+    return _LENGTH.pack(len(serialized_record)) + serialized_record
 
 
 def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
+    """Yield every frame before the footer, in the order of `_RECORD_ORDER`.
+
+    Records with only default values are left out, so a state that uses no newer feature has the
+    bytes that an older node would write.
+    """
     version = _version_for(frozen.cluster_config)
     yield _frame(pb.SnapshotRecord(header=pb.SnapshotHeader(version=version)))
     yield _frame(pb.SnapshotRecord(clock=_clock_record(frozen.clock)))
     if frozen.cluster_config is not None:
         yield _frame(pb.SnapshotRecord(roster=frozen.cluster_config.encode()))
-    if frozen.creators != Creators():
-        yield _frame(pb.SnapshotRecord(creators=pb.CreatorsState(**asdict(frozen.creators))))
-    for withdrawal in frozen.withdrawals:
-        record = pb.WithdrawalState(**withdrawal._asdict())
-        yield _frame(pb.SnapshotRecord(withdrawal=record))
-    yield from _acts_frames(frozen)
+    yield from _officers_frames(frozen)
     yield from _roll_frames(frozen)
+
     for _, election in frozen.elections.in_order():
         yield from _election_frames(election)
     for relay in frozen.relays:
         yield _frame(pb.SnapshotRecord(relay=relay.save()))
-    yield from map(_frame, chain.from_iterable(map(Meeting.records, frozen.meetings)))
+    for meeting in frozen.meetings:
+        yield from map(_frame, meeting.records())
+
     if frozen.forgotten_by_commands:
         yield _frame(pb.SnapshotRecord(forgotten=frozen.forgotten_by_commands))
     if frozen.retention_s:
@@ -564,26 +645,32 @@ def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
 def _election_frames(election: Election) -> Iterator[bytes]:
     yield _frame(pb.SnapshotRecord(election=_election_record(election)))
     size = election.box.participants_per_record
-    for some in batched(election.participation.in_order(), size):
-        yield _frame(_participation_record(some))
-    for latecomers in batched(election.late.in_order(), PARTICIPANTS_PER_RECORD):
-        yield _frame(pb.SnapshotRecord(late=late_chunk(latecomers)))
+    for ballots in batched(election.participation.in_order(), size):
+        yield _frame(_participation_record(ballots))
+    for late_requests in batched(election.late.in_order(), PARTICIPANTS_PER_RECORD):
+        yield _frame(pb.SnapshotRecord(late=late_chunk(late_requests)))
     if election.eligible is not None:
         for former in batched(election.eligible.former.in_order(), PARTICIPANTS_PER_RECORD):
-            voters = (pb.FormerVoter(voter_name=name, weight=most) for name, most in former)
+            voters = (pb.FormerVoter(voter_name=name, weight=weight) for name, weight in former)
             yield _frame(pb.SnapshotRecord(former=pb.FormerChunk(voters=voters)))
     yield from map(_frame, election.box.extra_records())
 
 
-def _acts_frames(frozen: FrozenElections) -> Iterator[bytes]:
-    for some in batched(iter(frozen.audit_log), ACTS_PER_RECORD):
-        acts = (pb.ActState(id=each.id, row=each.row, chain=each.chain) for each in some)
-        yield _frame(pb.SnapshotRecord(acts=pb.ActChunk(acts=acts)))
+def _officers_frames(frozen: FrozenElections) -> Iterator[bytes]:
+    """Yield the groups of creators, the withdrawals, the audit log and the drafts."""
+    if frozen.creators != Creators():
+        yield _frame(pb.SnapshotRecord(creators=pb.CreatorsState(**asdict(frozen.creators))))
+    for withdrawal in frozen.withdrawals:
+        yield _frame(pb.SnapshotRecord(withdrawal=pb.WithdrawalState(**withdrawal._asdict())))
+    for entries in batched(iter(frozen.audit_log), AUDIT_ROWS_PER_RECORD):
+        rows = (pb.ActState(id=entry.id, row=entry.row, chain=entry.chain) for entry in entries)
+        yield _frame(pb.SnapshotRecord(acts=pb.ActChunk(acts=rows)))
     for name, definition in frozen.drafts.in_order():
         yield _frame(pb.SnapshotRecord(draft=pb.DraftState(name=name, definition=definition)))
 
 
 def _roll_frames(frozen: FrozenElections) -> Iterator[bytes]:
+    """Yield the signers, the cluster's roll with its freezes, and the electorates."""
     for signer in frozen.signers:
         yield _frame(pb.SnapshotRecord(signer=pb.SignerState(**signer._asdict())))
     yield from _voter_frames(frozen.voters, frozen.roll_log)
@@ -602,16 +689,16 @@ def _roll_frames(frozen: FrozenElections) -> Iterator[bytes]:
 
 def _voter_frames(voters: SortedView[bytes], log: FrozenRollLog) -> Iterator[bytes]:
     for _, packed in voters.in_order():  # voters are stored as snapshot records
-        yield _framed(packed)
+        yield _prefix_length(packed)
     if log.length:
-        begins = pb.SignedRollState(cluster=log.cluster, seq=log.seq, before=log.before)
-        yield _frame(pb.SnapshotRecord(signed_roll=begins))
+        head = pb.SignedRollState(cluster=log.cluster, seq=log.seq, before=log.before)
+        yield _frame(pb.SnapshotRecord(signed_roll=head))
         for row in log.rows:
             yield _frame(pb.SnapshotRecord(roll_row=row))
 
 
 def _version_for(config: ClusterConfig | None) -> int:
-    """Return the snapshot version that every member can read."""
+    """Return the snapshot version that every node can read. It is not the data format's number."""
     if config is None:
         return 3
     if config.format < DataFormat.V4:
@@ -620,7 +707,9 @@ def _version_for(config: ClusterConfig | None) -> int:
         return 5
     if config.format < DataFormat.V6:
         return 6
-    return 7 if config.format < DataFormat.V8 else SNAPSHOT_VERSION
+    if config.format < DataFormat.V8:
+        return 7
+    return SNAPSHOT_VERSION
 
 
 def _clock_record(clock: ClusterClock) -> pb.ClockState:
@@ -640,8 +729,8 @@ def _election_record(election: Election) -> pb.ElectionState:
         end_us=election.end_us,
         born_closed=election.born_closed,
         extensions=[
-            pb.Extension(request_id=known, end_us=end)
-            for known, end in election.extensions.items()  # in log order
+            pb.Extension(request_id=request_id, end_us=end_us)
+            for request_id, end_us in election.extensions.items()  # in log order
         ],
         late_extensions=election.late_extensions,
         annulled_because=election.annulled_because,
@@ -668,5 +757,7 @@ def _eligible_record(eligible: Eligible) -> pb.EligibleState:
 
 
 def _participation_record(ballots: Iterable[tuple[str, bytes]]) -> pb.SnapshotRecord:
-    participants = (pb.Participant(voter_name=name, request_id=known) for name, known in ballots)
+    participants = (
+        pb.Participant(voter_name=name, request_id=request_id) for name, request_id in ballots
+    )
     return pb.SnapshotRecord(participation=pb.ParticipationChunk(participants=participants))

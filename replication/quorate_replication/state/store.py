@@ -1,4 +1,4 @@
-"""The state's data and its queries. `machine` applies commands to it.
+"""The data of the state machine, and the queries on it. `machine.py` applies commands to it.
 
 The state is copy-on-write. `freeze` returns an immutable view almost at once, so that one thread
 can write a snapshot while another applies batches. Every change of an election must therefore start
@@ -31,15 +31,9 @@ from quorate_replication.state.meetings.meeting import Meeting, Meetings
 from quorate_replication.state.office_store import FrozenOfficeStore, OfficeStore
 from quorate_replication.state.quotas import Creators, Quotas
 from quorate_replication.state.relays import Relay, Relays
-from quorate_replication.state.roll.signed import (
-    ClusterRoll,
-    Freeze,
-    FreezeRules,
-    Freezes,
-    FrozenRollLog,
-    SignedRoll,
-    Signer,
-)
+from quorate_replication.state.roll.freezes import Freeze, FreezeRules, Freezes
+from quorate_replication.state.roll.signed import ClusterRoll, FrozenRollLog, SignedRoll
+from quorate_replication.state.roll.signers import Signer
 from quorate_replication.state.roll.voters import Roll, Voter
 
 
@@ -66,23 +60,28 @@ class FrozenElections:
     forgotten: int = 0
     """The forgetting counter."""
     forgotten_by_commands: int = 0
-    """The part of it that does not follow from the elections."""
+    """The part of that counter that does not follow from the elections."""
     electorates: tuple[FrozenElectorate, ...] = ()
     retired_electorates: tuple[bytes, ...] = ()
     restores: tuple[Restore, ...] = ()
 
     def dismantle(self) -> Iterator[None]:
         """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
+        # These views keep the large maps alive, so that freeing an election frees none at once.
         elections = [election for _, election in self.elections.in_order()]
-        ballots = [election.participation.freeze() for election in elections]
-        late = [election.late.freeze() for election in elections if election.late]
+        participations = [election.participation.freeze() for election in elections]
+        late_requests = [election.late.freeze() for election in elections if election.late]
         boxes = [election.box.copy() for election in elections]
+
         yield from self.elections.dismantle()
-        entries = (each.voters for each in self.electorates)
-        for view in (self.voters, self.office.changes, *ballots, *entries):
-            yield from view.dismantle()
-        for latecomers in late:
-            yield from latecomers.dismantle()
+        yield from self.voters.dismantle()
+        yield from self.office.changes.dismantle()
+        for participation in participations:
+            yield from participation.dismantle()
+        for electorate in self.electorates:
+            yield from electorate.voters.dismantle()
+        for requests_by_voter in late_requests:
+            yield from requests_by_voter.dismantle()
         for box in boxes:
             yield from box.dismantle()
 
@@ -94,36 +93,50 @@ class StateStore:
         self.clock = ClusterClock()
         self.cluster_config: ClusterConfig | None = None
         """The latest committed cluster configuration, if the log has one."""
+
+        # Who may vote.
         self.roll = Roll()
         self.freezes = Freezes()
-        self.signed = ClusterRoll(self.roll, FreezeRules(self.freezes, self._sealed_ballot))
+        self.signed = ClusterRoll(self.roll, FreezeRules(self.freezes, self._find_sealed_ballot))
+        """The signed part of `roll`, with its log and the officers' certificates."""
         self.electorates = Electorates(self.signed.signers)
+
+        # What officers have set and done.
         self.creators = Creators()
         self.retention_s = 0
         """How long a finished election's ballots are kept; 0 means for ever."""
         self.restores: tuple[Restore, ...] = ()
-        """Those that no officer has dealt with yet, oldest first."""
+        """The restores from a backup that no officer has dealt with yet, oldest first."""
         self.withdrawals = Withdrawals()
         self.audit_log = AuditLog()
+        self.office = OfficeStore()
+
+        # Elections and meetings.
         self.drafts = SortedMap[bytes]()
         """Definitions of elections that are not announced yet, by name."""
         self.elections = SortedMap[Election]()
         self.relays = Relays(self._is_final)
         self.meetings = Meetings()
-        self.office = OfficeStore()
+
+        # A cache compares one of these objects by identity, to learn whether it is out of date.
         self.listing_version = object()
-        """Replaced whenever an election is added or removed, to invalidate caches by name."""
+        """Replaced whenever an election is added, removed or made public."""
         self.version = object()
-        """Replaced by a new configuration, and commands but ballots, check-ins and `office`'s."""
+        """Replaced by a new cluster configuration and by most commands.
+
+        Ballots, check-ins and the commands of the officers' store leave it as it is.
+        """
         self.attendance_version = object()
         """Replaced by every check-in that changes who is present."""
+
+        # Indexes, caches and counters.
         self.quotas = Quotas()
         self.cast: list[AcceptedBallot] = []
         """Sealed ballots that the last batch accepted. Nodes sign receipts for them."""
         self.audits: dict[bytes, tuple[ActionAuditor, int]] = {}
-        """A cache: each sealed election's audit, and the number of rows that it has read."""
-        self._sealed: dict[bytes, str] = {}  # names by election hash
-        self._ids: dict[bytes, str] = {}  # names by election id
+        """By election hash, each sealed election's audit and how many rows it has read."""
+        self._names_by_hash: dict[bytes, str] = {}  # of sealed elections
+        self._names_by_id: dict[bytes, str] = {}  # of sealed elections
         self.eligible = EligibleTracker(
             self.signed.voters,
             self.electorates,
@@ -136,18 +149,18 @@ class StateStore:
         self.forgetting = Forgetting(self.elections, lambda: self.clock.now_us)
         self.uncounted: dict[str, None] = {}
         """Names of elections that are over, and have no result yet: an ordered set."""
-        self._ends = DeadlineHeap()
-        self._openings = DeadlineHeap()
-        self._closings = DeadlineHeap()
-        self._unshared: set[str] = set()  # elections that no frozen state has
+        self._ends = DeadlineHeap()  # for `next_close_us`
+        self._openings = DeadlineHeap()  # for `next_end_us`
+        self._closings = DeadlineHeap()  # for `due_to_close`
+        self._unshared: set[str] = set()  # names of the elections that no frozen view shares
 
     # ------------------------------------------------------------------ changing
 
     def add_election(self, election: Election) -> None:
         """Add an election whose name is free."""
         if holds(election, SealedBox):
-            self._sealed[election.box.e] = election.name
-            self._ids[election.box.terms.election_id] = election.name
+            self._names_by_hash[election.box.e] = election.name
+            self._names_by_id[election.box.terms.election_id] = election.name
         self.elections[election.name] = election
         self.listing_version = object()
         self._unshared.add(election.name)
@@ -189,15 +202,16 @@ class StateStore:
     def due_to_close(self) -> list[Election]:
         """Return the elections that have ended since the last call, in the order of their ends.
 
-        The heap also holds former ends, but not after a restart, so these must not affect the
-        result.
+        The heap also holds ends that have since been moved. A node that has loaded a snapshot lacks
+        those, so they must not affect the result.
         """
         names = set(self._closings.passed(self.clock.now_us))
-        over = [self.elections[name] for name in names if name in self.elections]
-        in_order = sorted(over, key=lambda election: (election.end_us, election.name))
-        return [election for election in in_order if self._must_close(election)]
+        candidates = [self.elections[name] for name in names if name in self.elections]
+        candidates.sort(key=lambda election: (election.end_us, election.name))
+        return [election for election in candidates if self._must_close(election)]
 
     def _must_close(self, election: Election) -> bool:
+        """Return whether the cluster clock has ended an election's present phase."""
         if election.annulled_because:
             return False
         if election.awaits_paper:
@@ -205,7 +219,10 @@ class StateStore:
         return election.box.logs_close and not election.box.closed and self.is_closed(election)
 
     def await_paper(self, election: Election) -> bool:
-        """End only online voting, if paper may still come. Return false if it must close."""
+        """End only online voting, if paper ballots may still come.
+
+        Return false, and change nothing, if none may come. The caller must then close the election.
+        """
         if election.closes_us <= max(election.end_us, self.clock.now_us):
             return False
         election = self.mutable(election)
@@ -256,12 +273,17 @@ class StateStore:
             self.forgetting.record()
 
     def _drop_own_electorate(self, election: Election) -> bool:
-        is_own = self.meetings.of_vote(election.name) is None
-        return is_own and self.electorates.drop(election.electorate_id)
+        """Drop an election's electorate unless it is a meeting's. Return whether one is dropped."""
+        if self.meetings.of_vote(election.name) is not None:
+            return False
+        return self.electorates.drop(election.electorate_id)
 
-    def _delete_unused_attendance(self, vote: str) -> bool:
-        """Delete the attendance of a vote's meeting if only deleted votes remain. Return if so."""
-        meeting = self.meetings.of_vote(vote)
+    def _delete_unused_attendance(self, vote_name: str) -> bool:
+        """Delete the attendance of a vote's meeting, once all its opened votes are deleted.
+
+        The meeting's relay and electorate go with it. Return whether it was deleted.
+        """
+        meeting = self.meetings.of_vote(vote_name)
         if meeting is None or not meeting.is_attendance_deleted:
             return False
         self.meetings.delete_attendance(meeting)
@@ -270,18 +292,22 @@ class StateStore:
         return True
 
     def _queue_for_count(self, election: Election) -> None:
+        """List an election under `uncounted`, if it is closed and the nodes must still count it."""
         if not holds(election, ContestBox) or election.annulled_because:
             return
         if election.box.closed and not election.box.result:
             self.uncounted[election.name] = None
 
-    def transfer(self, election: Election, to: str, since: int) -> None:
-        """Make another voter the election's creator. An empty name means nobody."""
+    def transfer(self, election: Election, creator: str, since: int) -> None:
+        """Make another voter the election's creator. An empty name means nobody.
+
+        `since` is that voter's `Voter.since`.
+        """
         election = self.mutable(election)
         self.quotas.release(election.creator, election.name, election.text_bytes)
-        election.creator = to
+        election.creator = creator
         election.creator_since = since
-        self.quotas.add(to, election.name, election.text_bytes)
+        self.quotas.add(creator, election.name, election.text_bytes)
 
     # ------------------------------------------------------------------ reading
 
@@ -291,11 +317,17 @@ class StateStore:
 
     def access(self, name: str) -> Access:
         """Return who may read an election, a meeting or a meeting's vote."""
-        found = self.meetings.of_vote(name) or self.meetings.get(name) or self.elections.get(name)
-        return PUBLIC if found is None else found.access
+        meeting = self.meetings.of_vote(name) or self.meetings.get(name)
+        if meeting is not None:
+            return meeting.access
+        election = self.elections.get(name)
+        return PUBLIC if election is None else election.access
 
     def roll_of(self, electorate_id: bytes) -> SignedRoll:
-        """Return an electorate, which is empty if it is unknown; for no id, the cluster's roll."""
+        """Return an electorate, or the cluster's roll if the id is empty.
+
+        An unknown id gives an empty electorate.
+        """
         return self.electorates.get_or_empty(electorate_id) if electorate_id else self.signed
 
     def login(self, bearer: pb.Bearer) -> Voter | None:
@@ -303,26 +335,32 @@ class StateStore:
         return self.roll_of(bearer.electorate).roll.bearer(bearer.voter_name, bearer.key_version)
 
     def entry_for(self, electorate_id: bytes, bearer: pb.Bearer) -> Voter | None:
-        """Return for whom a login acts in an electorate, or on the roll if the id is empty.
+        """Return the entry for which a login acts in an electorate, or on the roll for no id.
 
-        The token of an electorate is good only there. One of the roll acts for an entry only while
-        both have the same login key, so an old invitation does not vote in a new election.
+        The token of an electorate is good only there. A token of the roll acts for an entry only
+        while both have the same login key, so an old invitation does not vote in a new election.
         """
         voter = self.login(bearer)
         if voter is None or bearer.electorate == electorate_id:
             return voter
-        entry = None if bearer.electorate else self.roll_of(electorate_id).roll.get(voter.name)
-        return entry if entry is not None and entry.public_key == voter.public_key else None
+        if bearer.electorate:
+            return None
+        entry = self.roll_of(electorate_id).roll.get(voter.name)
+        if entry is None or entry.public_key != voter.public_key:
+            return None
+        return entry
 
-    def sealed(self, e: bytes) -> Election[SealedBox] | None:
+    def sealed(self, election_hash: bytes) -> Election[SealedBox] | None:
         """Return the sealed election with this election hash."""
-        return self._sealed_named(self._sealed.get(e, ""))
+        return self._sealed_by_name(self._names_by_hash.get(election_hash, ""))
 
     def all_sealed(self) -> list[Election[SealedBox]]:
         """Return every sealed election, the oldest first."""
-        return list(filter(None, map(self.sealed, self._sealed)))
+        elections = map(self.sealed, self._names_by_hash)
+        return [election for election in elections if election is not None]
 
-    def _sealed_ballot(self, election_id: bytes, voter: str) -> tuple[SealedBox | None, bytes]:
+    def _find_sealed_ballot(self, election_id: bytes, voter: str) -> tuple[SealedBox | None, bytes]:
+        """Return a sealed election's box, and a voter's ballot in it or b""."""
         election = self.by_id(election_id)
         if election is None:
             return None, b""
@@ -330,13 +368,16 @@ class StateStore:
 
     def by_id(self, election_id: bytes) -> Election[SealedBox] | None:
         """Return the sealed election that was announced under an id."""
-        return self._sealed_named(self._ids.get(election_id, ""))
+        return self._sealed_by_name(self._names_by_id.get(election_id, ""))
 
     def _is_final(self, election_id: bytes) -> bool:
+        """Return whether the sealed election with this id is confirmed or annulled."""
         election = self.by_id(election_id)
-        return election is not None and bool(election.annulled_because or election.box.last_actions)
+        if election is None:
+            return False
+        return bool(election.annulled_because) or election.box.last_actions is not None
 
-    def _sealed_named(self, name: str) -> Election[SealedBox] | None:
+    def _sealed_by_name(self, name: str) -> Election[SealedBox] | None:
         election = self.elections.get(name)
         return election if holds(election, SealedBox) else None
 
@@ -344,24 +385,24 @@ class StateStore:
         """Return an immutable view, which another thread may read while this one applies."""
         self._unshared.clear()
         return FrozenElections(
-            self.clock.copy(),
-            self.cluster_config,
-            self.creators,
-            self.withdrawals.freeze(),
-            self.audit_log.freeze(),
-            self.drafts.freeze(),
-            self.roll.freeze(),
-            self.signed.log.freeze(),
-            self.signed.signers.freeze(),
-            self.freezes.frozen(),
-            self.elections.freeze(),
-            self.office.freeze(),
-            self.relays.freeze(),
-            self.meetings.freeze(),
+            clock=self.clock.copy(),
+            cluster_config=self.cluster_config,
+            creators=self.creators,
+            withdrawals=self.withdrawals.freeze(),
+            audit_log=self.audit_log.freeze(),
+            drafts=self.drafts.freeze(),
+            voters=self.roll.freeze(),
+            roll_log=self.signed.log.freeze(),
+            signers=self.signed.signers.freeze(),
+            freezes=self.freezes.frozen(),
+            elections=self.elections.freeze(),
+            office=self.office.freeze(),
+            relays=self.relays.freeze(),
+            meetings=self.meetings.freeze(),
             retention_s=self.retention_s,
             forgotten=self.forgetting.counter,
             forgotten_by_commands=self.forgetting.recorded,
-            electorates=tuple(each.freeze() for each in self.electorates),
+            electorates=tuple(electorate.freeze() for electorate in self.electorates),
             retired_electorates=tuple(self.electorates.retired),
             restores=self.restores,
         )
@@ -376,9 +417,11 @@ class StateStore:
 
     def count_facts(self, election: Election[ContestBox]) -> CountFacts:
         """Return what an election's count needs besides its box. The close fixes all of it."""
-        size = self.eligible.size(election)
+        eligible = self.eligible.size(election)
         paper = None if election.paper is None else election.paper.totals
-        return CountFacts(election.voted, size, election.box.withdrawn, election.presence, paper)
+        return CountFacts(
+            election.voted, eligible, election.box.withdrawn, election.presence, paper
+        )
 
     def open_until(self, name: str) -> int | None:
         """Return the end of the election of that name; None if it is over, or there is none."""
@@ -387,13 +430,15 @@ class StateStore:
 
     def page(self, after: str, size: int) -> Page[Election]:
         """Return up to `size` elections whose names come after `after`, in order."""
-        return paginate(((e.name, e, e.listed_bytes) for e in self.elections.after(after)), size)
+        elections = self.elections.after(after)
+        records = ((election.name, election, election.listed_bytes) for election in elections)
+        return paginate(records, size)
 
     def records(self) -> int:
         """Return the state's approximate size: names on all rolls, elections and ballots."""
-        entries = sum(len(each.roll) for each in self.electorates)
-        cast = sum(len(election.participation) for election in self.elections.values())
-        return len(self.roll) + entries + len(self.elections) + cast
+        entries = sum(len(electorate.roll) for electorate in self.electorates)
+        ballots = sum(len(election.participation) for election in self.elections.values())
+        return len(self.roll) + entries + len(self.elections) + ballots
 
     def in_order(self) -> list[Election]:
         """Return every election by name."""
@@ -409,11 +454,13 @@ class StateStore:
         return self._ends.first(self._is_due_at)
 
     def _opens_at(self, name: str, opens_us: int) -> bool:
+        """Return whether an entry of `_openings` is still current."""
         election = self.elections.get(name)
         if election is None or self.is_closed(election):
             return False
         return election.box.opens_us == opens_us and not election.has_opened(self.clock.now_us)
 
     def _is_due_at(self, name: str, due_us: int) -> bool:
+        """Return whether an entry of `_ends` is still current."""
         election = self.elections.get(name)
         return election is not None and not self.is_over(election) and election.due_us == due_us

@@ -1,7 +1,8 @@
 """Ballot boxes: the part of an election that depends on its kind.
 
 - `simple`: one choice from a list, as a voter creates it. It keeps a tally.
-- `contest`: the questions of an officer's definition. It keeps a profile of the answers.
+- `contest`: the questions of an officer's definition. It keeps profiles: how often each distinct
+  answer was given.
 - `sealed`: encrypted ballots. It keeps the attestations and the decryption steps.
 
 Code that applies to every election uses the `BallotBox` interface. A command for one kind, such as
@@ -22,7 +23,7 @@ from quorate_proto.internal import snapshot_pb2 as pb
 
 
 class BoxSummary(NamedTuple):
-    """What queries show of a box. It takes constant time to make, and any thread may read it."""
+    """The part of a box that queries show. It is made in constant time; any thread may read it."""
 
     groups: Callable[[], Sequence[str]]
     terms: Callable[[], Definition]
@@ -30,7 +31,7 @@ class BoxSummary(NamedTuple):
     definition: bytes = b""
     """An officer's definition of an unsealed election."""
     e: bytes = b""
-    """The hash of a sealed election."""
+    """The election hash of a sealed election."""
     counts: Sequence[int] = ()
     """The votes for each choice, if the box keeps a tally."""
     counted: bool = False
@@ -117,16 +118,19 @@ class BallotBox(Protocol):
         ...
 
     def extra_records(self) -> Iterator[pb.SnapshotRecord]:
-        """Yield the snapshot records that hold whatever does not fit into that one."""
+        """Yield the further snapshot records, for the data that does not fit into that record."""
         ...
 
 
+# A vote is a list of answers, and an answer is a list of numbers. In a ranking, an inner list holds
+# the choices that share a rank.
 _NUMBER = r"(?:-1|0|[1-9][0-9]{0,5})"
 _RANK = rf"(?:{_NUMBER}|\[{_NUMBER}(?:,{_NUMBER})*\])"
 _ANSWER = rf"\[(?:{_RANK}(?:,{_RANK})*)?\]"
 _VOTE = re.compile(rf"\[{_ANSWER}(?:,{_ANSWER})*\]".encode())
 """Matches only canonical JSON, so a vote need not be encoded again for comparison."""
 _PAPER = re.compile(rf"\[(?:{_ANSWER}|{SPOILT})(?:,(?:{_ANSWER}|{SPOILT}))*\]".encode())
+"""Like `_VOTE`, but an answer may be spoilt."""
 
 
 class VoteError(ValueError):
@@ -140,13 +144,15 @@ def read_vote(
 
     Only an answer `on_paper` can be spoilt.
     """
-    if not (_PAPER if on_paper else _VOTE).fullmatch(vote):
+    pattern = _PAPER if on_paper else _VOTE
+    if not pattern.fullmatch(vote):
         raise VoteError("a vote is a list of answers, lists of whole numbers, in canonical JSON")
-    given: list[object] = json.loads(vote)
-    if len(given) != len(questions):
-        raise VoteError(f"there are {len(questions)} questions, and {len(given)} answers")
+    answers: list[object] = json.loads(vote)
+    if len(answers) != len(questions):
+        raise VoteError(f"there are {len(questions)} questions, and {len(answers)} answers")
+
     packed: list[bytes] = []
-    for number, (question, answer) in enumerate(zip(questions, given, strict=True), 1):
+    for number, (question, answer) in enumerate(zip(questions, answers, strict=True), 1):
         if answer == SPOILT:
             packed.append(SPOILT_PACKED)
         elif error := check(question, answer):

@@ -1,12 +1,13 @@
 """The ballot box of an election that an officer announced with a definition.
 
-Rule 1: the profiles count how often each answer was given. They share no order with who voted.
+Rule 1: a profile counts how often each answer to a question was given. Its order reveals nothing
+about who gave which.
 Rule 2: who answered what is kept only if voters may vote again, and only until online voting
 ends. A roll call keeps it by the member's number, until the ballots are deleted.
-Rule 3: withdrawals end at the close, so every count of a closed box has the same input.
+Rule 3: no candidate withdraws after the close, so every count of a closed box has the same input.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from itertools import chain
@@ -41,35 +42,47 @@ _CACHE_SIZE = 128
 @lru_cache(_CACHE_SIZE)
 def parse_definition(definition: bytes) -> Definition:
     """Parse a definition. Raises ValueError with a message for users."""
-    read = Definition.from_json(from_json(definition))
-    if to_json(read.as_json()) != definition:
+    terms = Definition.from_json(from_json(definition))
+    if to_json(terms.as_json()) != definition:
         raise ValueError("definition: a field has its default value; leave it out")
-    return read
+    return terms
 
 
 def profile_layout(terms: Definition) -> tuple[tuple[int, bool], ...]:
-    """Return for each profile the number of its question, and whether it adds up weights.
+    """Return for each profile the index of its question, and whether it adds up weights.
 
-    Each question has one. Those with a majority by heads have a second one, at the end.
+    Each question has one profile. A question that also needs a majority by heads has a second one,
+    which comes after all the first ones.
     """
-    own = enumerate(map(terms.is_weighted, terms.questions))
-    by_heads = ((at, False) for at, each in enumerate(terms.questions) if each.heads_majority)
-    return (*own, *by_heads)
+    layout = list[tuple[int, bool]]()
+    for index, question in enumerate(terms.questions):
+        layout.append((index, terms.is_weighted(question)))
+    for index, question in enumerate(terms.questions):
+        if question.heads_majority:
+            layout.append((index, False))
+    return tuple(layout)
+
+
+class _Weighting(NamedTuple):
+    """Whether anything in a definition uses the voters' weights, and its `profile_layout`."""
+
+    uses_weights: bool
+    layout: tuple[tuple[int, bool], ...]
 
 
 @lru_cache(_CACHE_SIZE)
-def _weighting(definition: bytes) -> tuple[bool, tuple[tuple[int, bool], ...]]:
-    """Return whether anything uses the voters' weights, and the layout of the profiles."""
+def _weighting(definition: bytes) -> _Weighting:
     terms = parse_definition(definition)
-    return terms.uses_weights, profile_layout(terms)
+    return _Weighting(terms.uses_weights, profile_layout(terms))
 
 
 class CountFacts(NamedTuple):
-    """What a count needs besides the definition and the answers. `withdrawn` is by question id."""
+    """The facts that a count needs besides the definition and the answers."""
 
     voted: Headcount
     electorate: Headcount
     withdrawn: Mapping[str, Sequence[int]]
+    """The candidates who withdrew, by question id."""
     presence: Presence | None = None
     paper: PaperTotals | None = None
 
@@ -111,21 +124,22 @@ class ContestBox:
     replaced: SortedMap[tuple[bytes, ...]] = field(default_factory=SortedMap[tuple[bytes, ...]])
     """By voter, the request ids of their replaced ballots, oldest first."""
     roll_call: SortedMap[bytes] = field(default_factory=SortedMap[bytes])
-    """Like `answers`, by `roll_call_key`."""
+    """The answers of a roll call, each an `AnswerState`, by `roll_call_key`."""
     closed: bool = False
 
     result: bytes = b""
     """The digest of the result that the nodes counted."""
     published: bool = False
     withdrawn: Mapping[str, tuple[int, ...]] = field(default_factory=dict[str, tuple[int, ...]])
-    """The candidates who withdrew, by question id. Replaced, never changed, as is the next."""
+    """The candidates who withdrew, by question id. Copies share it, so it is only ever replaced."""
     casting_votes: Mapping[str, bool] = field(default_factory=dict[str, bool])
+    """The chair's yes or no, by question id. It too is only ever replaced."""
 
     @classmethod
     def create(cls, definition: bytes) -> "ContestBox":
         """Return an empty box."""
-        parsed = parse_definition(definition)
-        return cls(definition, [Profile() for _ in profile_layout(parsed)], parsed.opens_us)
+        terms = parse_definition(definition)
+        return cls(definition, [Profile() for _ in profile_layout(terms)], terms.opens_us)
 
     def copy(self) -> "ContestBox":
         return replace(
@@ -154,9 +168,9 @@ class ContestBox:
 
     def summary(self, election_name: str, end_us: int) -> BoxSummary:
         return BoxSummary(
-            lambda: self.groups,
-            lambda: self.terms,
-            self.definition,
+            groups=lambda: self.groups,
+            terms=lambda: self.terms,
+            definition=self.definition,
             counted=bool(self.result),
             published=self.published,
             casting_votes=self.casting_votes,
@@ -172,48 +186,52 @@ class ContestBox:
         return request_id in self.replaced.get(voter, ())
 
     def pack_choice(self, choice: str) -> Sequence[bytes]:
-        """The course's clients vote this way. It works if one choice fills the whole ballot."""
+        """Pack a ballot of the course's clients. That needs a definition that one choice fills."""
         questions = self.terms.questions
         question = questions[0]
-        one = len(questions) == 1 and question.kind == "choosing" and question.min == 1
-        if not one or choice not in question.choices:
+        takes_one_choice = len(questions) == 1 and question.kind == "choosing" and question.min == 1
+        if not takes_one_choice or choice not in question.choices:
             raise VoteError("there is no such choice")
         return (pack(question, (question.choices.index(choice),)),)
 
     def add(self, voter: str, packed: Sequence[bytes], weight: int, replaces: bytes | None) -> None:
         if replaces is not None:
             self.replaced[voter] = (*self.replaced.get(voter, ()), replaces)
-        weight = weight if _weighting(self.definition)[0] else 1
-        if former := self.answers.get(voter):
-            previous = pb.AnswerState.FromString(former)
-            self.tally(previous.packed, previous.weight, -1)
-        self.tally(packed, weight, 1)
-        if self.terms.revote:
-            kept = pb.AnswerState(packed=packed, weight=weight)
-            self.answers[voter] = kept.SerializeToString(deterministic=True)
+        if not _weighting(self.definition).uses_weights:
+            weight = 1
+
+        if previous_answers := self.answers.get(voter):
+            previous = pb.AnswerState.FromString(previous_answers)
+            self.tally(previous.packed, previous.weight, ballots=-1)
+        self.tally(packed, weight, ballots=1)
+
+        if self.terms.revote:  # the voter's next ballot must take this one out again
+            answers = pb.AnswerState(packed=packed, weight=weight)
+            self.answers[voter] = answers.SerializeToString(deterministic=True)
 
     def tally(self, packed: Sequence[bytes], weight: int, ballots: int) -> None:
         """Add equal ballots to the profiles, or take some out if their number is negative."""
         self.weight += ballots * weight
-        layout = _weighting(self.definition)[1]
-        for profile, (question, by_weight) in zip(self.profiles, layout, strict=True):
-            key = packed[question].decode("latin-1")
-            total = profile.get(key, 0) + (ballots * weight if by_weight else ballots)
+        layout = _weighting(self.definition).layout
+        for profile, (question_index, by_weight) in zip(self.profiles, layout, strict=True):
+            answer = packed[question_index].decode("latin-1")
+            votes = ballots * weight if by_weight else ballots
+            total = profile.get(answer, 0) + votes
             if total:
-                profile[key] = total
+                profile[answer] = total
             else:
-                del profile[key]
+                del profile[answer]
 
     def call_roll(self, member: int, packed: Sequence[bytes]) -> None:
         """Keep a member's answers, if this is a roll call."""
         if self.terms.roll_call:
-            kept = pb.AnswerState(packed=packed).SerializeToString(deterministic=True)
-            self.roll_call[roll_call_key(member)] = kept
+            answers = pb.AnswerState(packed=packed).SerializeToString(deterministic=True)
+            self.roll_call[roll_call_key(member)] = answers
 
     def set_hands(self, hands: Hands) -> None:
         """Fill an empty box with the valid totals of a show of hands, and close it."""
         (question,) = self.terms.questions
-        layout = _weighting(self.definition)[1]
+        layout = _weighting(self.definition).layout
         for profile, (_, by_weight) in zip(self.profiles, layout, strict=True):
             for answer, total in hands.profile(question, by_weight=by_weight).items():
                 profile[answer.decode("latin-1")] = total
@@ -221,12 +239,14 @@ class ContestBox:
         self.close()
 
     def profiles_of(self, question: int) -> list[packing.Profile]:
-        """Return a question's one or two profiles, as a count takes them."""
-        return [
-            {packed.encode("latin-1"): votes for packed, votes in profile.in_order()}
-            for profile, (of, _) in zip(self.profiles, _weighting(self.definition)[1], strict=True)
-            if of == question
-        ]
+        """Return the one or two profiles of the question at an index, as a count takes them."""
+        profiles = list[packing.Profile]()
+        layout = _weighting(self.definition).layout
+        for profile, (question_index, _) in zip(self.profiles, layout, strict=True):
+            if question_index == question:
+                entries = profile.in_order()
+                profiles.append({answer.encode("latin-1"): votes for answer, votes in entries})
+        return profiles
 
     def record(self, digest: bytes) -> None:
         """Store the result's digest, and publish it unless an officer must do that."""
@@ -254,13 +274,12 @@ class ContestBox:
         self.roll_call = SortedMap[bytes]()
 
     def dismantle(self) -> Iterator[None]:
-        views: Iterable[SortedView[int] | SortedView[bytes] | SortedView[tuple[bytes, ...]]]
-        views = (
+        views: list[SortedView[int] | SortedView[bytes] | SortedView[tuple[bytes, ...]]] = [
             self.answers.freeze(),
             self.replaced.freeze(),
             self.roll_call.freeze(),
-            *(p.freeze() for p in self.profiles),
-        )
+        ]
+        views += [profile.freeze() for profile in self.profiles]
         return chain.from_iterable(view.dismantle() for view in views)
 
     @classmethod
@@ -271,8 +290,8 @@ class ContestBox:
         box.closed = record.closed
         box.result = record.result
         box.published = record.published
-        box.withdrawn = {each.question_id: tuple(each.choices) for each in record.withdrawn}
-        box.casting_votes = {each.question_id: each.yes for each in record.casting_votes}
+        box.withdrawn = {saved.question_id: tuple(saved.choices) for saved in record.withdrawn}
+        box.casting_votes = {saved.question_id: saved.yes for saved in record.casting_votes}
         return box
 
     def save(self, record: pb.ElectionState) -> None:
@@ -298,14 +317,14 @@ class ContestBox:
             yield pb.SnapshotRecord(profile=profile)
 
     def profile_chunks(self) -> Iterator[pb.ProfileChunk]:
-        """Yield how often each answer was given, question by question."""
-        for question, profile in enumerate(self.profiles):
-            for some in batched(profile.in_order(), PARTICIPANTS_PER_RECORD):
+        """Yield how often each answer was given, profile by profile."""
+        for profile_index, profile in enumerate(self.profiles):
+            for answers in batched(profile.in_order(), PARTICIPANTS_PER_RECORD):
                 entries = (
                     pb.ProfileEntry(packed=packed.encode("latin-1"), weight=weight)
-                    for packed, weight in some
+                    for packed, weight in answers
                 )
-                yield pb.ProfileChunk(question=question, entries=entries)
+                yield pb.ProfileChunk(question=profile_index, entries=entries)
 
 
 def roll_call_key(member: int) -> str:
@@ -316,6 +335,6 @@ def roll_call_key(member: int) -> str:
 def _answer_chunks(answers: SortedMap[bytes]) -> Iterator[pb.AnswerChunk]:
     for answered in batched(answers.in_order(), ANSWERED_PER_RECORD):
         chunk = pb.AnswerChunk()
-        for name, kept in answered:
-            chunk.voters.add(voter_name=name).MergeFromString(kept)
+        for name, voter_answers in answered:
+            chunk.voters.add(voter_name=name).MergeFromString(voter_answers)
         yield chunk

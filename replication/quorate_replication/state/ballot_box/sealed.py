@@ -1,6 +1,8 @@
 """The ballot box of a sealed election: its trustees' documents, attestations and decryption steps.
 
-The ballots themselves are in `Election.participation`, each as `signature | ballot`.
+The ballots themselves are in `Election.participation`, each as its signature followed by the
+ciphertext. The board is the public list of those ballots. Trustees decrypt it one layer at a time,
+and each layer is a step. A head is the number of rows of a log, with their Merkle root.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -26,16 +28,16 @@ from quorate_replication.state.ballot_box import BoxSummary, VoteError
 from quorate_replication.state.limits import SEALED_PER_RECORD
 
 _CACHE_SIZE = 64
+SIGNATURE_BYTES = 64
+_COUNT_BYTES = 8
+_HEAD_BYTES = _COUNT_BYTES + 32
+"""The subject of a board's attestation: the number of its ballots, and their Merkle root."""
 
 
 @lru_cache(_CACHE_SIZE)
 def parse_sealed_definition(definition: bytes) -> Definition:
     """Parse a sealed election's definition. Raises ValueError with a message for users."""
     return Definition.read(definition)
-
-
-SIGNATURE_BYTES = 64
-_HEAD_BYTES = 8 + 32
 
 
 class StepFile(NamedTuple):
@@ -49,7 +51,7 @@ class StepFile(NamedTuple):
 
 
 class Step(NamedTuple):
-    """One decrypted layer."""
+    """One decrypted layer: the hash of its step, and its files in the order of their weights."""
 
     step: bytes
     files: tuple[StepFile, ...]
@@ -61,18 +63,29 @@ class Attested:
 
     subject: bytes
     signatures: tuple[tuple[int, bytes], ...]
+    """Each node's number and signature, in the order of the numbers."""
 
 
 class Restored(NamedTuple):
-    """See `commands.restored`, and `RestoredState` in `snapshot.proto`."""
+    """The state of an election that was not final in the backup from which a cluster was restored.
+
+    `commands/restored.py` has the rules.
+    """
 
     shared: int
+    """The log in the election's record begins with this many rows of its chain."""
     adopted: tuple[bytes, ...]
+    """That log continues with these rows."""
     since: int
+    """That log ends with the election's own rows, from this position of the audit log on."""
     is_held: bool
+    """Whether no officer has stated yet that the old cluster is gone."""
     registrar: bytes
+    """The id of the former registrar if their key was restored; otherwise empty."""
     can_sign: bool
+    """Whether a majority of the definition's receipt keys was restored."""
     escrow: bytes
+    """Those keys, encrypted to the backups' key, for another restore."""
 
 
 @dataclass(slots=True)
@@ -85,12 +98,15 @@ class SealedBox:
 
     definition: bytes
     accepts: bytes
+    """The trustees' acceptances of the definition, as canonical JSON."""
     checked: bytes
+    """The trustees' signatures on all acceptances, as canonical JSON."""
     act: bytes
     """The audit log row of the announcement."""
     roll: Head | None = None
-    """The roll's head at the close. `actions` is the audit log's, and ends with the closing row."""
+    """The roll's head at the close."""
     actions: Head | None = None
+    """The audit log's head at the close. Its last row is the closing row."""
     board_actions: Head | None = None
     """The audit log's head when a majority had signed the board."""
     counted_actions: Head | None = None
@@ -108,10 +124,10 @@ class SealedBox:
     """The total weight of all ballots, for a quorum. Kept only if the definition has version 3."""
     restored: Restored | None = None
     meeting_terms: bytes = b""
-    """Of a meeting's vote with an electorate: the terms as they were at the announcement."""
+    """For a meeting's vote with an electorate, the meeting's terms at the announcement."""
 
     def copy(self) -> "SealedBox":
-        pending = {what: signed.copy() for what, signed in self.pending.items()}
+        pending = {statement: signatures.copy() for statement, signatures in self.pending.items()}
         return replace(self, attested=self.attested.copy(), pending=pending)
 
     @property
@@ -123,6 +139,11 @@ class SealedBox:
     def e(self) -> bytes:
         """The election hash."""
         return self.terms.e
+
+    @property
+    def class_weights(self) -> set[int]:
+        """The weights that a ballot can have: one for each class of the definition."""
+        return {weight_class.weight for weight_class in self.terms.classes}
 
     @property
     def is_announced(self) -> bool:
@@ -142,8 +163,8 @@ class SealedBox:
     @property
     def outcome(self) -> bytes:
         """The hash of the outcome that a majority has counted; empty until then."""
-        counted = self.attested.get(Attest.KIND_OUTCOME)
-        return b"" if counted is None else counted.subject
+        attested = self.attested.get(Attest.KIND_OUTCOME)
+        return b"" if attested is None else attested.subject
 
     @property
     def chain(self) -> bytes:
@@ -152,39 +173,53 @@ class SealedBox:
 
     def record_log(self, log: FrozenAuditLog) -> FrozenAuditLog:
         """Return the audit log as this election's record and its signed heads have it."""
-        chain = log.chain(self.chain)
-        if self.meeting_terms and (first := next(iter(chain), None)) is not None:
-            chain = chain.branch(0, (*self._preamble(log, first.position), *chain.rows()))
-        if (restored := self.restored) is None:
-            return chain
-        return chain.branch(restored.shared, (*restored.adopted, *self._rows_since(log, restored)))
+        record_log = log.chain(self.chain)
 
-    def _preamble(self, log: FrozenAuditLog, end: int) -> Iterator[bytes]:
+        # The record of a meeting's vote begins with the meeting's own rows.
+        first_entry = next(iter(record_log), None) if self.meeting_terms else None
+        if first_entry is not None:
+            rows = [*self._meeting_rows(log, first_entry.position), *record_log.rows()]
+            record_log = record_log.branch(0, rows)
+
+        restored = self.restored
+        if restored is not None:
+            rows = [*restored.adopted, *self._rows_since(log, restored)]
+            record_log = record_log.branch(restored.shared, rows)
+        return record_log
+
+    def _meeting_rows(self, log: FrozenAuditLog, end: int) -> Iterator[bytes]:
         """Yield the meeting's rows before a position, except the openings of other votes."""
-        title = self.terms.title
-        for _, row, _, position in log.chain(self.terms.electorate_id):
-            is_opening = row.endswith(b'"what":"meeting-open"}')
-            if position < end and (not is_opening or read_row(row).payload["vote"] == title):
-                yield row
+        for entry in log.chain(self.terms.electorate_id):
+            if entry.position >= end:
+                return
+            is_opening = entry.row.endswith(b'"what":"meeting-open"}')
+            if not is_opening or read_row(entry.row).payload["vote"] == self.terms.title:
+                yield entry.row
 
     def is_ahead_of_record(self, log: FrozenAuditLog) -> bool:
         """Return whether an officer whom the definition does not know has acted since a restore."""
-        if (restored := self.restored) is None or restored.registrar:
+        restored = self.restored
+        if restored is None or restored.registrar:
             return False
-        return any(map(row_signer, self._rows_since(log, restored)))
+        return any(row_signer(row) for row in self._rows_since(log, restored))
 
     def may_be_signed(self, log: FrozenAuditLog) -> bool:
-        """Return whether nodes may take openings and sign statements. A restore can forbid it."""
-        if (restored := self.restored) is None:
+        """Return whether nodes may accept steps and sign statements. A restore can forbid it."""
+        restored = self.restored
+        if restored is None:
             return True
         return restored.can_sign and not restored.is_held and not self.is_ahead_of_record(log)
 
     def _rows_since(self, log: FrozenAuditLog, restored: Restored) -> Iterator[bytes]:
-        named = b'"election":"%b"' % to_base64(self.e).encode()
-        return (row for row in log.rows(restored.since) if named in row)
+        """Yield the rows that name this election, and were added since the restore."""
+        election_field = b'"election":"%b"' % to_base64(self.e).encode()
+        return (row for row in log.rows(restored.since) if election_field in row)
 
     def message(self, kind: int, subject: bytes) -> bytes | None:
-        """Return the bytes that nodes sign, or None if there is nothing to sign yet."""
+        """Return the bytes that nodes sign for an attestation.
+
+        Return None if the subject does not fit the kind, or the election has not come that far.
+        """
         terms = self.terms
         if kind == Attest.KIND_ANNOUNCED and not subject:
             return signed_messages.announced(terms.election_id, terms.e)
@@ -193,24 +228,35 @@ class SealedBox:
                 return None
             return signed_messages.board(terms.e, board_head(subject), self.roll, self.actions)
         if kind == Attest.KIND_OUTCOME and len(subject) == len(terms.e):
-            return signed_messages.outcome(terms.e, subject) if self.counted_actions else None
-        if kind == Attest.KIND_FINAL and not subject:
-            last = self.last_actions
-            return None if last is None else signed_messages.final(terms.e, last)
+            if self.counted_actions is None:
+                return None
+            return signed_messages.outcome(terms.e, subject)
+        if kind == Attest.KIND_FINAL and not subject and self.last_actions is not None:
+            return signed_messages.final(terms.e, self.last_actions)
         return None
 
+    def drop_pending(self, kind: int) -> None:
+        """Discard the signatures of one kind that are not a majority."""
+        self.pending = {
+            (other_kind, subject): signatures
+            for (other_kind, subject), signatures in self.pending.items()
+            if other_kind != kind
+        }
+
     def step_hashes(self) -> list[bytes]:
-        """Return the hash of every step that is complete."""
+        """Return the hash of the attested board, and then that of every complete step."""
         board = self.attested.get(Attest.KIND_BOARD)
         message = None if board is None else self.message(Attest.KIND_BOARD, board.subject)
-        return [] if message is None else [digest(message), *(each.step for each in self.steps)]
+        if message is None:
+            return []
+        return [digest(message), *(step.step for step in self.steps)]
 
     def files(self) -> Iterator[tuple[bytes, int]]:
         """Return hash and size of every file that the steps refer to."""
         for step in self.steps:
-            for of in step.files:
-                yield of.list, of.list_size
-                yield of.account, of.account_size
+            for file in step.files:
+                yield file.list, file.list_size
+                yield file.account, file.account_size
 
     @property
     def groups(self) -> tuple[str, ...]:
@@ -228,9 +274,10 @@ class SealedBox:
         return self.terms.questions
 
     def summary(self, election_name: str, end_us: int) -> BoxSummary:
-        return BoxSummary(lambda: self.groups, self._plain_terms, e=self.e)
+        return BoxSummary(groups=lambda: self.groups, terms=self._plain_terms, e=self.e)
 
     def _plain_terms(self) -> PlainDefinition:
+        """Return the definition in the form of an unsealed one, which is what queries show."""
         terms = self.terms
         return PlainDefinition(
             title=terms.title,
@@ -240,7 +287,7 @@ class SealedBox:
             opens_us=terms.opens_us,
             close_by_hand=terms.close_by_hand,
             turnout="officers",
-            weighted=any(each.weight > 1 for each in terms.classes),
+            weighted=any(weight_class.weight > 1 for weight_class in terms.classes),
             description=terms.description,
             codes=terms.codes,
             audience=MEMBERS if terms.audience else PUBLIC,
@@ -260,7 +307,7 @@ class SealedBox:
         """Keep everything: the record of an annulled election needs it."""
 
     def delete_ballots(self) -> None:
-        """Keep the signatures and hashes. By those, nodes find the files that they must remove."""
+        """Keep the signatures and hashes. Nodes find the files to remove by those hashes."""
 
     def total_weight(self, ballots: int) -> int:
         return self.weight or ballots
@@ -278,8 +325,6 @@ class SealedBox:
         return iter(())
 
     def save(self, record: pb.ElectionState) -> None:
-        fewer = {what: tuple(sorted(signed.items())) for what, signed in self.pending.items()}
-        majority = {(kind, of.subject): of.signatures for kind, of in self.attested.items()}
         saved = pb.SealedState(
             definition=self.definition,
             accepts=self.accepts,
@@ -287,90 +332,105 @@ class SealedBox:
             act=self.act,
             weight=self.weight,
             meeting_terms=self.meeting_terms,
-            roll=_head(self.roll),
-            actions=_head(self.actions),
-            board_actions=_head(self.board_actions),
-            counted_actions=_head(self.counted_actions),
-            last_actions=_head(self.last_actions),
-            attests=[
-                pb.AttestState(
-                    kind=kind,
-                    subject=subject,
-                    signatures=[pb.NodeSignature(node=by, signature=given) for by, given in signed],
-                )
-                for (kind, subject), signed in sorted((fewer | majority).items())
-            ],
-            steps=[
-                pb.StepState(
-                    step=step.step, files=[pb.StepFileState(**of._asdict()) for of in step.files]
-                )
-                for step in self.steps
-            ],
+            roll=_save_head(self.roll),
+            actions=_save_head(self.actions),
+            board_actions=_save_head(self.board_actions),
+            counted_actions=_save_head(self.counted_actions),
+            last_actions=_save_head(self.last_actions),
+            attests=self._save_attestations(),
+            steps=[_save_step(step) for step in self.steps],
         )
         if self.restored is not None:
             saved.restored.CopyFrom(pb.RestoredState(**self.restored._asdict()))
         record.sealed.CopyFrom(saved)
 
+    def _save_attestations(self) -> Iterator[pb.AttestState]:
+        """Yield the pending and the complete attestations, sorted by kind and subject."""
+        statements = dict(self.pending)
+        for kind, attested in self.attested.items():
+            statements[kind, attested.subject] = dict(attested.signatures)
+        for kind, subject in sorted(statements):
+            signatures = [
+                pb.NodeSignature(node=node, signature=signature)
+                for node, signature in sorted(statements[kind, subject].items())
+            ]
+            yield pb.AttestState(kind=kind, subject=subject, signatures=signatures)
+
     @classmethod
     def load(cls, state: pb.SealedState) -> "SealedBox":
         """Restore a box from a snapshot. Raises ValueError."""
-        parse_sealed_definition(state.definition)
-        sealed = cls(
+        terms = parse_sealed_definition(state.definition)
+        box = cls(
             definition=state.definition,
             accepts=state.accepts,
             checked=state.checked,
             act=state.act,
             weight=state.weight,
             meeting_terms=state.meeting_terms,
-            roll=_read_head(state, "roll"),
-            actions=_read_head(state, "actions"),
-            board_actions=_read_head(state, "board_actions"),
-            counted_actions=_read_head(state, "counted_actions"),
-            last_actions=_read_head(state, "last_actions"),
+            roll=_load_head(state, "roll"),
+            actions=_load_head(state, "actions"),
+            board_actions=_load_head(state, "board_actions"),
+            counted_actions=_load_head(state, "counted_actions"),
+            last_actions=_load_head(state, "last_actions"),
             steps=tuple(Step(step.step, step_files(step.files)) for step in state.steps),
+            restored=_load_restored(state.restored) if state.HasField("restored") else None,
         )
-        if state.HasField("restored"):
-            of = state.restored
-            log = of.shared, tuple(of.adopted), of.since
-            sealed.restored = Restored(*log, of.is_held, of.registrar, of.can_sign, of.escrow)
         for attest in state.attests:
-            signed = {each.node: each.signature for each in attest.signatures}
-            if len(signed) >= sealed.terms.majority:
-                sealed.attested[attest.kind] = Attested(
-                    attest.subject, tuple(sorted(signed.items()))
-                )
+            signatures = {saved.node: saved.signature for saved in attest.signatures}
+            if len(signatures) >= terms.majority:
+                in_order = tuple(sorted(signatures.items()))
+                box.attested[attest.kind] = Attested(attest.subject, in_order)
             else:
-                sealed.pending[attest.kind, attest.subject] = signed
-        return sealed
+                box.pending[attest.kind, attest.subject] = signatures
+        return box
 
 
 def step_files(files: Iterable[pb.StepFileState | StepFileMessage]) -> tuple[StepFile, ...]:
     """Convert the files of a step in a command or a snapshot."""
     return tuple(
-        StepFile(of.weight, of.list, of.list_size, of.account, of.account_size) for of in files
+        StepFile(file.weight, file.list, file.list_size, file.account, file.account_size)
+        for file in files
     )
 
 
-def _head(head: Head | None) -> pb.HeadState | None:
+def _save_step(step: Step) -> pb.StepState:
+    files = [pb.StepFileState(**file._asdict()) for file in step.files]
+    return pb.StepState(step=step.step, files=files)
+
+
+def _save_head(head: Head | None) -> pb.HeadState | None:
     return None if head is None else pb.HeadState(count=head.count, root=head.root)
 
 
-def _read_head(state: pb.SealedState, member: str) -> Head | None:
-    if not state.HasField(member):  # type: ignore[arg-type]
+def _load_head(state: pb.SealedState, field_name: str) -> Head | None:
+    if not state.HasField(field_name):  # type: ignore[arg-type]
         return None
-    head: pb.HeadState = getattr(state, member)
+    head: pb.HeadState = getattr(state, field_name)
     return Head(head.count, head.root)
+
+
+def _load_restored(record: pb.RestoredState) -> Restored:
+    return Restored(
+        shared=record.shared,
+        adopted=tuple(record.adopted),
+        since=record.since,
+        is_held=record.is_held,
+        registrar=record.registrar,
+        can_sign=record.can_sign,
+        escrow=record.escrow,
+    )
 
 
 def board_head(subject: bytes) -> Head:
     """Decode the subject of a board attestation."""
-    return Head(int.from_bytes(subject[:8]), subject[8:])
+    return Head(int.from_bytes(subject[:_COUNT_BYTES]), subject[_COUNT_BYTES:])
 
 
 class AcceptedBallot(NamedTuple):
     """An accepted sealed ballot, for which nodes sign a receipt."""
 
     election: bytes
+    """The election hash."""
     number: int
     key: bytes
     ballot: bytes
@@ -379,13 +439,14 @@ class AcceptedBallot(NamedTuple):
 
 
 class CastBatch(NamedTuple):
-    """The sealed ballots of one log entry, in its order, and the member that proposed it."""
+    """The sealed ballots of one log entry, in its order, and the node that proposed it."""
 
     proposer: str
     ballots: list[AcceptedBallot]
 
 
-def is_signed_by_voter(e: bytes, key: bytes, cast: bytes) -> bool:
-    """Return whether a stored ballot (`signature | ballot`) has a valid signature."""
-    message = signed_messages.ballot(e, key, cast[SIGNATURE_BYTES:])
-    return is_signed(key, message, cast[:SIGNATURE_BYTES])
+def is_signed_by_voter(election_hash: bytes, key: bytes, signed_ballot: bytes) -> bool:
+    """Return whether a ballot, in the form in which it is stored, has a valid signature."""
+    signature = signed_ballot[:SIGNATURE_BYTES]
+    ciphertext = signed_ballot[SIGNATURE_BYTES:]
+    return is_signed(key, signed_messages.ballot(election_hash, key, ciphertext), signature)

@@ -18,6 +18,7 @@ from quorate_replication.state.limits import PARTICIPANTS_PER_RECORD
 from quorate_replication.state.outcome import Outcome
 
 _PACKED_CHOICES = tuple((bytes([index]),) for index in range(limits.MAX_CHOICES))
+"""By the index of a choice, the packed answers of a ballot for it: one answer of one byte."""
 _CACHE_SIZE = 64
 """Unpacked papers of the elections in use. Each takes at most about 100 kB."""
 
@@ -46,7 +47,7 @@ def check_ballot_paper(
 ) -> Outcome:
     """Return ACCEPTED, or the rejection for a new election's texts.
 
-    `bounded` also limits their total size, as batches do since version 2.
+    `bounded` also limits their total size, which applies since format 2.
     """
     if not groups or not choices:
         return Outcome.GROUPS_OR_CHOICES_MISSING
@@ -54,8 +55,9 @@ def check_ballot_paper(
         return Outcome.NAME_INVALID
     if not are_groups(groups):
         return Outcome.GROUP_INVALID
-    too_many = len(choices) > limits.MAX_CHOICES
-    if too_many or not all(map(limits.is_name, choices)) or len(set(choices)) < len(choices):
+    if len(choices) > limits.MAX_CHOICES or not all(map(limits.is_name, choices)):
+        return Outcome.CHOICES_INVALID
+    if len(set(choices)) < len(choices):
         return Outcome.CHOICES_INVALID
     size = len(name.encode()) + len(pack_ballot_paper(groups, choices))
     if bounded and size > limits.MAX_BALLOT_PAPER_BYTES:
@@ -99,8 +101,10 @@ class SimpleBox:
 
     def summary(self, election_name: str, end_us: int) -> BoxSummary:
         return BoxSummary(
-            lambda: self.groups,
-            lambda: Definition.of_one_choice(election_name, self.choices, self.groups, end_us),
+            groups=lambda: self.groups,
+            terms=lambda: Definition.of_one_choice(
+                election_name, self.choices, self.groups, end_us
+            ),
             counts=tuple(self.tally),
         )
 
@@ -111,7 +115,8 @@ class SimpleBox:
             raise VoteError("there is no such choice") from None
 
     def add(self, voter: str, packed: Sequence[bytes], weight: int, replaces: bytes | None) -> None:
-        self.tally[packed[0][0]] += 1  # one choice of up to 200 is one byte
+        choice_index = packed[0][0]  # see `_PACKED_CHOICES`
+        self.tally[choice_index] += 1
 
     def annul(self) -> None:
         self.tally = [0] * len(self.tally)

@@ -70,9 +70,10 @@ def _earliest_row_us(state: StateStore, act: pb.Act) -> int:
 
 
 def can_name_officer(officer: str, data_format: int) -> bool:
-    """Return whether a row can have this name of an officer. Every row can have none."""
-    fits = len(officer.encode()) <= MAX_OFFICER_BYTES
-    return not officer or (fits and data_format >= DataFormat.V5)
+    """Return whether a row can hold this name of an officer. An empty name always fits."""
+    if not officer:
+        return True
+    return data_format >= DataFormat.V5 and len(officer.encode()) <= MAX_OFFICER_BYTES
 
 
 def row_id(command: pb.Command) -> bytes:
@@ -83,16 +84,18 @@ def row_id(command: pb.Command) -> bytes:
 def chain_of(state: StateStore, name: str) -> bytes:
     """Return the chain for a row that names an election or a meeting by its name.
 
-    It is the shared one, unless that has any of the settings that came with electorates.
+    Other elections' records publish the shared chain. So a row stays out of it if its election or
+    meeting has an electorate, is for members only, or shows officers who has voted.
     """
     meeting = state.meetings.get(name)
+    if meeting is not None and meeting.electorate_id:
+        return UNPUBLISHED
     election = state.elections.get(name)
-    is_apart = (
-        (meeting is not None and meeting.electorate_id)
-        or (holds(election, SealedBox) and election.electorate_id)
-        or (holds(election, ContestBox) and election.box.terms.has_electorate(sealed=True))
-    )
-    return UNPUBLISHED if is_apart else SHARED
+    if holds(election, SealedBox) and election.electorate_id:
+        return UNPUBLISHED
+    if holds(election, ContestBox) and election.box.terms.has_electorate(sealed=True):
+        return UNPUBLISHED
+    return SHARED
 
 
 def chain_of_call(state: StateStore, command: pb.Command) -> bytes:
@@ -106,23 +109,32 @@ def log_unsigned_call(
     state: StateStore, command: pb.Command, reading_us: int, chain: bytes
 ) -> None:
     """Log an officer's unsigned call."""
-    what, fields = _describe_call(command)
-    act = pb.Act(id=row_id(command), what=what, object=to_json(fields))
-    act.by = command.by
-    act.officer = command.officer
+    action_name, fields = _describe_call(command)
+    act = pb.Act(
+        id=row_id(command),
+        what=action_name,
+        object=to_json(fields),
+        by=command.by,
+        officer=command.officer,
+    )
     state.audit_log.add(action_row(state, act, reading_us), act.id, chain)
 
 
 def log_event(
-    state: StateStore, what: str, fields: Mapping[str, object], reading_us: int = 0, *, chain: bytes
+    state: StateStore,
+    event_name: str,
+    fields: Mapping[str, object],
+    reading_us: int = 0,
+    *,
+    chain: bytes,
 ) -> None:
     """Log an event of the cluster."""
-    state.audit_log.add(event_row(state, what, to_json(fields), reading_us), b"", chain)
+    state.audit_log.add(event_row(state, event_name, to_json(fields), reading_us), b"", chain)
 
 
-def event_row(state: StateStore, what: str, payload: bytes, reading_us: int) -> bytes:
+def event_row(state: StateStore, event_name: str, payload: bytes, reading_us: int) -> bytes:
     """Return a row of the cluster itself, which has no id and no signer."""
-    return action_row(state, pb.Act(what=what, object=payload), reading_us)
+    return action_row(state, pb.Act(what=event_name, object=payload), reading_us)
 
 
 def _describe_call(command: pb.Command) -> tuple[str, dict[str, object]]:
@@ -138,13 +150,14 @@ def _describe_call(command: pb.Command) -> tuple[str, dict[str, object]]:
             return "creators", {"everyone": True}
         case "put_roll_batch":
             batch = command.put_roll_batch
-            named = {"electorate": to_base64(batch.electorate)} if batch.electorate else {}
-            return "roll", {"acts": len(batch.acts), "seq": batch.seq, **named}
+            fields: dict[str, object] = {"acts": len(batch.acts), "seq": batch.seq}
+            if batch.electorate:
+                fields["electorate"] = to_base64(batch.electorate)
+            return "roll", fields
         case "register_voter":
             return "register", {"voter": _hash_voter(command, command.register_voter.name)}
         case _:
-            unregistered = command.unregister_voter.name
-            return "unregister", {"voter": _hash_voter(command, unregistered)}
+            return "unregister", {"voter": _hash_voter(command, command.unregister_voter.name)}
 
 
 def _hash_voter(command: pb.Command, name: str) -> str:
@@ -152,9 +165,15 @@ def _hash_voter(command: pb.Command, name: str) -> str:
 
 
 def _request_id(command: pb.Command) -> bytes:
+    """Return a command's request id. A roll batch has none, so other fields stand in for it."""
     kind = command.WhichOneof("kind")
-    if (batch := command.put_roll_batch).electorate:  # a dropped one starts again at 1
-        return b"electorate %d " % batch.seq + batch.electorate + b"".join(batch.acts)
-    if kind == "put_roll_batch":  # its sequence number is unique
-        return b"roll %d" % command.put_roll_batch.seq
-    return b"" if kind is None else getattr(getattr(command, kind), "request_id", b"")
+    if kind is None:
+        return b""
+    if kind != "put_roll_batch":
+        return getattr(getattr(command, kind), "request_id", b"")
+
+    batch = command.put_roll_batch
+    if not batch.electorate:
+        return b"roll %d" % batch.seq
+    # An electorate that was dropped starts again at 1, so its sequence number is not unique.
+    return b"electorate %d " % batch.seq + batch.electorate + b"".join(batch.acts)

@@ -17,7 +17,7 @@ from quorate_record.audit.actions import SECOND_US
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.clock import is_ahead
-from quorate_replication.state.commands.sealed import history_of
+from quorate_replication.state.commands.sealed_audit import history_of
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.meetings.meeting import Meeting
 from quorate_replication.state.outcome import Outcome
@@ -31,11 +31,12 @@ def set_back(state: StateStore, _: SetClockBack, __: pb.Act, batch: pb.Batch) ->
         return Outcome.MALFORMED
     if not is_ahead(state.clock.now_us, to_us):
         return Outcome.ACT_REFUSED
+
     for election in state.in_order():
-        reached_us = max(_reached_times(state, election), default=0)
+        reached_us = max(_reached_times(state, election), default=0)  # rule 2
         if reached_us > max(to_us, election.reached_us):
             state.mutable(election).reached_us = reached_us
-    state.office.shift_ends(to_us - state.clock.now_us)
+    state.office.shift_ends(to_us - state.clock.now_us)  # rule 3
     for meeting in list(state.meetings.by_name.values()):
         _move_times_back(state.meetings.mutable(meeting), to_us)
     state.clock.set_back(to_us)

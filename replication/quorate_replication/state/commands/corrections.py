@@ -1,8 +1,11 @@
-"""The signed actions `notice`, `disputed` and `disclose`, and what results state of corrections.
+"""The signed actions `notice`, `disputed` and `disclose`, and the summary of all corrections.
+
+A notice is a text that officers add to the ballot. A dispute records that a member says that the
+ballot under their entry is not theirs.
 
 Rule 1: a notice comes before the end, and stays for good.
-Rule 2: a dispute is about an entry that has a ballot, or a mark for paper. That stays and counts,
-or the registrar could undo anybody's vote.
+Rule 2: a dispute is about an entry that has a ballot, or a mark for paper. The ballot stays and
+counts, or the registrar could undo anybody's vote.
 """
 
 from typing import NamedTuple, cast
@@ -17,7 +20,11 @@ from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.audit_rows import action_row
 from quorate_replication.state.commands.paper import ballot_weight
-from quorate_replication.state.commands.sealed import has_valid_ballot, history_of, log_if_allowed
+from quorate_replication.state.commands.sealed_audit import (
+    has_valid_ballot,
+    history_of,
+    log_if_allowed,
+)
 from quorate_replication.state.commands.voting import is_in_time
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.outcome import Outcome
@@ -40,25 +47,26 @@ class Summary(NamedTuple):
 
 def corrections_of(state: StateStore, election: Election) -> Summary:
     """Return the corrections of an election of any kind, also after its deletion."""
-    counts = election.corrections
-    extensions = (*election.extensions.values(),)
+    corrections = election.corrections
+    extensions = tuple(election.extensions.values())
     closed_early = False
     if holds(election, SealedBox):
         history = history_of(state, election.box)
         extensions = tuple(history.extensions)
         closed_early = history.closed_early
     elif holds(election, ContestBox) and not election.annulled_because:
-        closed_early = election.end_us < max((election.box.terms.ends_us, *extensions))
+        planned_end_us = max([election.box.terms.ends_us, *extensions])
+        closed_early = election.end_us < planned_end_us
     return Summary(
-        added=counts.added,
-        may_add=counts.may_add,
-        rekeyed=counts.rekeyed,
-        disputed=len(counts.disputed),
-        disputed_weight=sum(counts.disputed.values()),
-        notices=tuple(map(audit_log.read, counts.notices)),
+        added=corrections.added,
+        may_add=corrections.may_add,
+        rekeyed=corrections.rekeyed,
+        disputed=len(corrections.disputed),
+        disputed_weight=sum(corrections.disputed.values()),
+        notices=tuple(map(audit_log.read, corrections.notices)),
         extensions_us=extensions,
         closed_early=closed_early,
-        disputed_marks=election.disputed_marks if counts.disputed else None,
+        disputed_marks=election.disputed_marks if corrections.disputed else None,
     )
 
 
@@ -111,13 +119,20 @@ def record_sealed_dispute(state: StateStore, act: pb.Act, row: Action) -> Outcom
     return outcome
 
 
-def adopt(state: StateStore, e: bytes, row: Action) -> None:
-    """Count a row of an adopted record if it is a dispute. Nothing else here follows the board."""
-    if row.what == "disputed" and (election := state.sealed(e)) is not None:
+def adopt(state: StateStore, election_hash: bytes, row: Action) -> None:
+    """Count a row that is adopted after a restore, if it is a dispute.
+
+    A dispute is the only correction that can come after the board.
+    """
+    if row.what != "disputed":
+        return
+    election = state.sealed(election_hash)
+    if election is not None:
         _add_dispute(state, election, cast("int", row.payload["number"]))
 
 
 def _check_dispute(state: StateStore, election: Election, number: int) -> Outcome:
+    """Return ACCEPTED if the entry with this number can be disputed (rule 2), or the rejection."""
     if election.deletion is not None:
         return Outcome.ELECTION_DELETED
     if not election.electorate_id:
@@ -129,8 +144,11 @@ def _check_dispute(state: StateStore, election: Election, number: int) -> Outcom
         return Outcome.ALREADY_DISPUTED
     if number in election.marks:
         return Outcome.ACCEPTED
-    entitled = election.entitlement  # a login id may have returned to a meeting under a new number
-    has_cast = entry.name in election.participation and (not entitled or number in entitled.voters)
+
+    # Participation is by login id, which may have returned to a meeting under a new number.
+    entitled = election.entitlement
+    was_entitled = entitled is None or number in entitled.voters
+    has_cast = was_entitled and entry.name in election.participation
     if has_cast and holds(election, SealedBox):
         has_cast = has_valid_ballot(state, election, entry)
     return Outcome.ACCEPTED if has_cast else Outcome.HAS_NOT_CAST
@@ -144,9 +162,11 @@ def disclose(state: StateStore, action: Disclose, *_: object) -> Outcome:
     """Make an election, or a meeting with its votes, public for good."""
     if state.meetings.of_vote(action.name) is not None:
         return Outcome.ACT_REFUSED
-    if (meeting := state.meetings.get(action.name)) is not None:
+    meeting = state.meetings.get(action.name)
+    election = state.elections.get(action.name)
+    if meeting is not None:
         state.meetings.mutable(meeting).access = meeting.access.disclosed()
-    elif (election := state.elections.get(action.name)) is not None:
+    elif election is not None:
         state.mutable(election).access = election.access.disclosed()
     else:
         return Outcome.ELECTION_NOT_FOUND

@@ -3,12 +3,12 @@
 Rule 1: a candidate withdraws only before the close. Ballots stay as they are, and later ones may
 still name the candidate. The count skips them.
 Rule 2: a casting vote follows the committed count, which it never changes. A motion has only one.
-Rule 3: an unsealed motion is counted again here, to see that it is tied. It has at most five
-distinct answers. Of a sealed one the state has only the outcome's hash, so the proposing node
-checks the tie, and so does every audit.
-Rule 4: one withheld or uncounted ballot could break any tie, which then takes no casting vote.
+Rule 3: an unsealed motion is counted again here, to see that it is tied. That is quick, since it
+has at most five distinct answers. For a sealed motion the state has only the outcome's hash, so the
+proposing node checks the tie, and so does every audit.
+Rule 4: a tie takes no casting vote if a ballot is withheld or uncounted, since that could break it.
 
-A sealed election keeps both actions only as rows of the audit log, which its history follows.
+A sealed election keeps both actions only as rows of the audit log. Its history is read from those.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -27,7 +27,7 @@ from quorate_record.action_types import (
 from quorate_record.formats.audit_log import Action
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.commands.sealed import history_of, log_if_allowed
+from quorate_replication.state.commands.sealed_audit import history_of, log_if_allowed
 from quorate_replication.state.commands.voting import is_in_time
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.outcome import Outcome
@@ -52,6 +52,7 @@ def withdraw_candidate(
         return choice
     if not is_in_time(state, election, act.id, batch):
         return Outcome.ELECTION_CLOSED
+
     box = state.mutable(election).box
     choices = tuple(sorted((*box.withdrawn.get(action.question, ()), choice)))
     box.withdrawn = {**box.withdrawn, action.question: choices}
@@ -62,7 +63,8 @@ def withdraw_sealed_candidate(state: StateStore, act: pb.Act, row: Action) -> Ou
     """Take a candidate out of the count of a sealed election."""
     election = state.sealed(from_base64(row.payload["election"]))
     if election is not None and not election.annulled_because:
-        choice = _find_candidate(state, election, *read_withdrawal(FieldReader(row.payload)))
+        question_id, candidate = read_withdrawal(FieldReader(row.payload))
+        choice = _find_candidate(state, election, question_id, candidate)
         if isinstance(choice, Outcome):
             return choice
         if not election.accepts_at(state.clock.now_us, row.at_us):
@@ -82,14 +84,20 @@ def give_casting_vote(
         return motion
     if not may_break_ties(election, batch.version):
         return Outcome.NOT_TIED
-    if election.deletion is not None or not _is_tied(state, election, motion):
-        return Outcome.NOT_TIED  # an open tie would have prevented the deletion
+    if election.deletion is not None:  # an open tie would have prevented the deletion
+        return Outcome.NOT_TIED
+    if not _is_tied(state, election, motion):
+        return Outcome.NOT_TIED
+
     state.mutable(election).box.casting_votes = {**box.casting_votes, motion.id: action.yes}
     return Outcome.ACCEPTED
 
 
 def may_break_ties(election: Election, version: int) -> bool:
-    """Return whether rule 4 allows casting votes in an unsealed election. It came with format 7."""
+    """Return whether rule 4 allows casting votes in an unsealed election.
+
+    `version` is the data format. The rule applies from format 7 on.
+    """
     return version < DataFormat.V7 or not election.has_uncounted_paper
 
 
@@ -98,15 +106,18 @@ def has_open_tie(state: StateStore, election: Election[ContestBox]) -> bool:
     box = election.box
     if b'"casting_vote"' not in box.definition:  # so that listing elections parses few of them
         return False
-    motions = (each for each in box.terms.questions if each.casting_vote)
-    return any(_is_tied(state, election, m) for m in motions if m.id not in box.casting_votes)
+    for question in box.terms.questions:
+        is_undecided = question.casting_vote and question.id not in box.casting_votes
+        if is_undecided and _is_tied(state, election, question):
+            return True
+    return False
 
 
 def _is_tied(state: StateStore, election: Election[ContestBox], motion: Question) -> bool:
     box = election.box
     profiles = box.profiles_of(box.terms.questions.index(motion))
     facts = state.count_facts(election)
-    result = facts.count_question(box.terms, motion, profiles, b"")  # it draws no lot
+    result = facts.count_question(box.terms, motion, profiles, lot=b"")  # a motion draws no lot
     return awaits_casting_vote(motion, result)
 
 
@@ -116,9 +127,8 @@ def give_sealed_casting_vote(state: StateStore, act: pb.Act, row: Action) -> Out
     if election is not None and not election.annulled_because:
         question_id, _ = read_casting_vote(FieldReader(row.payload))
         history = history_of(state, election.box)
-        given = history.casting_votes
-        counted = bool(history.outcome)
-        motion = _find_motion(election, question_id, given, counted=counted)
+        is_counted = bool(history.outcome)
+        motion = _find_motion(election, question_id, history.casting_votes, counted=is_counted)
         if isinstance(motion, Outcome):
             return motion
     return log_if_allowed(state, act, row)
@@ -127,11 +137,11 @@ def give_sealed_casting_vote(state: StateStore, act: pb.Act, row: Action) -> Out
 def _find_candidate(
     state: StateStore, election: Election, question_id: str, name: str
 ) -> int | Outcome:
-    """Return the number of a candidate who still stands, or the rejection."""
+    """Return the index of a candidate who has not withdrawn, or the rejection."""
     question = _find_question(election.questions, question_id)
     if question is None:
         return Outcome.QUESTION_NOT_FOUND
-    choice = next((each for each in question.candidates if question.choices[each] == name), None)
+    choice = next((index for index in question.candidates if question.choices[index] == name), None)
     if choice is None:
         return Outcome.NOT_A_CANDIDATE
     has_withdrawn = choice in withdrawn_from(state, election).get(question_id, ())
@@ -141,7 +151,10 @@ def _find_candidate(
 def _find_motion(
     election: Election, question_id: str, decided: Collection[str], *, counted: bool
 ) -> Question | Outcome:
-    """Return a counted motion that the chair may decide if it is tied, or the rejection."""
+    """Return a counted motion that the chair may decide if it is tied, or the rejection.
+
+    `decided` has the ids of the motions that have had their casting vote.
+    """
     question = _find_question(election.questions, question_id)
     if question is None:
         return Outcome.QUESTION_NOT_FOUND
@@ -153,4 +166,4 @@ def _find_motion(
 
 
 def _find_question(questions: Sequence[Question], question_id: str) -> Question | None:
-    return next((each for each in questions if each.id == question_id), None)
+    return next((question for question in questions if question.id == question_id), None)

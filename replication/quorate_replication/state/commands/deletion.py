@@ -1,7 +1,7 @@
 """Deleting an election's ballots and participation: by an officer, or after the retention period.
 
-Rule 1: only a finished election is deleted, so nothing that could still need its ballots.
-Rule 2: the result stays. That of an election with a definition comes with the command, because
+Rule 1: only a finished election is deleted, since no later step needs its ballots.
+Rule 2: the result stays. For an election with a definition it comes with the command, because
         nodes count outside the state machine. It must have the hash that was committed.
 Rule 3: every deletion leaves a row in the audit log, and raises the forgetting counter.
 Rule 4: the retention period runs by the cluster clock alone, so one wrong clock deletes nothing.
@@ -18,17 +18,18 @@ from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.audit_rows import chain_of, log_event
 from quorate_replication.state.commands.decisions import has_open_tie, may_break_ties
-from quorate_replication.state.commands.sealed import history_of
-from quorate_replication.state.election import Deletion, Election, holds
+from quorate_replication.state.commands.sealed_audit import history_of
+from quorate_replication.state.election import SECOND_US, Deletion, Election, holds
 from quorate_replication.state.meetings.meeting import Stage
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.store import StateStore
 
-SECOND_US = 1_000_000
-
 
 def check_deletion(state: StateStore, election: Election, version: int = LATEST_FORMAT) -> Outcome:
-    """Return ACCEPTED if an election is finished and still has its ballots, or the rejection."""
+    """Return ACCEPTED if an election is finished and still has its ballots, or the rejection.
+
+    `version` is the data format whose rules apply.
+    """
     if election.deletion is not None:
         return Outcome.ELECTION_DELETED
     if not state.is_over(election):
@@ -41,8 +42,9 @@ def check_deletion(state: StateStore, election: Election, version: int = LATEST_
         if may_break_ties(election, version) and has_open_tie(state, election):
             return Outcome.AWAITS_CASTING_VOTE
     meeting = state.meetings.of_vote(election.name)
-    is_over = meeting is None or meeting.stage is Stage.ENDED
-    return Outcome.ACCEPTED if is_over else Outcome.MEETING_NOT_ENDED
+    if meeting is not None and meeting.stage is not Stage.ENDED:
+        return Outcome.MEETING_NOT_ENDED
+    return Outcome.ACCEPTED
 
 
 def finish_us(state: StateStore, election: Election) -> int:
@@ -52,13 +54,19 @@ def finish_us(state: StateStore, election: Election) -> int:
     final. Before it is finished, this is an estimate.
     """
     meeting = state.meetings.of_vote(election.name)
-    ended_us = 0 if meeting is None else meeting.ended_us
+    meeting_end_us = 0 if meeting is None else meeting.ended_us
+
     if holds(election, SealedBox) and election.box.last_actions is not None:
-        final = history_of(state, election.box).final_action
-        return min(max(ended_us, 0 if final is None else final.at_us), limits.LATEST_US)
-    if election.paper is not None and not (ended_us or election.annulled_because):
-        ended_us = election.paper.closed_us or election.deadline_us
-    return min(ended_us or election.end_us, limits.LATEST_US)
+        final_action = history_of(state, election.box).final_action
+        final_us = 0 if final_action is None else final_action.at_us
+        finished_us = max(meeting_end_us, final_us)
+    elif meeting_end_us:
+        finished_us = meeting_end_us
+    elif election.paper is not None and not election.annulled_because:
+        finished_us = election.paper.closed_us or election.deadline_us
+    else:
+        finished_us = election.end_us
+    return min(finished_us, limits.LATEST_US)
 
 
 def expire_us(state: StateStore, election: Election) -> int | None:
@@ -80,7 +88,8 @@ def delete(state: StateStore, action: Delete, act: pb.Act, batch: pb.Batch) -> O
     if election is None:
         return Outcome.ELECTION_NOT_FOUND
     reading_us = batch.clock_us if limits.is_time(batch.clock_us) else 0
-    return _delete(state, election, act.kept, max(state.clock.now_us, reading_us), batch.version)
+    now_us = max(state.clock.now_us, reading_us)
+    return _delete(state, election, act.kept, now_us, batch.version)
 
 
 def expire(state: StateStore, command: pb.ExpireElection, version: int) -> Outcome:
@@ -89,8 +98,10 @@ def expire(state: StateStore, command: pb.ExpireElection, version: int) -> Outco
     if election is None:
         return Outcome.ELECTION_NOT_FOUND
     due_us = expire_us(state, election)
-    if election.deletion is None and (due_us is None or state.clock.now_us < due_us):
+    has_expired = due_us is not None and state.clock.now_us >= due_us
+    if election.deletion is None and not has_expired:
         return Outcome.NOT_EXPIRED
+
     outcome = _delete(state, election, command.kept, state.clock.now_us, version)
     if outcome is Outcome.ACCEPTED:
         log_event(state, "expire", {"name": election.name}, chain=chain_of(state, election.name))
@@ -100,8 +111,11 @@ def expire(state: StateStore, command: pb.ExpireElection, version: int) -> Outco
 def _delete(
     state: StateStore, election: Election, kept: pb.KeptResult, now_us: int, version: int
 ) -> Outcome:
-    if (outcome := check_deletion(state, election, version)) is not Outcome.ACCEPTED:
+    """Delete an election's ballots. `kept` is what the proposing node has computed from them."""
+    outcome = check_deletion(state, election, version)
+    if outcome is not Outcome.ACCEPTED:
         return outcome
+
     deletion = Deletion(now_us, election.voted.voters)
     if version >= DataFormat.V7 and election.marks:
         deletion = deletion._replace(
@@ -119,6 +133,7 @@ def _delete(
         if not _is_result(kept.result, election.box.result):
             return Outcome.MALFORMED
         deletion = deletion._replace(result=kept.result)
+
     state.delete_ballots(election, deletion)
     return Outcome.ACCEPTED
 
@@ -132,4 +147,5 @@ def _is_result(compressed: bytes, digest: bytes) -> bool:
         result = stream.decompress(compressed, limits.MAX_RESULT_BYTES + 1)
     except zlib.error:
         return False
-    return stream.eof and not stream.unused_data and sha256(result).digest() == digest
+    is_whole_stream = stream.eof and not stream.unused_data
+    return is_whole_stream and sha256(result).digest() == digest

@@ -3,10 +3,10 @@
 Besides the rules of the signed roll:
 
 Rule 1: an entry's kind never changes, and keys that only its member knows are never replaced.
-Rule 2: an announced election takes only latecomers, up to its limit, and new keys. In a sealed one
-a latecomer has a weight that others have too.
+Rule 2: an announced election takes only latecomers, up to its limit, and new keys. In a sealed
+election, a latecomer must have the weight of an existing class.
 Rule 3: an entry keeps its keys while a ballot depends on them: until the close, or the board.
-Rule 4: a meeting's electorate follows the member list, and a `change` brings a struck entry back.
+Rule 4: a meeting's electorate follows the member list, and a `Change` brings a removed entry back.
 But it takes only additions and new keys while a secret vote has no board.
 Rule 5: nothing changes after the end.
 Rule 6: only a meeting has guests, whose weight is 1. No entry gets the key of a mark for paper.
@@ -37,20 +37,22 @@ def elections_of(state: StateStore, electorate: Electorate) -> list[Election]:
     """Return the election of an electorate, or the opened votes of its meeting."""
     meeting = state.meetings.get(electorate.name)
     names = [electorate.name] if meeting is None else [vote.name for vote in meeting.votes]
-    return list(filter(None, map(state.elections.get, names)))
+    return [state.elections[name] for name in names if name in state.elections]
 
 
 def awaits_board(election: Election) -> bool:
     """Return whether a board is still to be built from an election's ballots and its roll."""
-    is_sealed = holds(election, SealedBox) and election.box.ballots is None
-    return is_sealed and not election.annulled_because and election.deletion is None
+    if election.annulled_because or election.deletion is not None:
+        return False
+    return holds(election, SealedBox) and election.box.ballots is None
 
 
 def can_change(state: StateStore, electorate: Electorate, reading_us: int = 0) -> bool:
     """Return whether an electorate's election or meeting is unannounced, or not over."""
     if not electorate.name:
         return electorate.id not in state.electorates.retired
-    if (meeting := state.meetings.get(electorate.name)) is not None:
+    meeting = state.meetings.get(electorate.name)
+    if meeting is not None:
         return meeting.stage is not Stage.ENDED
     return state.elections[electorate.name].accepts_at(state.clock.now_us, reading_us)
 
@@ -58,103 +60,134 @@ def can_change(state: StateStore, electorate: Electorate, reading_us: int = 0) -
 def find_code(state: StateStore, lookup: bytes) -> tuple[Electorate, Voter] | None:
     """Return the electorate that has a code's lookup key, and the entry.
 
-    A lasting code may be in several. The newest that is not over comes first, then the newest.
+    A lasting code may be in several electorates. Then the newest that is not over is returned, or
+    the newest of all if all are over.
     """
-    found = state.electorates.with_code(lookup)
-    return min(found, key=lambda each: not can_change(state, each[0]), default=None)
+    matches = list(state.electorates.with_code(lookup))
+    for electorate, entry in matches:
+        if can_change(state, electorate):
+            return electorate, entry
+    return matches[0] if matches else None
 
 
 class _Rules:
-    """Judges the changes of one batch, in their order."""
+    """The `ChangeRules` of an electorate. One instance judges the changes of one batch."""
 
     def __init__(self, state: StateStore, electorate: Electorate) -> None:
         elections = elections_of(state, electorate)
         self._election = elections[0] if elections and not electorate.is_meeting else None
-        self._running = [
-            each for each in elections if awaits_board(each) or not state.is_over(each)
+        """The announced election; None for a meeting, and before the announcement."""
+        self._unfinished = [
+            election
+            for election in elections
+            if awaits_board(election) or not state.is_over(election)
         ]
+        """The elections whose ballots still depend on the entries' keys (rule 3)."""
         self._is_frozen = self._election is not None or any(map(awaits_board, elections))
-        self._kinds: tuple[str, ...] = (
-            KINDS if self._election else (*KINDS, card_group(electorate.id))
-        )
+        """Whether it takes only additions and new keys (rules 2 and 4)."""
+
+        self._allowed_kinds = list(KINDS)
+        if self._election is None:
+            self._allowed_kinds.append(card_group(electorate.id))
         if electorate.is_meeting:
-            self._kinds += (GUEST,)
-        self._mark_keys = [each.paper.keys for each in elections if each.paper is not None]
-        self._added = 0
+            self._allowed_kinds.append(GUEST)
+
+        self._papers = [election.paper for election in elections if election.paper is not None]
+        self._latecomers = 0  # in this batch so far
 
     def check(self, change: Act, voter: Voter | None, _: int, /) -> Outcome:
-        if isinstance(change, Add | Reissue) and any(
-            change.ballot_key in keys or change.login_key in keys for keys in self._mark_keys
-        ):
+        if isinstance(change, Add | Reissue) and self._has_key_of_mark(change):  # rule 6
             return Outcome.KEY_TAKEN
         if isinstance(change, Add | Change) and change.group == GUEST and change.weight != 1:
             return Outcome.WEIGHT_INVALID
         if isinstance(change, Add):
             return self._check_addition(change)
+
         if voter is None:
             return Outcome.NUMBER_UNKNOWN
         if isinstance(change, Reissue):
-            has_cast = any(_has_ballot(each, voter) for each in self._running)
+            has_cast = any(_has_ballot(election, voter) for election in self._unfinished)
             return Outcome.HAS_CAST if has_cast else Outcome.ACCEPTED
         if self._is_frozen:
             return Outcome.ROLL_FROZEN
         changes_kind = isinstance(change, Change) and change.group != voter.group
         return Outcome.GROUP_INVALID if changes_kind else Outcome.ACCEPTED
 
+    def _has_key_of_mark(self, change: Add | Reissue) -> bool:
+        return any(
+            change.ballot_key in paper.keys or change.login_key in paper.keys
+            for paper in self._papers
+        )
+
     def _check_addition(self, change: Add) -> Outcome:
-        if change.group not in self._kinds:
+        if change.group not in self._allowed_kinds:
             return Outcome.GROUP_INVALID
-        if (election := self._election) is None:
+        election = self._election
+        if election is None:
             return Outcome.ACCEPTED
-        if holds(election, SealedBox) and all(
-            each.weight != change.weight for each in election.box.terms.classes
-        ):
+
+        # The election is announced, so this is a latecomer (rule 2).
+        if holds(election, SealedBox) and change.weight not in election.box.class_weights:
             return Outcome.WEIGHT_INVALID
-        self._added += 1
-        fits = election.corrections.added + self._added <= election.corrections.may_add
-        return Outcome.ACCEPTED if fits else Outcome.TOO_MANY_LATECOMERS
+        self._latecomers += 1
+        if election.corrections.added + self._latecomers > election.corrections.may_add:
+            return Outcome.TOO_MANY_LATECOMERS
+        return Outcome.ACCEPTED
 
 
 def _has_ballot(election: Election, entry: Voter) -> bool:
-    """Return whether an entry's keys have a ballot. A forged one gives way until the close."""
+    """Return whether a ballot depends on an entry's keys.
+
+    A paper's ballot has the key of its mark instead. A forged ballot does not count until the
+    close, because the voter's own can still replace it.
+    """
     if entry.number in election.marks:
         return False
-    cast = election.participation.get(entry.name)
-    if cast is not None and holds(election, SealedBox) and not election.box.closed:
-        return is_signed_by_voter(election.box.e, entry.ballot_key, cast)
-    return cast is not None
+    ballot = election.participation.get(entry.name)
+    if ballot is None:
+        return False
+    if holds(election, SealedBox) and not election.box.closed:
+        return is_signed_by_voter(election.box.e, entry.ballot_key, ballot)
+    return True
 
 
 def check_batch(state: StateStore, batch: pb.PutRollBatch, reading_us: int) -> Verdict:
     """Validate a batch of the roll or of an electorate, without applying it."""
     if not batch.electorate:
         return state.signed.check(batch, state.signed.rules)
+
     electorate = state.electorates.get_or_empty(batch.electorate)
-    if electorate.log.has_batch(batch.seq, batch.acts):
+    if electorate.log.has_batch(batch.seq, batch.acts):  # a repeat, even after the end
         return Verdict(Outcome.ACCEPTED)
-    is_sane = len(batch.electorate) == ID_BYTES and len(batch.details) <= len(batch.acts)
-    if not is_sane or not all(map(details.is_well_formed, batch.details)):
+    if len(batch.electorate) != ID_BYTES or len(batch.details) > len(batch.acts):
+        return Verdict(Outcome.MALFORMED)
+    if not all(map(details.is_well_formed, batch.details)):
         return Verdict(Outcome.MALFORMED)
     if not can_change(state, electorate, reading_us):
         return Verdict(Outcome.ELECTION_OVER)
     if state.signed.log.cluster not in (b"", batch.cluster):
         return Verdict(Outcome.CLUSTER_DIFFERS)
+
     verdict = electorate.check(batch, _Rules(state, electorate))
-    if verdict.acts and (reason := _why_full(state, batch)):
-        return Verdict(Outcome.ROLL_FULL, reason=reason)
-    return verdict
+    if not verdict.acts:  # rejected
+        return verdict
+    reason = _why_full(state, batch)
+    return Verdict(Outcome.ROLL_FULL, reason=reason) if reason else verdict
 
 
 def _why_full(state: StateStore, batch: pb.PutRollBatch) -> str:
-    known = list(state.electorates)
+    """Return which limit on all electorates a batch would exceed, or ""."""
+    electorates = list(state.electorates)
     is_new = state.electorates.get(batch.electorate) is None
-    if is_new and sum(not each.name for each in known) >= limits.MAX_WAITING_ELECTORATES:
+    waiting = [electorate for electorate in electorates if not electorate.name]
+    if is_new and len(waiting) >= limits.MAX_WAITING_ELECTORATES:
         return (
             f"{limits.MAX_WAITING_ELECTORATES} elections are prepared but not announced, which is "
             "the limit; announce or discard one"
         )
-    entries = sum(len(each.roll) for each in known) + len(batch.names)
-    size = sum(each.log.size_bytes for each in known) + sum(map(len, batch.acts))
+
+    entries = sum(len(electorate.roll) for electorate in electorates) + len(batch.names)
+    size = sum(electorate.log.size_bytes for electorate in electorates) + sum(map(len, batch.acts))
     if entries > limits.MAX_ENTRIES or size > limits.MAX_ROLL_LOG_BYTES:
         return (
             f"all elections and meetings together can list {limits.MAX_ENTRIES:,} voters; delete "
@@ -168,51 +201,66 @@ def put_batch(state: StateStore, command: pb.PutRollBatch, batch: pb.Batch) -> O
     if command.electorate and batch.version < DataFormat.V6:
         return Outcome.MALFORMED
     verdict = check_batch(state, command, batch.clock_us)
-    if not verdict.acts:
+    if not verdict.acts:  # rejected, or a repeat
         return verdict.outcome
+
     if not command.electorate:
         state.signed.apply(command, verdict)
         for change in verdict.acts:
             state.signed.rules.record(change)
         return Outcome.ACCEPTED
+
     electorate = state.electorates.get_or_empty(command.electorate)
     state.electorates.add(electorate)
     electorate.apply(command, verdict)
-    keyed = {each.number for each in verdict.acts if isinstance(each, Add | Reissue)}
-    details.store(electorate.voters, (each for each in command.details if each.number in keyed))
+
+    # A batch brings details only for the entries to which it gives keys.
+    keyed_numbers = {change.number for change in verdict.acts if isinstance(change, Add | Reissue)}
+    new_details = [entry for entry in command.details if entry.number in keyed_numbers]
+    details.store(electorate.voters, new_details)
+
     _note_order(electorate, verdict.acts)
     _count_corrections(state, electorate, verdict.acts)
     return Outcome.ACCEPTED
 
 
 def _note_order(electorate: Electorate, changes: Sequence[Act]) -> None:
+    """Keep `Electorate.is_sorted` up to date."""
     for change in changes:
-        is_person = isinstance(change, Add) and change.group in KINDS
-        electorate.is_sorted &= is_person and change.number > electorate.last_added
+        adds_voter = isinstance(change, Add) and change.group in KINDS
+        if not adds_voter or change.number <= electorate.last_added:
+            electorate.is_sorted = False
         electorate.last_added = change.number
 
 
 def _count_corrections(state: StateStore, electorate: Electorate, changes: Sequence[Act]) -> None:
-    """Count a batch in the open election. Nobody is added to a meeting's vote."""
+    """Count a batch's latecomers and new keys in the election that is open.
+
+    A meeting's vote has no latecomers, because its opening has fixed who may vote.
+    """
     for election in elections_of(state, electorate):
         if state.is_over(election):
             continue
-        counts = state.mutable(election).corrections
+        corrections = state.mutable(election).corrections
         for change in changes:
-            entry = electorate.voters.sealed_voter(change.number)
-            counts.added += isinstance(change, Add) and not electorate.is_meeting
-            counts.rekeyed += isinstance(change, Reissue) and bool(entry and entry.group in KINDS)
+            if isinstance(change, Add) and not electorate.is_meeting:
+                corrections.added += 1
+            elif isinstance(change, Reissue):
+                entry = electorate.voters.sealed_voter(change.number)
+                if entry is not None and entry.group in KINDS:
+                    corrections.rekeyed += 1
 
 
-def unannounced(state: StateStore, electorate_id: bytes, head: Head) -> Electorate | None:
+def find_unannounced(state: StateStore, electorate_id: bytes, head: Head) -> Electorate | None:
     """Return the electorate with this id and head, if an election can be announced with it."""
     electorate = state.electorates.get(electorate_id)
-    is_free = electorate is not None and not electorate.name
-    return electorate if electorate and is_free and electorate.log.head == head else None
+    if electorate is None or electorate.name or electorate.log.head != head:
+        return None
+    return electorate
 
 
 def drop(state: StateStore, action: DropElectorate, *_: object) -> Outcome:
-    """Drop an electorate that nothing is announced with. An unknown one is empty already."""
+    """Drop an electorate for which nothing is announced. An unknown id is accepted too."""
     if not state.electorates.is_free(action.electorate_id):
         return Outcome.ACT_REFUSED
     state.drop_electorate(action.electorate_id)

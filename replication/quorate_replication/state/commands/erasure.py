@@ -1,10 +1,10 @@
 """Erasing a person: an opaque id replaces their login id wherever the state has it.
 
 Rule 1: nothing is dropped from an election, so turnouts, results and boards stay the same.
-Rule 2: the login id is free afterwards, and whoever gets it is a new voter. So a person is not
-        erased while they have a ballot in an election that is not over, or can cast one.
+Rule 2: the login id is free afterwards, and the next person to get it is a new voter. So a person
+        is not erased while they have a ballot in an election that is not over, or can cast one.
 Rule 3: only a signed batch removes a voter from the signed roll, or from a planned meeting. That
-        comes first.
+        batch must come before the erasure.
 Rule 4: the entry keeps its key version, and new names start above it. So no old token of the name
         becomes valid again.
 Rule 5: every electorate loses the name, the display name, the salt and the lookup key. That waits
@@ -47,24 +47,35 @@ class Obstacle(NamedTuple):
     name: str
 
 
-def opaque_id(act_id: bytes) -> str:
+def opaque_id(action_id: bytes) -> str:
     """Return the id that an action gives to the person whom it erases."""
-    return f"quorate-erased:{act_id.hex()}"
+    return f"quorate-erased:{action_id.hex()}"
 
 
 def is_person(voter: Voter) -> bool:
-    """Return whether an entry of the roll has a person's name."""
-    return not voter.erased and not (voter.number and is_card_group(voter.group))
+    """Return whether an entry has a person's name: it is neither erased nor a voting card."""
+    is_card = bool(voter.number) and is_card_group(voter.group)
+    return not voter.erased and not is_card
 
 
 def find_person(state: StateStore, name: str) -> Voter | None:
-    """Return the person with a login id. One whom only electorates have counts as removed."""
-    if (voter := state.roll.get_any(name)) is not None:
+    """Return the person with a login id.
+
+    A person who is only in electorates is returned as a voter who has left the roll.
+    """
+    voter = state.roll.get_any(name)
+    if voter is not None:
         return voter if is_person(voter) else None
     for _, entry in state.electorates.entries_of(name):
         if is_person(entry):
-            shown = entry.display_name
-            return Voter(name, "", entry.public_key, 0, registered=False, display_name=shown)
+            return Voter(
+                name=name,
+                group="",
+                public_key=entry.public_key,
+                key_version=0,
+                registered=False,
+                display_name=entry.display_name,
+            )
     return None
 
 
@@ -73,32 +84,56 @@ def erase(state: StateStore, action: Erase, act: pb.Act, batch: pb.Batch) -> Out
     alias = opaque_id(act.id)
     if len(act.attachment) != ATTACHMENT_BYTES or alias in state.roll.names:
         return Outcome.MALFORMED
-    rolls = (state.roll, *(each.roll for each in state.electorates))
-    names = (each.name for roll in rolls for each in roll.with_key(act.attachment[SALT_BYTES:]))
-    name = next((each for each in names if hash_voter(each, act.attachment) == action.voter), "")
-    if (voter := find_person(state, name)) is None:
+    voter = find_person(state, _find_name(state, action, act.attachment))
+    if voter is None:
         return Outcome.VOTER_NOT_FOUND
-    if any(obstacles(state, voter, batch.clock_us)):
+    if any(obstacles(state, voter, batch.clock_us)):  # rule 2
         return Outcome.VOTER_IN_ELECTION
+
     entries = state.electorates.entries_of(voter.name)
-    is_listed = any(entry.registered and can_change(state, of) for of, entry in entries)
-    if is_listed or (voter.registered and voter.number):
+    is_on_signed_roll = voter.registered and voter.number != 0
+    is_in_open_electorate = any(
+        entry.registered and can_change(state, electorate) for electorate, entry in entries
+    )
+    if is_on_signed_roll or is_in_open_electorate:  # rule 3
         return Outcome.ON_SIGNED_ROLL
+
     state.roll.erase(voter, alias)
     for electorate, _ in entries:
         electorate.erase(voter.name, alias)
-    for election in state.in_order():
-        if election.creator == voter.name:
-            state.transfer(election, "", 0)
-        if any(voter.name in each for each in _by_voter(election)):
-            for each in _by_voter(state.mutable(state.elections[election.name])):
-                each.rename(voter.name, alias)
+    _rename_in_elections(state, voter.name, alias)
     state.withdrawals.rename_creator(voter.name, alias)
     state.forgetting.record()
     return Outcome.ACCEPTED
 
 
-def _by_voter(election: Election) -> Iterator[SortedMap[Any]]:
+def _find_name(state: StateStore, action: Erase, attachment: bytes) -> str:
+    """Return the login id that an erasure refers to, or "".
+
+    The action has only a salted hash of it, so that the name is not written to the log again. The
+    attachment has the salt and the person's login key, by which the candidates are found.
+    """
+    login_key = attachment[SALT_BYTES:]
+    rolls = [state.roll, *(electorate.roll for electorate in state.electorates)]
+    for roll in rolls:
+        for voter in roll.with_key(login_key):
+            if hash_voter(voter.name, attachment) == action.voter:
+                return voter.name
+    return ""
+
+
+def _rename_in_elections(state: StateStore, name: str, alias: str) -> None:
+    """Replace a login id in every election. The person's own elections are left to nobody."""
+    for election in state.in_order():
+        if election.creator == name:
+            state.transfer(election, "", 0)
+        if any(name in by_voter for by_voter in _maps_by_voter(election)):
+            current = state.elections[election.name]  # `transfer` may have made a copy
+            for by_voter in _maps_by_voter(state.mutable(current)):
+                by_voter.rename(name, alias)
+
+
+def _maps_by_voter(election: Election) -> Iterator[SortedMap[Any]]:
     """Yield every map of an election whose keys are login ids."""
     yield election.participation
     yield election.late
@@ -110,26 +145,36 @@ def _by_voter(election: Election) -> Iterator[SortedMap[Any]]:
 
 
 def obstacles(state: StateStore, voter: Voter, reading_us: int) -> Iterator[Obstacle]:
-    """Yield what keeps a person from being erased. `reading_us` is the proposer's clock."""
+    """Yield each reason why a person cannot be erased yet. `reading_us` is the proposer's clock."""
     now_us = max(state.clock.now_us, reading_us)
-    running = [each for each in state.elections.values() if not state.is_over(each)]
+    running = [election for election in state.elections.values() if not state.is_over(election)]
     for election in running:
         # A ballot that one clock found late is remembered, so that a repeat is not counted.
         if voter.name in election.participation or voter.name in election.late:
             yield Obstacle(Reason.HAS_VOTED, election.name)
         elif _can_vote(state, election, voter.name, now_us):
             yield Obstacle(Reason.CAN_VOTE, election.name)
+
     for meeting in state.meetings.by_name.values():
         yield from _meeting_obstacles(state, meeting, voter.name)
-    for electorate, entry in state.electorates.entries_of(voter.name):
+    yield from _electorate_obstacles(state, voter.name)
+
+    if voter.registered and voter.number:  # a freeze keeps them on the signed roll
+        for election_id, _ in state.freezes:
+            frozen_for = state.by_id(election_id)
+            yield Obstacle(Reason.ROLL_FROZEN, "" if frozen_for is None else frozen_for.name)
+
+
+def _electorate_obstacles(state: StateStore, name: str) -> Iterator[Obstacle]:
+    """Yield an obstacle for each entry that an announcement or a board still needs (rule 5)."""
+    for electorate, entry in state.electorates.entries_of(name):
         if not electorate.name:
             yield Obstacle(Reason.ROLL_FROZEN, "")
-        for election in elections_of(state, electorate) if entry.registered else ():
+        if not entry.registered:
+            continue
+        for election in elections_of(state, electorate):
             if awaits_board(election) and state.is_over(election):
                 yield Obstacle(Reason.ROLL_FROZEN, election.name)
-    for election_id, _ in state.freezes if voter.registered and voter.number else ():
-        sealed = state.by_id(election_id)
-        yield Obstacle(Reason.ROLL_FROZEN, "" if sealed is None else sealed.name)
 
 
 def _meeting_obstacles(state: StateStore, meeting: Meeting, name: str) -> Iterator[Obstacle]:
@@ -144,7 +189,10 @@ def _meeting_obstacles(state: StateStore, meeting: Meeting, name: str) -> Iterat
 
 
 def _can_vote(state: StateStore, election: Election, name: str, now_us: int) -> bool:
-    """Return whether a person can vote now. An entry of an electorate stays, so it counts early."""
+    """Return whether a person can vote in an election.
+
+    An entry of an electorate counts even before the opening, because it cannot be removed.
+    """
     voter = state.roll_of(election.electorate_id).roll.get(name)
     if voter is None or (election.box.is_sealed and not voter.number):
         return False

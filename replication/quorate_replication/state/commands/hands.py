@@ -1,9 +1,9 @@
 """The signed action `meeting-hands`: a show of hands, which opens and closes a vote in one step.
 
 Rule 1: it is an ordinary closed election afterwards, whose profile holds the chair's totals.
-Rule 2: it can be entered later, so it may name any revision of the attendance, and outlast the
-meeting. The time that it names is the chair's word.
-Rule 3: the totals never exceed those entitled at that revision.
+Rule 2: it can be entered later, even after the meeting, so it may name any revision of the
+attendance. Only the chair vouches for the time that it names.
+Rule 3: the totals never exceed the voters who were entitled at that revision.
 """
 
 from hashlib import sha256
@@ -25,22 +25,24 @@ def enter(
     vote = meeting.vote(action.vote)
     if vote is None:
         return Outcome.DRAFT_NOT_FOUND
-    if (rejection := _check_setting(state, meeting, vote, action, now_us)) is not None:
+    if rejection := _check_setting(state, meeting, vote, action, now_us):
         return rejection
+
     draft = VoteDraft.read(vote.draft)
     terms = draft.definition_by_hands(meeting.terms, action.held_us)
     if draft.secret or draft.roll_call or not measures_of(terms):
         return Outcome.NOT_BY_HAND
-    entitled = meetings.signed_set(state, meeting, draft, action)
+    entitled = meetings.replay_signed_set(state, meeting, draft, action)
     if isinstance(entitled, Outcome):
         return entitled
-    election = meetings.plain_election(state, terms, action, act)
+    election = meetings.build_plain_election(state, terms, action, act)
     if isinstance(election, Outcome):
         return election
     if action.hands.why_unfit(terms):
         return Outcome.VOTE_INVALID
     if action.hands.exceeds(entitled.presence.voting):
         return Outcome.TOO_MANY_HANDS
+
     election.box.set_hands(action.hands)
     election.entered = action.hands.voted.voters
     opened = vote._replace(opened_us=action.held_us, hands_us=now_us)
@@ -51,6 +53,7 @@ def enter(
 def _check_setting(
     state: StateStore, meeting: Meeting, vote: Vote, action: ShowOfHands, now_us: int
 ) -> Outcome | None:
+    """Return the rejection if the meeting or the vote cannot take a show of hands, or None."""
     if vote.name in state.elections:
         return Outcome.VOTE_OPENED
     if meeting.stage is Stage.PLANNED:
@@ -64,14 +67,18 @@ def _check_setting(
     # The chair may have read the time from a node whose clock is ahead of the proposer's.
     if not meeting.began_us <= action.held_us <= now_us + meetings.MAX_STALE_US:
         return Outcome.END_TIME_INVALID
-    return Outcome.ATTENDANCE_DIFFERS if action.revision > meeting.attendance.revision else None
+    if action.revision > meeting.attendance.revision:
+        return Outcome.ATTENDANCE_DIFFERS
+    return None
 
 
 def why_invalid(state: StateStore, action: ShowOfHands) -> str:
     """Return why a show of hands got VOTE_INVALID."""
     meeting = state.meetings.get(action.name)
-    vote = None if meeting is None else meeting.vote(action.vote)
-    if meeting is None or vote is None:
+    if meeting is None:
+        return ""
+    vote = meeting.vote(action.vote)
+    if vote is None:
         return ""
     terms = VoteDraft.read(vote.draft).definition_by_hands(meeting.terms, action.held_us)
     return action.hands.why_unfit(terms)

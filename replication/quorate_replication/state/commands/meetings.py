@@ -1,11 +1,15 @@
 """Commands on general meetings: officers' actions, check-ins, and who may cast in a vote.
 
+A vote's entitled set lists the members and voting cards that have a ballot in it. It follows from
+one revision of the attendance; see `meetings/attendance.py`.
+
 Rule 1: an opening fixes the entitled set for good. Every ballot is checked against that set only,
 so a member and their proxy's holder never both vote, whoever arrives or leaves meanwhile.
 Rule 2: the chair signs the set of a revision that they have read. It is replayed and compared here,
 so check-ins since then do not fail the opening. They count from the next vote on.
-Rule 3: that revision was current less than a minute ago, and is not older than the last vote's.
-From format 6, no officer has revoked a proxy since, which would fail the audit.
+Rule 3: that revision was current less than a minute ago, and is not older than the last vote's, so
+the chair cannot pick a convenient moment of the past. From format 6 on, no officer may have revoked
+a proxy since then, because the vote would fail its audit.
 Rule 4: at most one vote of a meeting is open, or awaits paper.
 Rule 5: check-ins leave no row in the audit log.
 Rule 6: the members and cards of a meeting with an electorate are its entries, and not the roll's.
@@ -56,6 +60,7 @@ from quorate_replication.state.paper import Paper
 from quorate_replication.state.store import StateStore
 
 MAX_STALE_US = 60_000_000
+"""The minute of rule 3."""
 _REQUEST_HASH_BYTES = 8
 
 A = TypeVar("A", bound=MeetingAction)
@@ -64,7 +69,10 @@ A = TypeVar("A", bound=MeetingAction)
 def on_meeting(
     change: Callable[[StateStore, Meeting, A, pb.Act, int], Outcome],
 ) -> Callable[[StateStore, A, pb.Act, pb.Batch], Outcome]:
-    """Make a handler that first finds the meeting. Only a show of hands can follow its end."""
+    """Make a handler that first finds the meeting, and then calls `change` with the present time.
+
+    Only a show of hands can follow the meeting's end.
+    """
 
     def handle(state: StateStore, action: A, act: pb.Act, batch: pb.Batch) -> Outcome:
         meeting = state.meetings.get(action.name)
@@ -72,21 +80,31 @@ def on_meeting(
             return Outcome.MEETING_NOT_FOUND
         if meeting.stage is Stage.ENDED and not _is_for_hands(state, meeting, action, batch):
             return Outcome.MEETING_ENDED
-        if (
-            isinstance(action, OpenVote)
-            and batch.version >= DataFormat.V6
-            and meeting.attendance.has_revocation_since(action.revision)
-        ):
-            return Outcome.ATTENDANCE_DIFFERS  # rule 3
+        if _misses_revocation(meeting, action, batch):
+            return Outcome.ATTENDANCE_DIFFERS
         return change(state, meeting, action, act, time_of(state, batch))
 
     return handle
 
 
+def _misses_revocation(meeting: Meeting, action: object, batch: pb.Batch) -> bool:
+    """Return whether an action opens a vote with a revision from before a revocation (rule 3)."""
+    if not isinstance(action, OpenVote) or batch.version < DataFormat.V6:
+        return False
+    return meeting.attendance.has_revocation_since(action.revision)
+
+
 def _is_for_hands(state: StateStore, meeting: Meeting, action: object, batch: pb.Batch) -> bool:
-    """Return whether an action enters a show of hands, or adds the one copy of an annulled one."""
+    """Return whether an action enters a show of hands, or prepares to enter one again.
+
+    An annulled vote stays on the agenda. From format 7 on, one copy of it can be added under the
+    name `NAME-hands`, to take the corrected totals.
+    """
+    if isinstance(action, ShowOfHands):
+        return True
     if not isinstance(action, PutVote) or batch.version < DataFormat.V7:
-        return isinstance(action, ShowOfHands)
+        return False
+
     for vote in meeting.votes:
         if vote.hands_us and action.vote == f"{vote.name}-hands":
             election = state.elections.get(vote.name)
@@ -97,8 +115,12 @@ def _is_for_hands(state: StateStore, meeting: Meeting, action: object, batch: pb
 
 
 def time_of(state: StateStore, batch: pb.Batch) -> int:
-    """Return the time as the audit log has it. The cluster clock lags while the cluster is idle."""
-    return min(max(state.clock.now_us, batch.clock_us, 0), MAX_JSON_INT)
+    """Return the present time as the audit log has it.
+
+    The proposer's clock counts too, because the cluster clock lags while the cluster is idle.
+    """
+    now_us = max(state.clock.now_us, batch.clock_us, 0)
+    return min(now_us, MAX_JSON_INT)
 
 
 def _hash(written: bytes) -> bytes:
@@ -117,7 +139,11 @@ def _has_room(state: StateStore, size: int) -> bool:
 
 
 def put_meeting(state: StateStore, action: PutMeeting, act: pb.Act, _: pb.Batch) -> Outcome:
-    """Create a meeting, change its terms, or delete it."""
+    """Create a meeting, change its terms, or delete it.
+
+    The action has two hashes: of the terms that it `replaces`, which is empty for a new meeting,
+    and of the new `terms`, which is empty for a deletion. The attachment has the new terms.
+    """
     meeting = state.meetings.get(action.name)
     if meeting is None and (action.replaces or not action.terms):
         return Outcome.MEETING_NOT_FOUND
@@ -127,6 +153,7 @@ def put_meeting(state: StateStore, action: PutMeeting, act: pb.Act, _: pb.Batch)
         return Outcome.DRAFT_CHANGED
     if meeting is not None and not action.terms:
         return _delete_meeting(state, meeting)
+
     try:
         terms = MeetingTerms.read(act.attachment)
     except ValueError:
@@ -135,6 +162,7 @@ def put_meeting(state: StateStore, action: PutMeeting, act: pb.Act, _: pb.Batch)
         return Outcome.MALFORMED
     if meeting is not None:
         return _change_terms(state, meeting, terms)
+
     meeting = Meeting(action.name, terms)
     if terms.audience == MEMBERS:
         if len(act.read_token) != READ_TOKEN_BYTES:
@@ -160,22 +188,25 @@ def _add_meeting(state: StateStore, meeting: Meeting) -> Outcome:
 def _change_terms(state: StateStore, meeting: Meeting, terms: MeetingTerms) -> Outcome:
     if meeting.stage is Stage.ENDED:
         return Outcome.MEETING_ENDED
-    before = meeting.terms
-    attendance = meeting.attendance
-    if (
-        terms.meeting_id != before.meeting_id
-        or _settings(terms) != _settings(before)
-        or before.charter not in (b"", terms.charter)
-        or (attendance.revision and terms.groups != before.groups)
-        or any(len(held) > terms.max_proxies for held in attendance.held.values())
-    ):
+    if not _may_replace_terms(meeting, terms):
         return Outcome.MEETING_IN_USE
     state.meetings.mutable(meeting).terms = terms
     return Outcome.ACCEPTED
 
 
-def _settings(terms: MeetingTerms) -> tuple[str, str, bool]:
-    return terms.codes, terms.audience, terms.officers_see_voters
+def _may_replace_terms(meeting: Meeting, new: MeetingTerms) -> bool:
+    """Return whether new terms leave alone everything that a meeting already depends on."""
+    old = meeting.terms
+    attendance = meeting.attendance
+    if new.meeting_id != old.meeting_id or new.codes != old.codes:
+        return False
+    if new.audience != old.audience or new.officers_see_voters != old.officers_see_voters:
+        return False
+    if old.charter and new.charter != old.charter:
+        return False
+    if attendance.revision and new.groups != old.groups:
+        return False
+    return all(len(proxies) <= new.max_proxies for proxies in attendance.held.values())
 
 
 def _delete_meeting(state: StateStore, meeting: Meeting) -> Outcome:
@@ -212,11 +243,16 @@ def end(state: StateStore, meeting: Meeting, _: object, __: pb.Act, now_us: int)
 
 
 def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, _: int) -> Outcome:
-    """Prepare, reword, move or delete a vote that has not opened."""
+    """Prepare, reword, move or delete an item of the agenda that has not opened.
+
+    The action has two hashes: of the draft that it `replaces`, which is empty for a new item, and
+    of the new `draft`, which is empty for a deletion. The attachment has the new draft.
+    """
     before = meeting.item(action.vote)
-    if (rejection := _check_replacement(state, before, action)) is not None:
+    if rejection := _check_replacement(state, before, action):
         return rejection
-    votes = [each for each in meeting.votes if each is not before]
+
+    agenda = [item for item in meeting.votes if item is not before]
     if action.draft:
         try:
             draft = VoteDraft.read(act.attachment)
@@ -224,27 +260,35 @@ def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, 
             return Outcome.MALFORMED
         if draft.digest != action.draft:
             return Outcome.MALFORMED
-        place = len(votes) if before is None else meeting.votes.index(before)
-        place = action.position - 1 if action.position else place
-        votes.insert(place, Vote(action.vote, act.attachment))
-        if (
-            len(votes) > limits.MAX_MEETING_VOTES
-            or sum(len(each.draft) for each in votes) > limits.MAX_AGENDA_BYTES
-            or not _has_room(state, len(act.attachment))
-        ):
+        index = _index_in_agenda(meeting, before, action.position)
+        agenda.insert(index, Vote(action.vote, act.attachment))
+        if not _is_within_limits(agenda) or not _has_room(state, len(act.attachment)):
             return Outcome.MEETING_FULL
-    state.meetings.set_votes(meeting, tuple(votes))
-    if meeting.shown == action.vote and not any(
-        it.name == action.vote and it.has_questions for it in votes
-    ):
+    state.meetings.set_votes(meeting, tuple(agenda))
+
+    is_still_a_vote = any(item.name == action.vote and item.has_questions for item in agenda)
+    if meeting.shown == action.vote and not is_still_a_vote:
         state.meetings.mutable(meeting).shown = ""
     return Outcome.ACCEPTED
 
 
+def _index_in_agenda(meeting: Meeting, before: Vote | None, position: int) -> int:
+    """Return where an item goes: to a position from 1, or else where it was, or else last."""
+    if position:
+        return position - 1
+    return len(meeting.votes) if before is None else meeting.votes.index(before)
+
+
+def _is_within_limits(agenda: Sequence[Vote]) -> bool:
+    size = sum(len(item.draft) for item in agenda)
+    return len(agenda) <= limits.MAX_MEETING_VOTES and size <= limits.MAX_AGENDA_BYTES
+
+
 def show_vote(state: StateStore, meeting: Meeting, action: ShowVote, *_: object) -> Outcome:
-    """Put an unopened vote before the members, or none."""
+    """Show an unopened vote to the members. An empty name shows none."""
     if action.vote:
-        if (vote := meeting.vote(action.vote)) is None:
+        vote = meeting.vote(action.vote)
+        if vote is None:
             return Outcome.DRAFT_NOT_FOUND
         if vote.turn:
             return Outcome.VOTE_OPENED
@@ -253,13 +297,16 @@ def show_vote(state: StateStore, meeting: Meeting, action: ShowVote, *_: object)
 
 
 def _check_replacement(state: StateStore, before: Vote | None, action: PutVote) -> Outcome | None:
+    """Return the rejection unless the action replaces the item as it is now, or adds a new one."""
     if before is None and (action.replaces or not action.draft):
         return Outcome.DRAFT_NOT_FOUND
     if not action.replaces:
         return Outcome.NAME_TAKEN if _is_taken(state, action.vote) else None
     if action.vote in state.elections:
         return Outcome.VOTE_OPENED
-    return None if before and action.replaces == _hash(before.draft) else Outcome.DRAFT_CHANGED
+    if before is None or action.replaces != _hash(before.draft):
+        return Outcome.DRAFT_CHANGED
+    return None
 
 
 def open_vote(
@@ -269,21 +316,24 @@ def open_vote(
     vote = meeting.vote(action.vote)
     if vote is None:
         return Outcome.DRAFT_NOT_FOUND
-    if (rejection := _check_opening(state, meeting, vote, action, now_us)) is not None:
+    if rejection := _check_opening(state, meeting, vote, action, now_us):
         return rejection
+
     draft = VoteDraft.read(vote.draft)
-    entitled = signed_set(state, meeting, draft, action)
+    entitled = replay_signed_set(state, meeting, draft, action)
     if isinstance(entitled, Outcome):
         return entitled
+
+    # A secret vote gets its election later, from a sealed announcement.
     terms = draft.definition(meeting.terms, action.ends_us)
-    election = None if draft.secret else plain_election(state, terms, action, act)
+    election = None if draft.secret else build_plain_election(state, terms, action, act)
     if isinstance(election, Outcome):
         return election
     fix_entitled(state, meeting, vote._replace(opened_us=now_us), entitled, election)
     return Outcome.ACCEPTED
 
 
-def signed_set(
+def replay_signed_set(
     state: StateStore, meeting: Meeting, draft: VoteDraft, action: OpenVote | ShowOfHands
 ) -> EntitledSet | Outcome:
     """Return the entitled set that the chair has signed (rule 2), or the rejection."""
@@ -304,7 +354,7 @@ def fix_entitled(
 ) -> None:
     """Make a vote the current one, with this set, and add its election if it has one yet."""
     meeting = _drop_unannounced(state, meeting)
-    turn = 1 + max(each.turn for each in meeting.votes)
+    turn = 1 + max(item.turn for item in meeting.votes)
     meeting.update(vote._replace(entitled=entitled.written, presence=entitled.presence, turn=turn))
     meeting.shown = ""
     if election is not None:
@@ -315,6 +365,7 @@ def fix_entitled(
 def _check_opening(
     state: StateStore, meeting: Meeting, vote: Vote, action: OpenVote, now_us: int
 ) -> Outcome | None:
+    """Return the rejection if a vote cannot open now, or None."""
     if vote.name in state.elections:
         return Outcome.VOTE_OPENED
     if meeting.stage is not Stage.OPEN:
@@ -325,21 +376,27 @@ def _check_opening(
         return Outcome.DRAFT_CHANGED
     if not now_us < action.ends_us <= now_us + 2 * MAX_VOTE_US:
         return Outcome.END_TIME_INVALID
-    return None if _is_recent(meeting, action.revision, now_us) else Outcome.ATTENDANCE_DIFFERS
+    if not _is_recent(meeting, action.revision, now_us):
+        return Outcome.ATTENDANCE_DIFFERS
+    return None
 
 
 def _is_recent(meeting: Meeting, revision: int, now_us: int) -> bool:
     """Return whether a vote may open with the attendance of this revision (rule 3)."""
     journal = meeting.attendance.journal
-    last = meeting.current
-    if revision >= len(journal):
-        return revision == len(journal)
-    if last is not None and revision < EntitledSet.read(last.entitled).revision:
+    if revision > len(journal):
         return False
-    return now_us - journal[revision].at_us <= MAX_STALE_US
+    if revision == len(journal):
+        return True
+
+    last_vote = meeting.current
+    if last_vote is not None and revision < EntitledSet.read(last_vote.entitled).revision:
+        return False
+    outdated_us = journal[revision].at_us  # the next event
+    return now_us - outdated_us <= MAX_STALE_US
 
 
-def plain_election(
+def build_plain_election(
     state: StateStore, terms: Definition, action: OpenVote | ShowOfHands, act: pb.Act
 ) -> Election[ContestBox] | Outcome:
     """Return the election of a vote that is not secret, or the rejection."""
@@ -350,16 +407,26 @@ def plain_election(
         box = ContestBox.create(definition)
     except ValueError:
         return Outcome.MALFORMED
-    election = Election(action.vote, "", act.id, box, terms.ends_us, born_closed=False)
-    election.paper = Paper.allowing(terms.paper_s)
-    room = state.quotas.check_all(election.text_bytes)
-    return election if room is Outcome.ACCEPTED else room
+    election = Election(
+        name=action.vote,
+        creator="",
+        request_id=act.id,
+        box=box,
+        end_us=terms.ends_us,
+        born_closed=False,
+        paper=Paper.allowing(terms.paper_s),
+    )
+    outcome = state.quotas.check_all(election.text_bytes)
+    return election if outcome is Outcome.ACCEPTED else outcome
 
 
 def has_open_vote(state: StateStore, meeting: Meeting) -> bool:
     """Return whether one of a meeting's votes still takes ballots, if only on paper."""
-    opened = filter(None, (state.elections.get(vote.name) for vote in meeting.votes))
-    return not all(map(state.is_over, opened))
+    for vote in meeting.votes:
+        election = state.elections.get(vote.name)
+        if election is not None and not state.is_over(election):
+            return True
+    return False
 
 
 def _drop_unannounced(state: StateStore, meeting: Meeting) -> Meeting:
@@ -380,23 +447,26 @@ def entitled_set(
 ) -> EntitledSet:
     """Return who would take part in a vote, by the roll as it is now.
 
-    `weights` caches `member_weight`. It holds for as long as `state.version` does.
+    Without a `revision`, the latest attendance counts. `weights` is a cache of `member_weight`,
+    which is valid for as long as `state.version` stays the same.
     """
-    terms = meeting.terms
-    attendance = meeting.attendance
-    known = {} if weights is None else weights
+    cached_weights = {} if weights is None else weights
 
     def weight_of(number: int) -> int:
-        if number not in known:
-            known[number] = member_weight(state, meeting, number)
-        return known[number]
+        if number not in cached_weights:
+            cached_weights[number] = member_weight(state, meeting, number)
+        return cached_weights[number]
 
-    return attendance.as_of(attendance.revision if revision is None else revision).entitled(
-        terms.meeting_id,
-        state.roll_of(meeting.electorate_id).roll.signed_groups.of(member_groups(meeting)),
-        weight_of,
-        excluded,
-        lambda number: is_guest(state, meeting, number),
+    attendance = meeting.attendance
+    if revision is not None:
+        attendance = attendance.as_of(revision)
+    roll = state.roll_of(meeting.electorate_id).roll
+    return attendance.entitled(
+        meeting_id=meeting.terms.meeting_id,
+        members=roll.signed_groups.of(member_groups(meeting)),
+        weight_of=weight_of,
+        excluded=excluded,
+        is_guest=lambda number: is_guest(state, meeting, number),
     )
 
 
@@ -412,9 +482,11 @@ def member_weight(state: StateStore, meeting: Meeting, number: int) -> int:
 
 
 def is_guest(state: StateStore, meeting: Meeting, number: int) -> bool:
-    """Return whether a number is a guest's. On the cluster's roll, that is a group like any."""
+    """Return whether a number is a guest's. Only a meeting with an electorate has guests."""
+    if not meeting.electorate_id:  # on the cluster's roll, `GUEST` is an ordinary group
+        return False
     entry = state.roll_of(meeting.electorate_id).voters.sealed_voter(number)
-    return bool(meeting.electorate_id) and entry is not None and entry.group == GUEST
+    return entry is not None and entry.group == GUEST
 
 
 def may_attend(state: StateStore, meeting: Meeting, number: int) -> bool:
@@ -425,7 +497,7 @@ def may_attend(state: StateStore, meeting: Meeting, number: int) -> bool:
 def check_announcement(
     state: StateStore, name: str, entitled: bytes | None, questions: Sequence[Question]
 ) -> Outcome:
-    """Return whether a sealed election may be announced, as far as meetings are concerned.
+    """Return ACCEPTED if the meetings allow a sealed election's announcement, or the rejection.
 
     `entitled` is the hash of the entitled set in its definition, or None if it has none.
     """
@@ -433,28 +505,33 @@ def check_announcement(
         if state.meetings.uses_name(name):
             return Outcome.NAME_TAKEN
         return Outcome.MALFORMED if any(map(needs_meeting, questions)) else Outcome.ACCEPTED
-    meeting = state.meetings.of_vote(name)
-    vote = None if meeting is None else meeting.vote(name)
-    if meeting is None or vote is None:
+
+    meeting_and_vote = state.meetings.find_vote(name)
+    if meeting_and_vote is None:
         return Outcome.DRAFT_NOT_FOUND
+    meeting, vote = meeting_and_vote
     if name in state.elections:
         return Outcome.VOTE_OPENED
-    if _hash(vote.entitled) != entitled:  # also if it is not fixed
+    if _hash(vote.entitled) != entitled:  # also if the vote has not been opened
         return Outcome.ATTENDANCE_DIFFERS
     drafted = VoteDraft.read(vote.draft).definition(meeting.terms, 0).questions
-    return Outcome.ACCEPTED if _wording(drafted) == _wording(questions) else Outcome.DRAFT_CHANGED
+    if _without_weighting(drafted) != _without_weighting(questions):
+        return Outcome.DRAFT_CHANGED
+    return Outcome.ACCEPTED
 
 
-def _wording(questions: Iterable[Question]) -> list[Question]:
-    """Return what a sealed definition keeps of questions. It states weights in its own way."""
-    return [replace(each, weighted=None) for each in questions]
+def _without_weighting(questions: Iterable[Question]) -> list[Question]:
+    """Return questions without `weighted`, which a sealed definition states in its own way."""
+    return [replace(question, weighted=None) for question in questions]
 
 
 def attach(state: StateStore, election: Election) -> None:
     """Give a new election the entitled set of its vote. Any other election stays as it is."""
-    meeting = state.meetings.of_vote(election.name)
-    vote = None if meeting is None else meeting.vote(election.name)
-    if meeting is not None and vote is not None and vote.presence is not None:
+    meeting_and_vote = state.meetings.find_vote(election.name)
+    if meeting_and_vote is None:
+        return
+    meeting, vote = meeting_and_vote
+    if vote.presence is not None:
         election.electorate_id = meeting.electorate_id
         election.entitled = vote.entitled
         election.presence = vote.presence
@@ -462,12 +539,13 @@ def attach(state: StateStore, election: Election) -> None:
 
 
 def may_cast(election: Election, number: int, group: str) -> bool:
-    """Return whether the roll's entry with this number and group has a ballot in an election."""
-    if (entitled := election.entitlement) is not None:
+    """Return whether the entry with this number and group is entitled to a ballot."""
+    entitled = election.entitlement
+    if entitled is not None:
         return number in entitled.voters
-    return (bool(election.electorate_id) or group in election.box.groups) and not is_card_group(
-        group
-    )
+    if is_card_group(group):  # only a meeting's vote has proxies
+        return False
+    return bool(election.electorate_id) or group in election.box.groups
 
 
 # ---------------------------------------------------------------------- proxies
@@ -477,7 +555,7 @@ def check_proxy(state: StateStore, meeting: Meeting, member: int, holder: int) -
     """Return ACCEPTED if a member may give a proxy to a holder, or the rejection."""
     if meeting.stage is Stage.ENDED:
         return Outcome.MEETING_ENDED
-    if not (member_weight(state, meeting, member) and may_attend(state, meeting, holder)):
+    if not member_weight(state, meeting, member) or not may_attend(state, meeting, holder):
         return Outcome.NOT_A_MEMBER
     attendance = meeting.attendance
     if attendance.revision >= limits.MAX_EVENTS or len(attendance.proxies) >= limits.MAX_PRESENT:
@@ -489,21 +567,32 @@ def give_proxy(
     state: StateStore, meeting: Meeting, action: GiveProxy, _: pb.Act, now_us: int
 ) -> Outcome:
     """Link a voting card to a member and a holder."""
-    member = action.member
-    holder = action.holder
-    number = action.card
-    if (outcome := check_proxy(state, meeting, member, holder)) is not Outcome.ACCEPTED:
+    outcome = check_proxy(state, meeting, action.member, action.holder)
+    if outcome is not Outcome.ACCEPTED:
         return outcome
-    card = state.roll_of(meeting.electorate_id).voters.sealed_voter(number)
-    weight = member_weight(state, meeting, member)
-    expected = card_name(number), card_group(meeting.terms.meeting_id), weight
-    if card is None or (card.name, card.group, card.weight) != expected:
+    if not _is_unused_card_for(state, meeting, action.card, action.member):
         return Outcome.CARD_INVALID
-    if number in meeting.attendance.cards:
-        return Outcome.CARD_INVALID
-    event = Event(Kind.PROXY_GIVEN, member, now_us, at_door=True, holder=holder, card=number)
+
+    event = Event(
+        Kind.PROXY_GIVEN,
+        action.member,
+        now_us,
+        at_door=True,
+        holder=action.holder,
+        card=action.card,
+    )
     state.meetings.mutable(meeting).attendance.append(event)
     return Outcome.ACCEPTED
+
+
+def _is_unused_card_for(state: StateStore, meeting: Meeting, number: int, member: int) -> bool:
+    """Return whether an entry is an unused voting card of a meeting, with a member's weight."""
+    card = state.roll_of(meeting.electorate_id).voters.sealed_voter(number)
+    if card is None or number in meeting.attendance.cards:
+        return False
+    if card.name != card_name(number) or card.group != card_group(meeting.terms.meeting_id):
+        return False
+    return card.weight == member_weight(state, meeting, member)
 
 
 def revoke_proxy(
@@ -521,22 +610,31 @@ def revoke_proxy(
 
 
 def show_code(state: StateStore, meeting: Meeting, action: ShowCode, *_: object) -> Outcome:
-    """Accept the row that says that the door has shown somebody's code. Nothing else changes."""
+    """Accept the record that an officer at the door has shown somebody's code.
+
+    Its row in the audit log is the only change.
+    """
     return Outcome.ACCEPTED if may_attend(state, meeting, action.member) else Outcome.NOT_A_MEMBER
 
 
 def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome:
-    """Record that a member arrives or leaves. A repeated request changes nothing."""
+    """Record that a member arrives or leaves. A repeated request changes nothing.
+
+    An officer at the door names the member by number. Members who check themselves in have a token.
+    """
     meeting = state.meetings.get(command.meeting)
     at_door = command.HasField("member")
     bearer = command.bearer
     electorate_id = b"" if meeting is None else meeting.electorate_id
     voter = None if at_door else state.roll_of(electorate_id).roll.get(bearer.voter_name)
     number = command.member if voter is None else voter.number
-    request = _hash(bytes([command.present]) + command.request_id)[:_REQUEST_HASH_BYTES]
-    known = () if meeting is None else meeting.requests.get(number, ())
-    if request in known:
+
+    # Without this check, a delayed copy of an arrival would undo a later departure.
+    request_hash = _hash(bytes([command.present]) + command.request_id)[:_REQUEST_HASH_BYTES]
+    earlier_hashes = () if meeting is None else meeting.requests.get(number, ())
+    if request_hash in earlier_hashes:
         return Outcome.ACCEPTED
+
     if not at_door and state.login(bearer) is None:
         return Outcome.INVALID_TOKEN
     if meeting is None:
@@ -546,9 +644,11 @@ def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome
     outcome = _check_move(state, meeting, number, present=command.present, at_door=at_door)
     if outcome is not Outcome.ACCEPTED:
         return outcome
+
     meeting = state.meetings.mutable(meeting)
-    meeting.requests[number] = (*known, request)[-limits.MAX_REMEMBERED_REQUESTS :]
-    if command.present != (number in meeting.attendance.present):
+    meeting.requests[number] = (*earlier_hashes, request_hash)[-limits.MAX_REMEMBERED_REQUESTS :]
+    was_present = number in meeting.attendance.present
+    if command.present != was_present:
         now_us = time_of(state, batch)
         meeting.attendance.move(number, now_us, present=command.present, at_door=at_door)
         state.attendance_version = object()
@@ -558,12 +658,17 @@ def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome
 def _check_move(
     state: StateStore, meeting: Meeting, number: int, *, present: bool, at_door: bool
 ) -> Outcome:
-    if meeting.stage is not Stage.OPEN:
-        return Outcome.MEETING_ENDED if meeting.stage is Stage.ENDED else Outcome.MEETING_NOT_OPEN
-    attendance = meeting.attendance
+    """Return ACCEPTED if a member may arrive (`present`) or leave, or the rejection."""
+    if meeting.stage is Stage.PLANNED:
+        return Outcome.MEETING_NOT_OPEN
+    if meeting.stage is Stage.ENDED:
+        return Outcome.MEETING_ENDED
     if not may_attend(state, meeting, number):
         return Outcome.NOT_A_MEMBER
-    if present == (number in attendance.present):
+
+    attendance = meeting.attendance
+    was_present = number in attendance.present
+    if present == was_present:  # nothing changes, so no limit applies
         return Outcome.ACCEPTED
     if not at_door:
         is_allowed = meeting.terms.self_check_in or not present  # anybody may say that they leave

@@ -17,6 +17,7 @@ def apply(state: StateStore, command: pb.Command, batch: pb.Batch) -> Outcome:
     if batch.version < DataFormat.V6:
         return Outcome.MALFORMED
     now_us = state.clock.now_us
+    # A lease or an upload lasts from this time; see rule 4 in `state/office_store.py`.
     start_us = max(now_us, batch.clock_us) if limits.is_time(batch.clock_us) else now_us
     try:
         if command.HasField("put_lease"):
@@ -28,6 +29,7 @@ def apply(state: StateStore, command: pb.Command, batch: pb.Batch) -> Outcome:
         commit = CommitRecordsRequest.FromString(command.commit_records)
     except DecodeError:
         return Outcome.MALFORMED
+
     is_repeated = state.office.has_committed(commit.request_id)
     outcome = state.office.commit(commit)
     if commit.purge and outcome is Outcome.ACCEPTED and not is_repeated:

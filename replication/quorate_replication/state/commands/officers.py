@@ -54,6 +54,7 @@ from quorate_replication.state.commands import (
     restored,
     restores,
     sealed,
+    sealed_audit,
 )
 from quorate_replication.state.commands.audit_rows import action_row, can_name_officer, chain_of
 from quorate_replication.state.commands.voting import extend, withdraw
@@ -64,10 +65,12 @@ from quorate_replication.state.paper import Paper
 from quorate_replication.state.store import StateStore
 
 SIGNER_BYTES = 16
+"""The length of an officer's id: the start of their certificate's SHA-256."""
 
 A = TypeVar("A")
 OnElection = TypeVar("OnElection", bound=ElectionAction)
 Handler = Callable[[StateStore, A, pb.Act, pb.Batch], Outcome]
+"""Applies a parsed action. Its caller appends the row to the audit log if it is accepted."""
 
 
 def apply_action(state: StateStore, act: pb.Act, batch: pb.Batch) -> Outcome:
@@ -75,50 +78,64 @@ def apply_action(state: StateStore, act: pb.Act, batch: pb.Batch) -> Outcome:
     try:
         action = parse_action(act.what, act.object)
     except MemberError:
-        action = None
+        action = None  # rejected further down, after the check for a repeat
     is_sealed = isinstance(action, SealedAction)
-    most = limits.MAX_ANNOUNCEMENT_BYTES if is_sealed else limits.MAX_DEFINITION_BYTES
-    if not _is_well_formed(act, most) or not can_name_officer(act.officer, batch.version):
+    max_attachment = limits.MAX_ANNOUNCEMENT_BYTES if is_sealed else limits.MAX_DEFINITION_BYTES
+    if not _is_well_formed(act, max_attachment) or not can_name_officer(act.officer, batch.version):
         return Outcome.MALFORMED
     if state.audit_log.has_id(act.id):
-        if not state.audit_log.is_same(act.id, act.what, act.object):
-            return Outcome.REQUEST_ID_REUSED
-        known = state.withdrawals.get(act.id)
-        return Outcome.ACCEPTED if known is None else known.outcome
+        return _answer_repeat(state, act)
     if action is None or needs_newer_format(state, act, batch.version):
         return Outcome.MALFORMED  # as an older node would answer
     if not state.audit_log.has_room():
         return Outcome.LOG_FULL
+
     if is_sealed:
         # The auditor's rules reject an unknown name.
-        handler = SEALED_HANDLERS.get(act.what, sealed.log_if_allowed)
+        handler = SEALED_HANDLERS.get(act.what, sealed_audit.log_if_allowed)
         return sealed.apply_sealed_action(state, handler, act, batch)
-    chain = _chain_for(state, act.what, action, batch)  # the action may remove what it names
+
+    # The chain is looked up before and after, because the action may remove or create its election.
+    chain = _chain_for(state, act.what, action, batch)
     outcome = HANDLERS[act.what](state, action, act, batch)
     if outcome.is_acceptance:
-        chain = chain or _chain_for(state, act.what, action, batch)
+        if chain == SHARED:
+            chain = _chain_for(state, act.what, action, batch)
         state.audit_log.add(action_row(state, act, batch.clock_us), act.id, chain)
     elif isinstance(action, CountPapers):
-        state.forgetting.residue += 1  # perhaps no close is to come that would purge its answers
+        # The log now holds these answers, and perhaps no close is to come that would purge them.
+        state.forgetting.residue += 1
     return outcome
+
+
+def _answer_repeat(state: StateStore, act: pb.Act) -> Outcome:
+    """Return the first answer to an action whose id the audit log already has."""
+    if not state.audit_log.is_same(act.id, act.what, act.object):
+        return Outcome.REQUEST_ID_REUSED
+    withdrawal = state.withdrawals.get(act.id)
+    return Outcome.ACCEPTED if withdrawal is None else withdrawal.outcome
 
 
 _NEVER_SHARED = frozenset(
     {"draft", "notice", "disclose", "drop-electorate", "restore-done"}
     | {"meeting-show", "meeting-code", "meeting-hands"}
 )
-_OF_A_MEETINGS_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
+"""The actions that stay out of every election's record, from format 6 on."""
+_IN_MEETING_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
+"""The actions that go to their meeting's own chain, if it has an electorate."""
 
 
-def _chain_for(state: StateStore, what: str, action: object, batch: pb.Batch) -> bytes:
+def _chain_for(state: StateStore, action_name: str, action: object, batch: pb.Batch) -> bytes:
     """Return the chain of the audit log for an action that names no election by its hash."""
-    if what in _NEVER_SHARED and batch.version >= DataFormat.V6:
+    if action_name in _NEVER_SHARED and batch.version >= DataFormat.V6:
         return UNPUBLISHED
     name: str = getattr(action, "name", "")
-    if what in _OF_A_MEETINGS_CHAIN:
-        meeting = state.meetings.get(name)
-        return SHARED if meeting is None else meeting.electorate_id or SHARED
-    return chain_of(state, name)
+    if action_name not in _IN_MEETING_CHAIN:
+        return chain_of(state, name)
+    meeting = state.meetings.get(name)
+    if meeting is None or not meeting.electorate_id:
+        return SHARED
+    return meeting.electorate_id
 
 
 def needs_newer_format(state: StateStore, act: pb.Act, data_format: int) -> bool:
@@ -142,17 +159,21 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
         case AnnounceTo():
             return DataFormat.V6
         case PutMeeting(terms=digest) if digest:
-            is_new = MeetingTerms.read(act.attachment).needs_format_6
-            return DataFormat.V6 if is_new else DataFormat.V4
+            terms = MeetingTerms.read(act.attachment)
+            return DataFormat.V6 if terms.needs_format_6 else DataFormat.V4
         case PutVote(draft=digest) if digest:
-            draft = VoteDraft.read(act.attachment)
-            of_vote = DataFormat.V6 if draft.needs_format_6 else DataFormat.V4
-            return of_vote if draft.questions else DataFormat.V7
+            return _format_of_vote(VoteDraft.read(act.attachment))
         case SealedAction() if act.what == "announce":
             definition = FieldReader(from_json(act.attachment)).mapping("definition")
             return data_format_of(FieldReader(definition).integer("version"))
         case _:
             return DataFormat.V4
+
+
+def _format_of_vote(draft: VoteDraft) -> DataFormat:
+    if not draft.questions:  # an item of the agenda without a vote
+        return DataFormat.V7
+    return DataFormat.V6 if draft.needs_format_6 else DataFormat.V4
 
 
 def _format_of_definition(definition: bytes) -> DataFormat:
@@ -163,13 +184,16 @@ def _format_of_definition(definition: bytes) -> DataFormat:
 
 
 def _is_well_formed(act: pb.Act, max_attachment_bytes: int) -> bool:
-    """Return whether a correct node could have proposed the action. In lab mode it is unsigned."""
-    signed = (len(act.by), 0 < len(act.signature) <= MAX_OFFICER_SIGNATURE_BYTES)
-    small = (
-        len(act.attachment) <= max_attachment_bytes
-        and len(act.object) <= limits.MAX_SEALED_OBJECT_BYTES
-    )
-    return len(act.id) == ID_BYTES and signed in ((SIGNER_BYTES, True), (0, False)) and small
+    """Return whether a correct node could have proposed the action."""
+    if len(act.id) != ID_BYTES:
+        return False
+    if len(act.attachment) > max_attachment_bytes:
+        return False
+    if len(act.object) > limits.MAX_SEALED_OBJECT_BYTES:
+        return False
+    # In a lab cluster, an action has neither a signer nor a signature.
+    has_signature = 0 < len(act.signature) <= MAX_OFFICER_SIGNATURE_BYTES
+    return len(act.by) == (SIGNER_BYTES if has_signature else 0)
 
 
 def _on_election(
@@ -191,8 +215,10 @@ def _on_election(
 
 
 def _set_creators(state: StateStore, action: SetCreators, act: pb.Act, _: pb.Batch) -> Outcome:
+    # Without a list of groups every voter may create elections; with an empty list, none.
+    officers_alone = action.groups == ()
     state.creators, outcome = state.creators.change(
-        act.id, action.groups or (), officers_alone=action.groups == ()
+        act.id, action.groups or (), officers_alone=officers_alone
     )
     return outcome
 
@@ -208,17 +234,25 @@ def _extend(
 
 
 def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) -> Outcome:
-    definition = act.attachment
+    """Create, replace or delete the draft of an election.
+
+    The action has two hashes: of the draft that it `replaces`, which is empty for a new draft, and
+    of the new `definition`, which is empty for a deletion. The attachment has the new definition.
+    """
     if state.has_name(action.name):
         return Outcome.NAME_TAKEN
-    present = state.drafts.get(action.name)
-    if action.replaces != (b"" if present is None else sha256(present).digest()):
+    current = state.drafts.get(action.name)
+    current_hash = b"" if current is None else sha256(current).digest()
+    if action.replaces != current_hash:
         return Outcome.DRAFT_CHANGED
+
     if not action.definition:
-        if present is None:
+        if current is None:
             return Outcome.DRAFT_NOT_FOUND
         del state.drafts[action.name]
         return Outcome.ACCEPTED
+
+    definition = act.attachment
     try:
         terms = parse_definition(definition)
     except ValueError:
@@ -226,7 +260,7 @@ def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) ->
     is_for_meeting = terms.roll_call or terms.by_hands or any(map(needs_meeting, terms.questions))
     if sha256(definition).digest() != action.definition or is_for_meeting:
         return Outcome.MALFORMED
-    if present is None and len(state.drafts) >= limits.MAX_DRAFTS:
+    if current is None and len(state.drafts) >= limits.MAX_DRAFTS:
         return Outcome.TOO_MANY_DRAFTS
     state.drafts[action.name] = definition
     return Outcome.ACCEPTED
@@ -235,6 +269,7 @@ def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) ->
 def _announce(
     state: StateStore, action: Announce | AnnounceTo, act: pb.Act, batch: pb.Batch
 ) -> Outcome:
+    """Turn a draft into an election, if it is the one that the officer has signed."""
     definition = state.drafts.get(action.name)
     if definition is None:
         return Outcome.DRAFT_NOT_FOUND
@@ -242,6 +277,7 @@ def _announce(
         return Outcome.DRAFT_CHANGED
     if action.name in state.elections:
         return Outcome.NAME_TAKEN
+
     terms = parse_definition(definition)
     if terms.ends_us <= max(state.clock.now_us, batch.clock_us):
         return Outcome.END_TIME_PASSED
@@ -250,6 +286,7 @@ def _announce(
     electorate = _electorate_for(state, action, terms)
     if isinstance(electorate, Outcome):
         return electorate
+
     election: Election = Election(
         name=action.name,
         creator="",
@@ -260,16 +297,27 @@ def _announce(
         access=Access(act.read_token if terms.audience == MEMBERS else b""),
         paper=Paper.allowing(terms.paper_s),
     )
-    room = state.quotas.check_all(election.text_bytes)
-    if room is Outcome.ACCEPTED:
-        del state.drafts[action.name]
-        if electorate is not None:
-            state.electorates.bind(electorate.id, election.name)
-            default = default_latecomers(electorate.size.voters)
-            election.corrections.may_add = default if terms.latecomers is None else terms.latecomers
-            election.electorate_id = electorate.id
-        state.add_election(election)
-    return room
+    outcome = state.quotas.check_all(election.text_bytes)
+    if outcome is not Outcome.ACCEPTED:
+        return outcome
+
+    del state.drafts[action.name]
+    if electorate is not None:
+        _bind_electorate(state, election, electorate, terms)
+    state.add_election(election)
+    return Outcome.ACCEPTED
+
+
+def _bind_electorate(
+    state: StateStore, election: Election, electorate: Electorate, terms: Definition
+) -> None:
+    """Give a new election its electorate, and its limit on latecomers."""
+    state.electorates.bind(electorate.id, election.name)
+    election.electorate_id = electorate.id
+    if terms.latecomers is None:
+        election.corrections.may_add = default_latecomers(electorate.size.voters)
+    else:
+        election.corrections.may_add = terms.latecomers
 
 
 def _electorate_for(
@@ -280,8 +328,10 @@ def _electorate_for(
         return Outcome.MALFORMED if isinstance(action, AnnounceTo) else None
     if not isinstance(action, AnnounceTo):
         return Outcome.ROLL_DIFFERS
-    head = Head(action.rows, action.root)
-    return electorates.unannounced(state, action.electorate_id, head) or Outcome.ROLL_DIFFERS
+    electorate = electorates.find_unannounced(
+        state, action.electorate_id, Head(action.rows, action.root)
+    )
+    return Outcome.ROLL_DIFFERS if electorate is None else electorate
 
 
 def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: pb.Batch) -> Outcome:
@@ -290,9 +340,10 @@ def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: p
         return Outcome.ELECTION_CLOSED
     if not holds(election, ContestBox) or not election.box.terms.close_by_hand:
         return Outcome.NOT_BY_HAND
+
     election = state.mutable(election)
     now_us = max(state.clock.now_us, batch.clock_us)
-    if election.reached_us:  # it does not end before it opened
+    if election.reached_us:  # the clock was set back, and the end must not precede the opening
         now_us = max(now_us, election.reached_us)
     if limits.is_time(now_us):
         election.end_us = min(election.end_us, now_us)
@@ -302,6 +353,7 @@ def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: p
 
 
 def _publish(state: StateStore, election: Election, *_: object) -> Outcome:
+    """Publish a counted result that the definition holds back for an officer."""
     if not holds(election, ContestBox) or not election.box.terms.publish_by_hand:
         return Outcome.NOT_BY_HAND
     if not election.box.result:
@@ -311,6 +363,7 @@ def _publish(state: StateStore, election: Election, *_: object) -> Outcome:
 
 
 def _take_over(state: StateStore, election: Election, action: TakeOver, *_: object) -> Outcome:
+    """Make another voter an election's creator, or nobody if the action names none."""
     voter = state.roll.get(action.to)
     if action.to and voter is None:
         return Outcome.VOTER_NOT_FOUND
@@ -365,11 +418,11 @@ SEALED_HANDLERS: Mapping[str, sealed.Handler] = {
     "disputed": corrections.record_sealed_dispute,
     "paper": paper.mark_sealed,
     "paper-done": paper.finish_sealed,
-    "page": sealed.log_if_allowed,
-    "lost": sealed.log_if_allowed,
-    "go-on": sealed.log_if_allowed,
-    "lengthen": sealed.log_if_allowed,
-    "outcome": sealed.log_if_allowed,
-    "confirm": sealed.log_if_allowed,
-    "annul": sealed.log_if_allowed,
+    "page": sealed_audit.log_if_allowed,
+    "lost": sealed_audit.log_if_allowed,
+    "go-on": sealed_audit.log_if_allowed,
+    "lengthen": sealed_audit.log_if_allowed,
+    "outcome": sealed_audit.log_if_allowed,
+    "confirm": sealed_audit.log_if_allowed,
+    "annul": sealed_audit.log_if_allowed,
 }

@@ -1,5 +1,7 @@
 """The signed actions on paper ballots: `paper`, `paper-ballots` and `paper-done`.
 
+A mark lets one entry or voting card, given by its number, vote on paper instead of online.
+
 Rule 1: a number has a mark or an online ballot, never both. The log's order settles a race, and
 neither is ever undone.
 Rule 2: the end stops only online voting. Marks and papers are taken until `paper-done` or the
@@ -14,7 +16,7 @@ from collections.abc import Iterator, Sequence
 from hashlib import sha256
 
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.ed25519 import KEY_BYTES
+from quorate_proto.signing.ed25519 import KEY_BYTES, is_of_small_order
 from quorate_proto.signing.encoding import FieldReader, from_base64
 from quorate_record.action_types import CountPapers, FinishPaper, MarkPaper
 from quorate_record.formats.audit_log import Action
@@ -24,11 +26,7 @@ from quorate_replication.state.ballot_box import VoteError, read_vote
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.meetings import may_cast, time_of
-from quorate_replication.state.commands.sealed import (
-    has_valid_ballot,
-    log_if_allowed,
-    why_key_is_unfit,
-)
+from quorate_replication.state.commands.sealed_audit import has_valid_ballot, log_if_allowed
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.paper import Mark, Paper
@@ -41,9 +39,10 @@ def ballot_weight(state: StateStore, election: Election, number: int) -> int:
     weight = 1 if entry is None else entry.weight
     if holds(election, SealedBox):
         return election.box.terms.ballot_weight(number, weight)
-    if not (holds(election, ContestBox) and election.box.terms.uses_weights):
+    if not holds(election, ContestBox) or not election.box.terms.uses_weights:
         return 1
-    return weight if (entitled := election.entitlement) is None else entitled.weight_of(number)
+    entitled = election.entitlement
+    return weight if entitled is None else entitled.weight_of(number)
 
 
 # ---------------------------------------------------------------------- marks
@@ -65,44 +64,64 @@ def mark_sealed(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     election = state.sealed(fields.data("election"))
     number = fields.integer("number", 1)
     if election is None or election.annulled_because:
-        return log_if_allowed(state, act, row)
-    if (outcome := _check_mark(state, election, number, row.at_us)) is not Outcome.ACCEPTED:
+        return log_if_allowed(state, act, row)  # which rejects it
+
+    outcome = _check_mark(state, election, number, row.at_us)
+    if outcome is not Outcome.ACCEPTED:
         return outcome
     key = fields.data("key", KEY_BYTES)
     if why_key_is_unfit(state, election, key):
         return Outcome.ACT_REFUSED
-    if (outcome := log_if_allowed(state, act, row)) is Outcome.ACCEPTED:
-        election = state.mutable(election)
-        entry = state.roll_of(election.electorate_id).voters.sealed_voter(number)
-        if entry is not None and entry.name in election.participation:  # a forged ballot
-            del election.participation[entry.name]
-            election.box.weight -= ballot_weight(state, election, number)
-        _add_mark(state, election, number, row.at_us, key)
-    return outcome
+    outcome = log_if_allowed(state, act, row)
+    if outcome is not Outcome.ACCEPTED:
+        return outcome
+
+    election = state.mutable(election)
+    entry = state.roll_of(election.electorate_id).voters.sealed_voter(number)
+    if entry is not None and entry.name in election.participation:
+        # This ballot is forged, because `_check_mark` would have rejected a valid one.
+        del election.participation[entry.name]
+        election.box.weight -= ballot_weight(state, election, number)
+    _add_mark(state, election, number, row.at_us, key)
+    return Outcome.ACCEPTED
+
+
+def why_key_is_unfit(state: StateStore, election: Election[SealedBox], key: bytes) -> str:
+    """Return why a new mark for paper cannot have this ballot key, or ""."""
+    if is_of_small_order(key):
+        return "anybody could sign with the mark's key"
+    is_key_of_mark = election.paper is not None and key in election.paper.keys
+    if is_key_of_mark or key in state.roll_of(election.electorate_id).voters.keys:
+        return "the mark's key is that of an entry, or of another mark"
+    return ""
 
 
 def _check_mark(state: StateStore, election: Election, number: int, reading_us: int) -> Outcome:
+    """Return ACCEPTED if a number can be marked now, or the rejection."""
     if election.paper is None:
         return Outcome.NO_PAPER
     if not election.takes_paper_at(reading_us):
         return Outcome.ELECTION_CLOSED
-    has_opened = election.has_opened(min(state.clock.now_us, reading_us))
-    is_early = election.box.opens_us and not has_opened
-    if is_early or (holds(election, SealedBox) and not election.box.is_announced):
+    if election.box.opens_us and not election.has_opened(min(state.clock.now_us, reading_us)):
         return Outcome.ELECTION_NOT_OPEN
+    if holds(election, SealedBox) and not election.box.is_announced:
+        return Outcome.ELECTION_NOT_OPEN
+
     if number in election.paper.marks:
         return Outcome.ALREADY_MARKED
     outcome = _check_voter(state, election, number)
-    is_full = len(election.paper.marks) >= MAX_MARKS
-    return Outcome.TOO_MANY_MARKS if outcome is Outcome.ACCEPTED and is_full else outcome
+    if outcome is not Outcome.ACCEPTED:
+        return outcome
+    return Outcome.TOO_MANY_MARKS if len(election.paper.marks) >= MAX_MARKS else Outcome.ACCEPTED
 
 
 def _check_voter(state: StateStore, election: Election, number: int) -> Outcome:
     """Check that a number could still cast its ballot online."""
     if not election.box.is_sealed and election.member_of(number) != number:
-        # Its holder can cast it even if the card's entry is struck.
+        # It is a voting card, whose holder can cast its ballot even if its entry was removed.
         has_cast = card_name(number) in election.participation
         return Outcome.HAS_CAST if has_cast else Outcome.ACCEPTED
+
     entry = state.roll_of(election.electorate_id).voters.voter(number)
     if entry is None or not may_cast(election, number, entry.group):
         return Outcome.NOT_ENTITLED
@@ -117,10 +136,11 @@ def _check_voter(state: StateStore, election: Election, number: int) -> Outcome:
 def _add_mark(
     state: StateStore, election: Election, number: int, at_us: int, key: bytes = b""
 ) -> None:
-    late = not election.accepts_at(state.clock.now_us, at_us)
+    is_late = not election.accepts_at(state.clock.now_us, at_us)
     weight = ballot_weight(state, election, number)
-    if (paper := state.mutable(election).paper) is not None:
-        paper.add(number, Mark(election.member_of(number), weight, at_us, late, key))
+    paper = state.mutable(election).paper
+    if paper is not None:
+        paper.add(number, Mark(election.member_of(number), weight, at_us, is_late, key))
 
 
 # ---------------------------------------------------------------------- papers
@@ -138,8 +158,10 @@ def count_papers(
         return Outcome.ELECTION_OPEN
     if sha256(act.attachment).digest() != action.stack:
         return Outcome.MALFORMED
+    # A stack names how many papers were counted before it, so it cannot be entered twice.
     if action.before != election.paper.totals.ballots:
         return Outcome.PAPERS_DIFFER
+
     try:
         papers = PaperStack.read(act.attachment).papers
         answers = list(_read_papers(election.box, papers))
@@ -147,39 +169,45 @@ def count_papers(
         return Outcome.VOTE_INVALID
     except ValueError:
         return Outcome.MALFORMED
-    if (numbers := _marks_for(election.paper, papers)) is None:
+
+    numbers = _choose_marks(election.paper, papers)
+    if numbers is None:
         return Outcome.TOO_MANY_PAPERS
     _add_papers(state.mutable(election), papers, answers, numbers)
     return Outcome.ACCEPTED
 
 
 def _read_papers(box: ContestBox, papers: Sequence[Papers]) -> Iterator[Sequence[bytes]]:
-    """Yield the packed answers of each kind of paper. Raises VoteError."""
-    for place, each in enumerate(papers, 1):
-        if box.terms.roll_call and not each.member:
-            raise VoteError(f"paper {place}: in a roll call, every paper names its member")
-        if each.member and not box.terms.roll_call:
-            raise VoteError(f"paper {place}: only in a roll call does a paper name its member")
+    """Yield the packed answers of each pile of equal papers. Raises VoteError."""
+    for position, pile in enumerate(papers, 1):
+        if box.terms.roll_call and not pile.member:
+            raise VoteError(f"paper {position}: in a roll call, every paper names its member")
+        if pile.member and not box.terms.roll_call:
+            raise VoteError(f"paper {position}: only in a roll call does a paper name its member")
         try:
-            yield read_vote(box.terms.questions, each.vote, on_paper=True)
+            yield read_vote(box.terms.questions, pile.vote, on_paper=True)
         except VoteError as error:
-            raise VoteError(f"paper {place}: {error}") from None
+            raise VoteError(f"paper {position}: {error}") from None
 
 
-def _marks_for(paper: Paper, papers: Sequence[Papers]) -> list[int] | None:
-    """Return a mark's number for each paper, or None if there are too few (rule 3)."""
-    is_named = bool(papers[0].member)
-    free = defaultdict[tuple[int, int], list[int]](list)
-    for number, each in sorted(paper.marks.items(), reverse=True):
-        if not each.counted:
-            free[each.weight, each.member if is_named else 0].append(number)
-    used = list[int]()
-    for some in papers:
-        fitting = free[some.weight, some.member]
-        if len(fitting) < some.ballots:
+def _choose_marks(paper: Paper, papers: Sequence[Papers]) -> list[int] | None:
+    """Return the number of an unused mark for each paper, or None if there are too few (rule 3)."""
+    is_roll_call = bool(papers[0].member)
+
+    # The numbers by weight and member, descending, so that `pop` takes the lowest.
+    unused = defaultdict[tuple[int, int], list[int]](list)
+    for number, paper_mark in sorted(paper.marks.items(), reverse=True):
+        if not paper_mark.counted:
+            member = paper_mark.member if is_roll_call else 0
+            unused[paper_mark.weight, member].append(number)
+
+    chosen = list[int]()
+    for pile in papers:
+        numbers = unused[pile.weight, pile.member]
+        if len(numbers) < pile.ballots:
             return None
-        used += (fitting.pop() for _ in range(some.ballots))
-    return used
+        chosen.extend(numbers.pop() for _ in range(pile.ballots))
+    return chosen
 
 
 def _add_papers(
@@ -188,9 +216,10 @@ def _add_papers(
     answers: Sequence[Sequence[bytes]],
     numbers: Sequence[int],
 ) -> None:
-    for each, packed in zip(papers, answers, strict=True):
-        election.box.tally(packed, each.weight, each.ballots)
-        election.box.call_roll(each.member, packed)
+    """Add checked papers to a mutable election, and use up the marks with these numbers."""
+    for pile, packed in zip(papers, answers, strict=True):
+        election.box.tally(packed, pile.weight, pile.ballots)
+        election.box.call_roll(pile.member, packed)
     election.entered += len(numbers)
     if election.paper is not None:
         for number in numbers:
@@ -222,18 +251,20 @@ def finish(
 
 
 def finish_sealed(state: StateStore, act: pb.Act, row: Action) -> Outcome:
-    """Accept the action after which a sealed election that awaits paper closes."""
+    """Accept the action that closes a sealed election that awaits paper. The caller closes it."""
     election = state.sealed(from_base64(row.payload["election"]))
     fields = FieldReader(row.payload)
     if election is not None and not election.annulled_because:
-        stated = fields.integer("marks"), fields.integer("papers")
-        outcome = _check_finish(election, *stated, row.at_us)
+        marks = fields.integer("marks")
+        papers = fields.integer("papers")
+        outcome = _check_finish(election, marks, papers, row.at_us)
         if outcome is not Outcome.ACCEPTED:
             return outcome
     return log_if_allowed(state, act, row)
 
 
 def _check_finish(election: Election, marks: int, papers: int, reading_us: int) -> Outcome:
+    """Check that an election awaits paper, and has the totals that the officer has signed."""
     if election.paper is None:
         return Outcome.NO_PAPER
     if not election.takes_paper_at(reading_us):
@@ -241,5 +272,6 @@ def _check_finish(election: Election, marks: int, papers: int, reading_us: int) 
     if not election.awaits_paper:
         return Outcome.ELECTION_OPEN
     totals = election.paper.totals
-    is_exact = (marks, papers) == (totals.marks, totals.ballots)
-    return Outcome.ACCEPTED if is_exact else Outcome.PAPERS_DIFFER
+    if marks != totals.marks or papers != totals.ballots:
+        return Outcome.PAPERS_DIFFER
+    return Outcome.ACCEPTED

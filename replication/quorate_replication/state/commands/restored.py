@@ -1,17 +1,19 @@
 """Sealed elections in a cluster that was restored before they were final.
 
 Their definitions name the old CA and the old receipt keys. The old cluster may still run, or may
-have gone on after the backup, and two versions of a statement would convict its nodes.
+have gone on after the backup. If nodes signed two versions of one statement, that would count as
+proof that they cheated.
 
-Rule 1: the log in such a record branches off at the restore, and takes only the election's own
-rows from then on. The audit log has those too, so an election's history is read as always.
+Rule 1: the log in such an election's record branches off at the restore, and takes only the
+election's own rows from then on. The audit log has those rows too, so the election's history is
+read as usual.
 Rule 2: the election is on hold until an officer states that the old cluster is gone. Until then
-nothing is opened or signed. An annulment may come earlier if there is no board, or no key to put it
-into the record.
+nothing is decrypted or signed. An annulment may come earlier if there is no board, or no key with
+which it could enter the record.
 Rule 3: if the former registrar's key was restored, it signs every action. Otherwise any registrar
-may act, the record ends before that row, and the nodes sign nothing more. So while they can still
-count, such a registrar may only annul.
-Rule 4: the statement adopts what the old cluster's newest record has beyond the backup.
+may act, but the record then ends before that row, and the nodes sign nothing more. So while the
+nodes can still count, such a registrar may only annul.
+Rule 4: the officer's statement adopts what the old cluster's newest record has beyond the backup.
 """
 
 from quorate_proto.internal import command_pb2 as pb
@@ -20,10 +22,11 @@ from quorate_record.formats import audit_log
 from quorate_record.formats.audit_log import Action
 from quorate_replication.state.ballot_box.sealed import Restored, SealedBox
 from quorate_replication.state.commands import corrections
-from quorate_replication.state.commands.sealed import apply_final_action, attest, put_step
+from quorate_replication.state.commands.sealed import apply_final_action
+from quorate_replication.state.commands.sealed_counting import attest, put_step
 from quorate_replication.state.election import holds
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.roll.signed import Signer
+from quorate_replication.state.roll.signers import Signer
 from quorate_replication.state.store import StateStore
 
 
@@ -34,13 +37,16 @@ def hold(state: StateStore, command: pb.HoldElection) -> Outcome:
     if election is None:
         return Outcome.ELECTION_NOT_FOUND
     box = state.mutable(election).box
-    if box.restored is not None and box.is_ahead_of_record(log):  # no key helps any more
+    if box.restored is not None and box.is_ahead_of_record(log):
+        # Its record has already ended (rule 3), so no restored key helps any more.
         box.restored = box.restored._replace(is_held=True, can_sign=False)
         return Outcome.ACCEPTED
-    shared = box.record_log(log).count if box.restored is None else box.restored.shared
+
+    record_log = box.record_log(log)
+    shared = record_log.count if box.restored is None else box.restored.shared
     box.restored = Restored(
         shared=shared,
-        adopted=tuple(box.record_log(log).rows(shared)),
+        adopted=tuple(record_log.rows(shared)),
         since=log.count,
         is_held=True,
         registrar=command.registrar,
@@ -57,7 +63,7 @@ def awaits_statement(box: SealedBox) -> bool:
 
 
 def resume(state: StateStore, action: Resume, act: pb.Act, _: pb.Batch) -> Outcome:
-    """End an election's hold, with what the proposing node took from the officer's record."""
+    """End an election's hold, and adopt what the proposing node took from the officer's record."""
     election = state.elections.get(action.name)
     adopted = act.adopted
     if not holds(election, SealedBox):
@@ -71,27 +77,38 @@ def resume(state: StateStore, action: Resume, act: pb.Act, _: pb.Batch) -> Outco
         rows = list(map(audit_log.read, adopted.rows))
     except ValueError:
         return Outcome.MALFORMED
+
     box = state.mutable(election).box
     box.restored = restored._replace(is_held=False)
-    for each in adopted.signers:
-        state.signed.signers.enter(Signer(each.certificate, each.key, tuple(each.roles)))
-    # No step follows the final action, and that action ends the log that the nodes sign.
-    finals = (at for at, row in enumerate(rows) if _is_final(box, row))
-    end = next(finals, len(rows))
-    _append(state, box, rows[:end])
+    for signer in adopted.signers:
+        state.signed.signers.enter(Signer.from_message(signer))
+
+    # The steps and the outcome come before the final action, as in the old cluster. No step is
+    # accepted after an annulment, and the nodes sign the log that ends with the final action.
+    final_index = _index_of_final_action(box, rows)
+    _adopt_rows(state, box, rows[:final_index])
     for step in adopted.steps:
         put_step(state, step)
-    _attest(state, box, adopted, pb.Attest.KIND_OUTCOME)
-    _append(state, box, rows[end:])
-    _attest(state, box, adopted, pb.Attest.KIND_FINAL)
+    _adopt_attestation(state, box, adopted, pb.Attest.KIND_OUTCOME)
+    _adopt_rows(state, box, rows[final_index:])
+    _adopt_attestation(state, box, adopted, pb.Attest.KIND_FINAL)
     return Outcome.ACCEPTED
+
+
+def _index_of_final_action(box: SealedBox, rows: list[Action]) -> int:
+    """Return the index of the row that confirms or annuls the election, or else `len(rows)`."""
+    for index, row in enumerate(rows):
+        if _is_final(box, row):
+            return index
+    return len(rows)
 
 
 def _is_final(box: SealedBox, row: Action) -> bool:
     return row.is_about(box.e) and row.what in ("confirm", "annul")
 
 
-def _append(state: StateStore, box: SealedBox, rows: list[Action]) -> None:
+def _adopt_rows(state: StateStore, box: SealedBox, rows: list[Action]) -> None:
+    """Add rows to the log of an election's record. Only its own also enter the audit log."""
     for row in rows:
         if row.is_about(box.e):
             state.audit_log.add(row.written, row.id, box.chain)
@@ -103,9 +120,10 @@ def _append(state: StateStore, box: SealedBox, rows: list[Action]) -> None:
             apply_final_action(state, row.payload)
 
 
-def _attest(state: StateStore, box: SealedBox, adopted: pb.Adoption, kind: int) -> None:
-    """Commit exactly the record's signatures, whichever the backup had collected."""
-    if signatures := [each for each in adopted.attests if each.kind == kind]:
-        box.pending = {what: signed for what, signed in box.pending.items() if what[0] != kind}
-        for each in signatures:
-            attest(state, each)
+def _adopt_attestation(state: StateStore, box: SealedBox, adopted: pb.Adoption, kind: int) -> None:
+    """Commit exactly the record's signatures of one kind, whichever the backup had collected."""
+    signatures = [signature for signature in adopted.attests if signature.kind == kind]
+    if signatures:
+        box.drop_pending(kind)
+    for signature in signatures:
+        attest(state, signature)

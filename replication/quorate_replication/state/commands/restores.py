@@ -1,9 +1,9 @@
-"""What the state remembers of a restore, so that officers and members learn of it.
+"""Notes of a restore from a backup, by which officers and voters learn of it.
 
 Rule 1: the cluster lists a restore until an officer states that it is dealt with.
 Rule 2: an election that may have lost ballots keeps the latest such restore for good.
-Rule 3: no row about it enters a record. The old cluster's record may still be adopted; see
-`restored`.
+Rule 3: no row about a restore enters an election's record, because the old cluster's record may
+still be adopted. See `restored.py`.
 """
 
 from quorate_proto.internal import command_pb2 as pb
@@ -20,23 +20,28 @@ MAX_RESTORES = 20
 
 
 def note(state: StateStore, command: pb.NoteRestore) -> Outcome:
-    """Note a restore, and give the open plain elections the time that the operator asks for."""
+    """Note a restore, and keep open the unsealed elections for as long as the operator asks."""
     restore = Restore(command.to_us, command.at_us)
     until_us = command.open_until_us
-    if not all(map(limits.is_time, (*restore, until_us))):
+    if not all(map(limits.is_time, (restore.to_us, restore.at_us, until_us))):
         return Outcome.MALFORMED
     state.restores = (*state.restores, restore)[-MAX_RESTORES:]
-    for found in [each for each in state.in_order() if _is_unfinished(state, each, restore)]:
-        election = state.mutable(found)
+
+    unfinished = [
+        election for election in state.in_order() if _is_unfinished(state, election, restore)
+    ]
+    for election in map(state.mutable, unfinished):
         if election.box.is_sealed or election.has_opened(restore.at_us):
-            election.restore = restore
-        is_open = not state.is_closed(election) and election.end_us > restore.to_us
-        if is_open and not (election.box.is_sealed or election.entitled):
+            election.restore = restore  # rule 2
+        was_open = not state.is_closed(election) and election.end_us > restore.to_us
+        is_meeting_vote = bool(election.entitled)
+        if was_open and not election.box.is_sealed and not is_meeting_vote:
             _extend(state, election, restore, until_us)
     return Outcome.ACCEPTED
 
 
 def _is_unfinished(state: StateStore, election: Election, restore: Restore) -> bool:
+    """Return whether an election's ballots were not final yet in the restored data."""
     if election.annulled_because:
         return False
     if holds(election, SealedBox):
@@ -45,7 +50,9 @@ def _is_unfinished(state: StateStore, election: Election, restore: Restore) -> b
 
 
 def _extend(state: StateStore, election: Election, restore: Restore, end_us: int) -> None:
-    if election.extend(b"restore %d" % restore.at_us, end_us) is Outcome.ACCEPTED:
+    """Move a mutable election's end, and log that. An end that is later already stays."""
+    request_id = b"restore %d" % restore.at_us
+    if election.extend(request_id, end_us) is Outcome.ACCEPTED:
         state.end_moved(election)
         fields = {"ends": end_us, "name": election.name}
         log_event(state, "extend", fields, restore.at_us, chain=UNPUBLISHED)
@@ -53,7 +60,7 @@ def _extend(state: StateStore, election: Election, restore: Restore, end_us: int
 
 def settle(state: StateStore, action: SettleRestore, *_: object) -> Outcome:
     """Forget the restore that the officer has seen, and those before it."""
-    times = [each.at_us for each in state.restores]
+    times = [restore.at_us for restore in state.restores]
     if action.at_us in times:
         state.restores = state.restores[times.index(action.at_us) + 1 :]
     return Outcome.ACCEPTED

@@ -1,5 +1,7 @@
 """A meeting's attendance: a journal of events, and who is present or represented after them.
 
+With a proxy, a member lets a holder vote for them. The holder casts that ballot with a voting card.
+
 Rule 1: the journal only grows. Its length is the revision, so any earlier state can be replayed.
 Rule 2: a member has at most one proxy. Nobody both gives a proxy and holds one.
 Rule 3: a proxy counts while its holder is present and its member is not. A holder may be a guest.
@@ -28,7 +30,10 @@ class Kind(IntEnum):
 
 
 class Event(NamedTuple):
-    """One change of attendance. `at_door` says that an officer recorded it."""
+    """One change of attendance.
+
+    `at_door` says that an officer recorded it. Only a proxy's events have a `holder` and a `card`.
+    """
 
     kind: Kind
     member: int
@@ -40,14 +45,14 @@ class Event(NamedTuple):
 
 @dataclass(slots=True)
 class Attendance:
-    """The journal, and the indexes that follow from it."""
+    """The journal, and the indexes that follow from it. People and cards appear by their number."""
 
     journal: list[Event] = field(default_factory=list[Event])
     present: set[int] = field(default_factory=set[int])
     proxies: dict[int, Proxy] = field(default_factory=dict[int, Proxy])
-    """By member."""
+    """The current proxies, by the member who gave each."""
     held: dict[int, tuple[Proxy, ...]] = field(default_factory=dict[int, tuple[Proxy, ...]])
-    """By holder, in the order in which they were given."""
+    """The same proxies by holder, in the order in which they were given."""
     cards: set[int] = field(default_factory=set[int])
     """Every card that was ever used."""
     own_changes: Counter[int] = field(default_factory=Counter[int])
@@ -80,19 +85,23 @@ class Attendance:
 
     def revision_at(self, time_us: int) -> int:
         """Return the revision just before the first event that is later than a time."""
-        later = (place for place, event in enumerate(self.journal) if event.at_us > time_us)
-        return next(later, self.revision)
+        for revision, event in enumerate(self.journal):
+            if event.at_us > time_us:
+                return revision
+        return self.revision
 
     def has_revocation_since(self, revision: int) -> bool:
-        """Return whether a proxy has ended since then, other than by its member's arrival."""
-        return any(
-            event.kind == Kind.PROXY_ENDED
-            and (before.kind, before.member) != (Kind.ARRIVED, event.member)
-            for before, event in pairwise(self.journal[max(revision - 1, 0) :])
-        )
+        """Return whether a proxy has ended since a revision, other than by its member's arrival."""
+        # An arrival comes directly before the end that it causes, so start one event earlier.
+        events = self.journal[max(revision - 1, 0) :]
+        for previous, event in pairwise(events):
+            follows_arrival = previous.kind == Kind.ARRIVED and previous.member == event.member
+            if event.kind == Kind.PROXY_ENDED and not follows_arrival:
+                return True
+        return False
 
     def append(self, event: Event) -> None:
-        """Record an event that the rules allow. Raises KeyError for the end of no proxy."""
+        """Record an event that the rules allow. Raises KeyError if it ends an unknown proxy."""
         proxy = Proxy(event.member, event.holder, event.card)
         match event.kind:
             case Kind.ARRIVED:
@@ -105,30 +114,35 @@ class Attendance:
                 self.cards.add(proxy.card)
             case Kind.PROXY_ENDED:
                 del self.proxies[proxy.member]
-                if rest := tuple(each for each in self.held.pop(proxy.holder) if each != proxy):
-                    self.held[proxy.holder] = rest
+                held_before = self.held.pop(proxy.holder)
+                still_held = tuple(other for other in held_before if other != proxy)
+                if still_held:
+                    self.held[proxy.holder] = still_held
         if not event.at_door and event.kind in (Kind.ARRIVED, Kind.LEFT):
             self.own_changes[event.member] += 1
         self.journal.append(event)
 
     def move(self, member: int, at_us: int, *, present: bool, at_door: bool) -> None:
         """Record that an absent member arrives, or that a present one leaves."""
-        self.append(Event(Kind.ARRIVED if present else Kind.LEFT, member, at_us, at_door))
-        if present and member in self.proxies:
+        kind = Kind.ARRIVED if present else Kind.LEFT
+        self.append(Event(kind, member, at_us, at_door))
+        if present and member in self.proxies:  # rule 4
             self.end_proxy(member, at_us, at_door=at_door)
 
     def end_proxy(self, member: int, at_us: int, *, at_door: bool) -> None:
         """End the proxy that a member has given."""
-        _, holder, card = self.proxies[member]
-        self.append(Event(Kind.PROXY_ENDED, member, at_us, at_door, holder, card))
+        proxy = self.proxies[member]
+        self.append(Event(Kind.PROXY_ENDED, member, at_us, at_door, proxy.holder, proxy.card))
 
     def check_proxy(self, member: int, holder: int, limit: int) -> Outcome:
         """Return ACCEPTED if a member may give a proxy to a holder, or the rejection."""
         if member in self.proxies:
             return Outcome.PROXY_EXISTS
-        if member == holder or member in self.held or holder in self.proxies:
+        if member == holder or member in self.held or holder in self.proxies:  # rule 2
             return Outcome.PROXY_CHAIN
-        return Outcome.ACCEPTED if len(self.held.get(holder, ())) < limit else Outcome.PROXY_LIMIT
+        if len(self.held.get(holder, ())) >= limit:
+            return Outcome.PROXY_LIMIT
+        return Outcome.ACCEPTED
 
     def entitled(
         self,
@@ -138,35 +152,60 @@ class Attendance:
         excluded: Iterable[int],
         is_guest: Callable[[int], bool] = lambda _: False,
     ) -> EntitledSet:
-        """Return who takes part in a vote. `weight_of` is 0 for somebody who is not a member."""
-        present = _weighed(self.present, weight_of)
-        holders = {*present, *filter(is_guest, self.present - present.keys())}
-        absent = (
+        """Return who takes part in a vote.
+
+        Args:
+            meeting_id: the id of the meeting.
+            members: the number and weight of all its members, present or not.
+            weight_of: returns a member's weight, or 0 for a number that is not a member's.
+            excluded: the members who may not vote on this matter.
+            is_guest: returns whether a number is a guest's.
+        """
+        # The dicts in this function all map members' numbers to their weights.
+        present = _weigh_members(self.present, weight_of)
+        guests = {number for number in self.present - present.keys() if is_guest(number)}
+        possible_holders = present.keys() | guests
+
+        absent_with_holder = [  # rule 3
             proxy.member
             for proxy in self.proxies.values()
-            if proxy.holder in holders and proxy.member not in self.present
-        )
-        represented = _weighed(absent, weight_of)
-        barred = _weighed(excluded, weight_of)
+            if proxy.holder in possible_holders and proxy.member not in self.present
+        ]
+        represented = _weigh_members(absent_with_holder, weight_of)
         proxies = tuple(self.proxies[member] for member in represented)
         attending = present | represented
-        without_ballot = barred.keys() | {each.member for each in proxies if each.holder in barred}
-        voting = {each: weight for each, weight in attending.items() if each not in without_ballot}
+
+        # An excluded member casts neither their own ballot nor those of their proxies.
+        barred = _weigh_members(excluded, weight_of)
+        with_barred_holder = {proxy.member for proxy in proxies if proxy.holder in barred}
+        without_ballot = barred.keys() | with_barred_holder
+        voting = {
+            member: weight for member, weight in attending.items() if member not in without_ballot
+        }
+
+        guests_with_proxies = {proxy.holder for proxy in proxies} - present.keys()
         return EntitledSet(
             meeting_id=meeting_id,
             revision=self.revision,
             present=tuple(present),
             proxies=proxies,
             excluded=tuple(barred),
-            presence=Presence(members, *map(_total, (present, represented, barred, voting))),
-            weights={each: weight for each, weight in attending.items() if weight != 1},
-            guests=tuple(sorted({each.holder for each in proxies} - present.keys())),
+            presence=Presence(
+                members, _total(present), _total(represented), _total(barred), _total(voting)
+            ),
+            weights={member: weight for member, weight in attending.items() if weight != 1},
+            guests=tuple(sorted(guests_with_proxies)),
         )
 
 
-def _weighed(numbers: Iterable[int], weight_of: Callable[[int], int]) -> dict[int, int]:
-    """Return the weights of those who are members, by ascending number."""
-    return {number: weight for number in sorted(numbers) if (weight := weight_of(number))}
+def _weigh_members(numbers: Iterable[int], weight_of: Callable[[int], int]) -> dict[int, int]:
+    """Return the weights by ascending number, leaving out the numbers that are not members'."""
+    weights = dict[int, int]()
+    for number in sorted(numbers):
+        weight = weight_of(number)
+        if weight:
+            weights[number] = weight
+    return weights
 
 
 def _total(weights: Mapping[int, int]) -> Headcount:

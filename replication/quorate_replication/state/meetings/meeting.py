@@ -1,8 +1,8 @@
 """A meeting with its agenda, and the copy-on-write table of all meetings.
 
-A vote keeps its draft, and from its opening the entitled set. Everything else about it is in the
-election of the same name. Deleting that election's ballots leaves only the totals of the set. The
-attendance goes with the last set.
+A vote keeps its draft and, from its opening on, its entitled set: the members and voting cards that
+have a ballot. Everything else about a vote is in the election of the same name. Deleting that
+election's ballots leaves only the totals of the set. The attendance is deleted with the last set.
 """
 
 from collections.abc import Iterator
@@ -44,13 +44,14 @@ class Vote(NamedTuple):
     name: str
     draft: bytes
     entitled: bytes = b""
+    """The entitled set, as canonical JSON."""
     presence: Presence | None = None
-    """Copied from `entitled`, so that showing the agenda parses no sets."""
+    """The totals of `entitled`. They are copied, so that showing the agenda parses no sets."""
     turn: int = 0
-    """Its place in the order of opening, from 1."""
+    """Its place in the order of opening, from 1; 0 if it has not been opened."""
     opened_us: int = 0
     hands_us: int = 0
-    """When its show of hands was entered. It was held at `opened_us`."""
+    """When its show of hands was entered. The show itself was held at `opened_us`."""
 
     @property
     def is_deleted(self) -> bool:
@@ -59,12 +60,46 @@ class Vote(NamedTuple):
 
     @property
     def has_questions(self) -> bool:
-        """Whether it can be voted on. A text cannot match, since JSON escapes its quotes."""
+        """Whether it can be voted on.
+
+        The draft need not be parsed. JSON escapes the quotes in a text, so only the field matches.
+        """
         return b'"questions":' in self.draft
 
     def prepared(self) -> "Vote":
         """Return the vote as it was before its opening."""
         return Vote(self.name, self.draft)
+
+    def save(self) -> pb.MeetingVoteState:
+        """Return its part of a snapshot."""
+        record = pb.MeetingVoteState(
+            name=self.name,
+            draft=self.draft,
+            entitled=self.entitled,
+            turn=self.turn,
+            opened_us=self.opened_us,
+            hands_us=self.hands_us,
+        )
+        if self.presence is not None and not self.entitled:  # otherwise the set has the totals
+            record.presence = to_json(self.presence.as_json())
+        return record
+
+    @classmethod
+    def load(cls, record: pb.MeetingVoteState) -> "Vote":
+        """Restore it from a snapshot. Raises ValueError."""
+        VoteDraft.read(record.draft)  # only to check it
+        presence = EntitledSet.read(record.entitled).presence if record.entitled else None
+        if record.presence:
+            presence = Presence.from_json(from_json(record.presence))
+        return cls(
+            name=record.name,
+            draft=record.draft,
+            entitled=record.entitled,
+            presence=presence,
+            turn=record.turn,
+            opened_us=record.opened_us,
+            hands_us=record.hands_us,
+        )
 
 
 @dataclass(slots=True)
@@ -77,12 +112,13 @@ class Meeting:
     began_us: int = 0
     ended_us: int = 0
     votes: tuple[Vote, ...] = ()
+    """The agenda in its order, including the items without a vote."""
     attendance: Attendance = field(default_factory=Attendance)
     requests: dict[int, tuple[bytes, ...]] = field(default_factory=dict[int, tuple[bytes, ...]])
     """By member, short hashes of the latest requests that checked them in or out."""
     access: Access = PUBLIC
     shown: str = ""
-    """The unopened vote that the chair has put before the members."""
+    """The name of the unopened vote that the chair is showing to the members, or empty."""
 
     @property
     def electorate_id(self) -> bytes:
@@ -94,33 +130,34 @@ class Meeting:
         return replace(self, attendance=self.attendance.copy(), requests=self.requests.copy())
 
     def vote(self, name: str) -> Vote | None:
-        """Return the vote of that name. An item without questions is none, so it never opens."""
-        return found if (found := self.item(name)) and found.has_questions else None
+        """Return the vote of that name. An item without questions is no vote, and never opens."""
+        item = self.item(name)
+        return item if item is not None and item.has_questions else None
 
     def item(self, name: str) -> Vote | None:
         """Return the item of that name, with or without a vote."""
-        return next((each for each in self.votes if each.name == name), None)
+        return next((item for item in self.votes if item.name == name), None)
 
     @property
     def current(self) -> Vote | None:
         """The vote that was opened last."""
-        opened = (each for each in self.votes if each.turn)
-        return max(opened, key=lambda each: each.turn, default=None)
+        opened = (vote for vote in self.votes if vote.turn)
+        return max(opened, key=lambda vote: vote.turn, default=None)
 
     @property
     def is_attendance_deleted(self) -> bool:
         """Whether votes were opened, and all of those are deleted."""
-        return self.current is not None and not any(each.entitled for each in self.votes)
+        return self.current is not None and not any(vote.entitled for vote in self.votes)
 
     def update(self, vote: Vote) -> None:
         """Replace the vote that has the same name."""
-        self.votes = tuple(vote if each.name == vote.name else each for each in self.votes)
+        self.votes = tuple(vote if item.name == vote.name else item for item in self.votes)
 
     @property
     def size_bytes(self) -> int:
         """Its approximate size, for the quota."""
-        votes = sum(len(each.draft) + len(each.entitled) for each in self.votes)
-        return len(self.terms.written) + votes + self.attendance.revision * EVENT_BYTES
+        agenda_bytes = sum(len(vote.draft) + len(vote.entitled) for vote in self.votes)
+        return len(self.terms.written) + agenda_bytes + self.attendance.revision * EVENT_BYTES
 
     def records(self) -> Iterator[pb.SnapshotRecord]:
         """Yield its snapshot records."""
@@ -139,19 +176,16 @@ class Meeting:
             yield pb.SnapshotRecord(meeting_part=part)
 
     def _parts(self) -> Iterator[pb.MeetingPart]:
-        for name, draft, entitled, presence, turn, opened_us, hands_us in self.votes:
-            saved = pb.MeetingVoteState(
-                name=name, draft=draft, entitled=entitled, turn=turn, opened_us=opened_us
-            )
-            saved.hands_us = hands_us
-            if presence is not None and not entitled:
-                saved.presence = to_json(presence.as_json())
-            yield pb.MeetingPart(vote=saved)
+        for vote in self.votes:
+            yield pb.MeetingPart(vote=vote.save())
         for events in batched(iter(self.attendance.journal), PARTICIPANTS_PER_RECORD):
-            yield pb.MeetingPart(events=(pb.AttendanceState(**each._asdict()) for each in events))
+            yield pb.MeetingPart(events=(pb.AttendanceState(**event._asdict()) for event in events))
         for members in batched(iter(sorted(self.requests)), PARTICIPANTS_PER_RECORD):
-            known = (pb.CheckInRequests(member=n, hashes=self.requests[n]) for n in members)
-            yield pb.MeetingPart(requests=known)
+            requests = [
+                pb.CheckInRequests(member=member, hashes=self.requests[member])
+                for member in members
+            ]
+            yield pb.MeetingPart(requests=requests)
 
 
 class Meetings:
@@ -159,8 +193,8 @@ class Meetings:
 
     def __init__(self) -> None:
         self.by_name = SortedMap[Meeting]()
-        self._of_vote: dict[str, str] = {}
-        self._unshared: set[str] = set()  # meetings that no frozen state has
+        self._of_vote: dict[str, str] = {}  # each meeting's name, by the names of its votes
+        self._unshared: set[str] = set()  # names of the meetings that no frozen view shares
 
     def get(self, name: str) -> Meeting | None:
         """Return the meeting of that name."""
@@ -169,6 +203,14 @@ class Meetings:
     def of_vote(self, name: str) -> Meeting | None:
         """Return the meeting that has a vote of that name."""
         return self.by_name[self._of_vote[name]] if name in self._of_vote else None
+
+    def find_vote(self, name: str) -> tuple[Meeting, Vote] | None:
+        """Return the vote of that name with its meeting. An item without questions is no vote."""
+        meeting = self.of_vote(name)
+        if meeting is None:
+            return None
+        vote = meeting.vote(name)
+        return None if vote is None else (meeting, vote)
 
     def uses_name(self, name: str) -> bool:
         """Return whether a meeting or a vote has the name."""
@@ -205,15 +247,15 @@ class Meetings:
         self._of_vote.update((vote.name, meeting.name) for vote in votes)
 
     def reset_vote(self, name: str) -> None:
-        """Undo a vote's opening, because it has no election. Any other name changes nothing."""
-        meeting = self.of_vote(name)
-        if meeting is not None and (vote := meeting.vote(name)) is not None:
+        """Undo the opening of a vote whose election is removed. Any other name changes nothing."""
+        if meeting_and_vote := self.find_vote(name):
+            meeting, vote = meeting_and_vote
             self.mutable(meeting).update(vote.prepared())
 
     def delete_entitled(self, name: str) -> None:
         """Delete the entitled set of the vote of that name. Any other name changes nothing."""
-        meeting = self.of_vote(name)
-        if meeting is not None and (vote := meeting.vote(name)) is not None:
+        if meeting_and_vote := self.find_vote(name):
+            meeting, vote = meeting_and_vote
             self.mutable(meeting).update(vote._replace(entitled=b""))
 
     def delete_attendance(self, meeting: Meeting) -> None:
@@ -223,7 +265,7 @@ class Meetings:
         meeting.requests = {}
 
     def freeze(self) -> tuple[Meeting, ...]:
-        """Return all meetings by name. They do not change any more."""
+        """Return all meetings in the order of their names. Later changes go to copies."""
         self._unshared.clear()
         return tuple(self.by_name.values())
 
@@ -240,19 +282,18 @@ class Meetings:
     def load_part(self, meeting: Meeting, part: pb.MeetingPart) -> None:
         """Add a vote, events or requests from a snapshot. Raises ValueError."""
         if part.HasField("vote"):
-            saved = part.vote
-            if self.uses_name(saved.name):
-                raise ValueError(f"the vote {saved.name!r} appears twice")
-            VoteDraft.read(saved.draft)
-            presence = EntitledSet.read(saved.entitled).presence if saved.entitled else None
-            if saved.presence:
-                presence = Presence.from_json(from_json(saved.presence))
-            fixed = saved.entitled, presence, saved.turn, saved.opened_us, saved.hands_us
-            self.set_votes(meeting, (*meeting.votes, Vote(saved.name, saved.draft, *fixed)))
-        try:
-            for each in part.events:
-                details = each.member, each.at_us, each.at_door, each.holder, each.card
-                meeting.attendance.append(Event(Kind(each.kind), *details))
-        except KeyError:
-            raise ValueError("a proxy ends that was never given") from None
-        meeting.requests.update((each.member, tuple(each.hashes)) for each in part.requests)
+            if self.uses_name(part.vote.name):
+                raise ValueError(f"the vote {part.vote.name!r} appears twice")
+            self.set_votes(meeting, (*meeting.votes, Vote.load(part.vote)))
+
+        for saved in part.events:
+            event = Event(
+                Kind(saved.kind), saved.member, saved.at_us, saved.at_door, saved.holder, saved.card
+            )
+            try:
+                meeting.attendance.append(event)
+            except KeyError:
+                raise ValueError("a proxy ends that was never given") from None
+
+        for requests in part.requests:
+            meeting.requests[requests.member] = tuple(requests.hashes)

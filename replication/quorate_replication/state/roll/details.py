@@ -5,7 +5,7 @@ lookup key leads to a login id for which the code derives the wrong keys, and th
 
 Rule 1. A lookup key belongs to one key pair. It is dropped when that pair is replaced or the voter
 is removed, and ignored if it arrives later.
-Rule 2. A lookup key finds at most one voter: the first who got it.
+Rule 2. A lookup key finds at most one voter: the first who got that key.
 Rule 3. An entry for a number that nobody has is skipped. A repeated command changes nothing.
 Rule 4. An entry of an electorate keeps its first salt. The roll has no salts.
 """
@@ -24,30 +24,37 @@ def put_details(voters: SignedVoters, command: pb.PutVoterDetails) -> Outcome:
     """Store the details of up to `limits.MAX_ROLL_BATCH` voters; none if one is malformed."""
     if not 0 < len(command.voters) <= limits.MAX_ROLL_BATCH:
         return Outcome.MALFORMED
-    if not all(map(is_well_formed, command.voters)) or any(of.salt for of in command.voters):
+    if not all(map(is_well_formed, command.voters)):
+        return Outcome.MALFORMED
+    if any(details.salt for details in command.voters):  # rule 4
         return Outcome.MALFORMED
     store(voters, command.voters)
     return Outcome.ACCEPTED
 
 
-def store(voters: SignedVoters, given: Iterable[pb.VoterDetails]) -> None:
+def store(voters: SignedVoters, all_details: Iterable[pb.VoterDetails]) -> None:
     """Store well-formed details."""
-    for details in given:
+    for details in all_details:
         voter = voters.voter(details.number)
-        if voter is None:
+        if voter is None:  # rule 3
             continue
-        if name := details.display_name:
-            voter = voter._replace(display_name="" if name == voter.name else name)
-        is_current = details.key_pairs == voter.pairs and not voter.own_keys
-        if details.code_lookup and is_current and not voters.roll.name_by_code(details.code_lookup):
-            voter = voter._replace(code_lookup=details.code_lookup)
-        if details.salt and not voter.salt:
+
+        if details.display_name:
+            is_login_id = details.display_name == voter.name
+            voter = voter._replace(display_name="" if is_login_id else details.display_name)
+
+        lookup = details.code_lookup
+        is_for_current_keys = details.key_pairs == voter.pairs and not voter.own_keys  # rule 1
+        if lookup and is_for_current_keys and not voters.roll.name_by_code(lookup):  # rule 2
+            voter = voter._replace(code_lookup=lookup)
+
+        if details.salt and not voter.salt:  # rule 4
             voter = voter._replace(salt=details.salt)
         voters.roll.put(voter)
 
 
 def is_well_formed(details: pb.VoterDetails) -> bool:
     """Return whether each field is empty or has a valid length."""
-    has_name = not details.display_name or limits.is_name(details.display_name)
-    has_salt = len(details.salt) in (0, SALT_BYTES)
-    return has_name and has_salt and len(details.code_lookup) in (0, LOOKUP_BYTES)
+    if details.display_name and not limits.is_name(details.display_name):
+        return False
+    return len(details.salt) in (0, SALT_BYTES) and len(details.code_lookup) in (0, LOOKUP_BYTES)

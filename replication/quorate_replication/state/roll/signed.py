@@ -10,32 +10,17 @@ Rule 2. A voter number is used once. Removal from the cluster's roll is final.
 Rule 3. No key appears twice, whatever its kind and its previous owner.
 Rule 4. Only the voter can replace keys that they made themselves. A token is not enough.
 
-A sealed election without an electorate freezes the roll, from an officer's action until the board.
-This keeps changes of the roll from singling out a voter or voiding a ballot:
-
-Rule 5. Late voters may be added. Lost letters may be reissued, as many as the definition allows, to
-voters who have not voted and never made their own keys.
-Rule 6. All other changes wait until the board is attested, the election is annulled, or the freeze
-is ended without an announcement.
+`freezes.py` has the further rules that apply during a sealed election.
 """
 
 import json
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Any, NamedTuple, Protocol
 
-from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, EllipticCurvePublicKey
-
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.ed25519 import (
-    KEY_BYTES,
-    OFFICER_KEY_BYTES,
-    is_of_small_order,
-    is_signed,
-    is_signed_by_officer,
-)
+from quorate_proto.signing.ed25519 import KEY_BYTES, is_of_small_order, is_signed
 from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.signing.encoding import digest, from_base64
 from quorate_proto.signing.merkle import MerkleTree
@@ -51,13 +36,13 @@ from quorate_proto.signing.roll import (
     batch_row,
     keys_row,
     parse_change,
-    signer_of,
 )
 from quorate_record.formats.signed_messages import Head
 from quorate_record.meetings import is_card_group
 from quorate_replication.state import limits
-from quorate_replication.state.ballot_box.sealed import SealedBox, is_signed_by_voter
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.roll.freezes import Freeze, FreezeRules
+from quorate_replication.state.roll.signers import Signer, Signers
 from quorate_replication.state.roll.voters import (
     DUMMY_VOTER,
     Roll,
@@ -66,6 +51,22 @@ from quorate_replication.state.roll.voters import (
     unpack_sealed_voter,
 )
 
+__all__ = [
+    "BatchValidator",
+    "ClusterRoll",
+    "CompactKeySet",
+    "Freeze",
+    "FrozenRollLog",
+    "SignedRoll",
+    "SignedVoters",
+    "Signer",
+    "Verdict",
+]
+
+REGISTRAR = "registrar"
+"""The role of an officer who may sign batches."""
+_ROW_OVERHEAD_BYTES = 200
+"""The size of a batch's row besides its changes."""
 _SHARDS = 4096
 """The indexes of keys and numbers are sharded, because resizing one large table would block every
 thread. They follow from the log and the roll, so snapshots omit them.
@@ -73,7 +74,7 @@ thread. They follow from the log and the roll, so snapshots omit them.
 
 
 class CompactKeySet:
-    """A set of keys or hashes of one length, with no overhead for each."""
+    """A set of keys or hashes of one length, packed end to end, with no overhead for each."""
 
     def __init__(self, length: int = KEY_BYTES) -> None:
         self._length = length
@@ -83,18 +84,21 @@ class CompactKeySet:
         return sum(map(len, self._shards.values())) // self._length
 
     def __contains__(self, key: bytes) -> bool:
-        shard = self._shards[int.from_bytes(key[:2]) % _SHARDS]
+        shard = self._shard_for(key)
         offset = shard.find(key)
-        while offset % self._length:  # a match that spans two keys, or -1
-            if offset < 0:
-                return False
+        while offset >= 0:
+            if offset % self._length == 0:  # otherwise the match spans two keys
+                return True
             offset = shard.find(key, offset + 1)
-        return True
+        return False
 
     def add(self, keys: Iterable[bytes]) -> None:
         """Add keys. They are never removed."""
         for key in keys:
-            self._shards[int.from_bytes(key[:2]) % _SHARDS] += key
+            self._shard_for(key).extend(key)
+
+    def _shard_for(self, key: bytes) -> bytearray:
+        return self._shards[int.from_bytes(key[:2]) % _SHARDS]
 
 
 class VoterNumbers:
@@ -123,16 +127,17 @@ class VoterNumbers:
 class SignedVoters:
     """The voters of the signed roll by number. It applies changes that are already validated.
 
-    In an electorate, an entry's kind says whether it has keys of its own. A struck entry keeps its
-    details there, and a `change` brings it back.
+    An electorate differs in two ways. An entry's group says whether it has keys of its own. And a
+    removed entry keeps its details, so that a `Change` can bring it back.
     """
 
     def __init__(self, roll: Roll, *, is_electorate: bool = False) -> None:
         self.roll = roll
         self._is_electorate = is_electorate
-        self._struck: dict[int, str] = {}  # login ids by number; may be out of date
+        self._removed_names: dict[int, str] = {}  # login ids by number; may be out of date
         self.numbers = VoterNumbers()
         self.keys = CompactKeySet()
+        """Every login key and ballot key that the roll has ever had (rule 3)."""
 
     def voter(self, number: int) -> Voter | None:
         """Return the voter who has this number now."""
@@ -144,39 +149,42 @@ class SignedVoters:
         name = self.numbers.name_of(number)
         return unpack_sealed_voter(self.roll.names.get(name, DUMMY_VOTER), name)
 
-    def struck(self, number: int) -> Voter | None:
-        """Return the struck entry that may return. It is no card, and its login id has no other."""
-        voter = self.roll.get_any(self._struck[number]) if number in self._struck else None
-        if voter is None or voter.registered or voter.number != number:
+    def removed_voter(self, number: int) -> Voter | None:
+        """Return the removed entry of an electorate that has this number, if it may return."""
+        name = self._removed_names.get(number)
+        voter = None if name is None else self.roll.get_any(name)
+        if voter is None or voter.erased or is_card_group(voter.group):
             return None
-        return None if voter.erased or is_card_group(voter.group) else voter
+        if voter.registered or voter.number != number:  # the login id has a newer entry
+            return None
+        return voter
 
     def index(self, number: int, name: str, *, registered: bool) -> None:
         """Record who has a number, or had it last."""
         self.numbers.give(number, name if registered else "")
         if self._is_electorate and name and not registered:
-            self._struck[number] = name
+            self._removed_names[number] = name
         else:
-            self._struck.pop(number, None)
+            self._removed_names.pop(number, None)
 
     def apply(self, change: Act, name: str) -> None:
         """Apply a change. `name` is that of an added voter."""
         if isinstance(change, Add):
             self._add(change, name)
-        elif (voter := self.voter(change.number) or self.struck(change.number)) is None:
             return
-        elif isinstance(change, Change):
+        voter = self.voter(change.number) or self.removed_voter(change.number)
+        if voter is None:
+            return
+
+        if isinstance(change, Change):
             self.index(change.number, voter.name, registered=True)
             self.roll.put(voter._replace(group=change.group, weight=change.weight, registered=True))
         elif isinstance(change, Reissue):
-            self.give_keys(voter, (change.login_key, change.ballot_key), own=False)
+            self.give_keys(voter, (change.login_key, change.ballot_key), own_keys=False)
         else:
-            self.index(change.number, voter.name, registered=False)
-            if not self._is_electorate:
-                voter = voter._replace(display_name="", code_lookup=b"")
-            self.roll.put(voter._replace(registered=False))
+            self._remove(voter)
 
-    def give_keys(self, voter: Voter, keys: Sequence[bytes], *, own: bool) -> None:
+    def give_keys(self, voter: Voter, keys: Sequence[bytes], *, own_keys: bool) -> None:
         """Replace a voter's login key and ballot key, which revokes their tokens."""
         login_key, ballot_key = keys
         changed = voter._replace(
@@ -184,7 +192,7 @@ class SignedVoters:
             ballot_key=ballot_key,
             key_version=voter.key_version + 1,
             pairs=voter.pairs + 1,
-            own_keys=own,
+            own_keys=own_keys,
             code_lookup=b"",
         )
         self.roll.put(changed)
@@ -192,13 +200,21 @@ class SignedVoters:
 
     def _add(self, change: Add, name: str) -> None:
         before = self.roll.get_any(name)
-        version = self.roll.erased_version if before is None else before.key_version
-        stays = before is not None and before.registered  # keeps the key and the tokens
+        if before is None:
+            key_version = self.roll.erased_version + 1
+            since = 0
+        elif before.registered:  # moves to the signed roll with the same key, so the tokens stay
+            key_version = before.key_version
+            since = before.since
+        else:  # the name returns, and may belong to another person now
+            key_version = before.key_version + 1
+            since = key_version
+
         voter = Voter(
             name,
             change.group,
             change.login_key,
-            version if stays else version + 1,
+            key_version,
             registered=True,
             answers=() if before is None else before.answers,
             weight=change.weight,
@@ -206,17 +222,23 @@ class SignedVoters:
             ballot_key=change.ballot_key,
             pairs=1,
             own_keys=self._is_electorate and change.group == OWN_KEYS,
-            since=0 if before is None else before.since if stays else version + 1,
+            since=since,
         )
         if before is not None:
-            self._struck.pop(before.number, None)
+            self._removed_names.pop(before.number, None)
         self.roll.put(voter)
         self.keys.add((change.login_key, change.ballot_key))
         self.numbers.give(change.number, name)
 
+    def _remove(self, voter: Voter) -> None:
+        self.index(voter.number, voter.name, registered=False)
+        if not self._is_electorate:
+            voter = voter._replace(display_name="", code_lookup=b"")
+        self.roll.put(voter._replace(registered=False))
+
 
 class ChangeRules(Protocol):
-    """What elections demand of the changes of a signed roll."""
+    """The further rules that running elections impose on the changes of a signed roll."""
 
     def check(self, change: Act, voter: Voter | None, reissued: int, /) -> Outcome:
         """Check a change. `reissued` counts the earlier reissues in its batch."""
@@ -233,6 +255,7 @@ class BatchValidator:
     def __init__(self, voters: SignedVoters, rules: ChangeRules) -> None:
         self._voters = voters
         self._rules = rules
+        # What the batch has had so far.
         self._reissued = 0
         self._numbers = set[int]()
         self._names = set[str]()
@@ -248,15 +271,18 @@ class BatchValidator:
                 return Outcome.GROUP_INVALID
             if change.weight > limits.MAX_WEIGHT:
                 return Outcome.WEIGHT_INVALID
-        outcome = (
-            self._check_addition(change, name)
-            if isinstance(change, Add)
-            else self._check_existing(change)
-        )
-        if outcome is Outcome.ACCEPTED:
-            voter = self._voters.voter(change.number) or self._voters.struck(change.number)
-            outcome = self._rules.check(change, voter, self._reissued)
-            self._reissued += isinstance(change, Reissue)
+
+        if isinstance(change, Add):
+            outcome = self._check_addition(change, name)
+        else:
+            outcome = self._check_existing(change)
+        if outcome is not Outcome.ACCEPTED:
+            return outcome
+
+        voter = self._voters.voter(change.number) or self._voters.removed_voter(change.number)
+        outcome = self._rules.check(change, voter, self._reissued)
+        if isinstance(change, Reissue):
+            self._reissued += 1
         if outcome is Outcome.ACCEPTED and isinstance(change, Add | Reissue):
             return self.check_keys((change.login_key, change.ballot_key))
         return outcome
@@ -264,6 +290,7 @@ class BatchValidator:
     def check_keys(self, keys: Sequence[bytes]) -> Outcome:
         """Return ACCEPTED or the rejection for new keys."""
         for key in keys:
+            # Anybody can forge signatures for a key of small order.
             if len(key) != KEY_BYTES or is_of_small_order(key):
                 return Outcome.PUBLIC_KEY_INVALID
             if key in self._keys or key in self._voters.keys:
@@ -279,27 +306,30 @@ class BatchValidator:
         if name in self._names:
             return Outcome.NAME_TAKEN
         self._names.add(name)
+
         roll = self._voters.roll
         before = roll.get_any(name)
         if before is None:
-            full = len(roll) + len(self._names) > limits.MAX_ROLL_NAMES
-            return Outcome.ROLL_FULL if full else Outcome.ACCEPTED
+            is_full = len(roll) + len(self._names) > limits.MAX_ROLL_NAMES
+            return Outcome.ROLL_FULL if is_full else Outcome.ACCEPTED
         if not before.registered:
             return Outcome.NAME_INVALID if before.erased else Outcome.ACCEPTED
         # The same name and key mean the same voter, who now moves to the signed roll.
-        same = not before.number and before.public_key == change.login_key
-        return Outcome.ACCEPTED if same else Outcome.NAME_TAKEN
+        is_same_voter = not before.number and before.public_key == change.login_key
+        return Outcome.ACCEPTED if is_same_voter else Outcome.NAME_TAKEN
 
     def _check_existing(self, change: Act) -> Outcome:
+        """Check a change that is about a voter whom the roll has, or has had."""
         voter = self._voters.voter(change.number)
         if voter is None and isinstance(change, Change):
-            voter = self._voters.struck(change.number)
+            voter = self._voters.removed_voter(change.number)
         if voter is None:
             return Outcome.NUMBER_UNKNOWN
-        if not voter.registered:  # it returns
+        if not voter.registered:  # a removed entry returns
             if voter.name in self._names:
                 return Outcome.NAME_TAKEN
             self._names.add(voter.name)
+
         if not isinstance(change, Reissue):
             return Outcome.ACCEPTED
         if voter.own_keys:
@@ -334,8 +364,9 @@ class RollLog:
         self.before = EMPTY_HASH
         """The SHA-256 of the last batch's signed message. The next batch must name it."""
         self.rows: list[bytes] = []
-        self._batches: list[int] = []  # where each one's row is
-        self._bytes = self._bytes_of_voters = 0
+        self._batch_positions: list[int] = []  # each batch's index in `rows`
+        self._bytes = 0
+        self._bytes_of_voters = 0  # the part of `_bytes` that voters' own key replacements take
         self._tree = MerkleTree()
 
     @property
@@ -359,11 +390,13 @@ class RollLog:
         self.seq = seq
         self.before = before
 
-    def has_batch(self, seq: int, acts: Sequence[bytes]) -> bool:
+    def has_batch(self, seq: int, changes: Sequence[bytes]) -> bool:
         """Return whether the batch with this sequence number made exactly these changes."""
-        if not 0 < seq <= len(self._batches):
+        if not 0 < seq <= len(self._batch_positions):
             return False
-        return self.rows[self._batches[seq - 1]].startswith(b'{"acts":[%b],"by":' % b",".join(acts))
+        row = self.rows[self._batch_positions[seq - 1]]
+        # Canonical JSON sorts the fields, so a batch's row begins with its changes.
+        return row.startswith(b'{"acts":[%b],"by":' % b",".join(changes))
 
     def has_room(self, length: int, *, by_voter: bool = False) -> bool:
         """Return whether a row of this length fits. Voters' own rows have a smaller quota."""
@@ -372,9 +405,9 @@ class RollLog:
         return self._bytes + length <= limits.MAX_ROLL_LOG_BYTES
 
     def append(self, row: bytes) -> None:
-        """Add a row."""
+        """Add the row of a registrar's batch, or of a voter's key replacement."""
         if row.startswith(b'{"acts"'):
-            self._batches.append(len(self.rows))
+            self._batch_positions.append(len(self.rows))
         else:
             self._bytes_of_voters += len(row)
         self.rows.append(row)
@@ -386,87 +419,18 @@ class RollLog:
         return FrozenRollLog(self.cluster, self.seq, self.before, len(self.rows), self.rows)
 
 
-class Signer(NamedTuple):
-    """An officer's certificate (DER), its key (an uncompressed P-256 point) and its roles."""
-
-    certificate: bytes
-    key: bytes
-    roles: tuple[str, ...]
-
-
-class Signers:
-    """The certificates that officers have signed with, in log order.
-
-    The node that enters one has checked that the cluster's CA issued it. From then on its key and
-    roles are looked up here, so no outcome depends on how a library parses certificates.
-    """
-
-    def __init__(self, known: Iterable[Signer] = ()) -> None:
-        self._by_id = {signer_of(signer.certificate): signer for signer in known}
-
-    def __contains__(self, by: bytes) -> bool:
-        return by in self._by_id
-
-    def get(self, by: bytes) -> Signer | None:
-        """Return the signer with this id."""
-        return self._by_id.get(by)
-
-    def certificate(self, by: bytes) -> bytes:
-        """Return the certificate (DER) with this id, or b"" if it is unknown."""
-        signer = self._by_id.get(by)
-        return b"" if signer is None else signer.certificate
-
-    def enter(self, signer: Signer) -> Outcome:
-        """Add a certificate. A known one stays unchanged."""
-        by = signer_of(signer.certificate)
-        if by in self._by_id:
-            return Outcome.ACCEPTED
-        sane = 0 < len(signer.certificate) <= limits.MAX_CERTIFICATE_BYTES and _is_point(signer.key)
-        roles = 0 < len(signer.roles) <= limits.MAX_ROLES and all(map(limits.is_name, signer.roles))
-        if not sane or not roles or len(self._by_id) >= limits.MAX_SIGNERS:
-            return Outcome.MALFORMED
-        self._by_id[by] = signer
-        return Outcome.ACCEPTED
-
-    def signed(self, by: bytes, role: str, message: bytes, signature: bytes) -> bool:
-        """Verify an officer's signature. An empty `role` accepts any role."""
-        signer = self._by_id.get(by)
-        if signer is None or (role and role not in signer.roles):
-            return False
-        return is_signed_by_officer(signer.key, message, signature)
-
-    def freeze(self) -> tuple[Signer, ...]:
-        """Return an immutable copy."""
-        return tuple(self._by_id.values())
-
-
-def _is_point(key: bytes) -> bool:
-    if len(key) != OFFICER_KEY_BYTES:
-        return False
-    try:
-        EllipticCurvePublicKey.from_encoded_point(SECP256R1(), key)
-    except ValueError:
-        return False
-    return True
-
-
-REGISTRAR = "registrar"
-_ROW_OVERHEAD_BYTES = 200  # bytes of a row besides its acts
-
-
 class Verdict(NamedTuple):
-    """The result of validating a batch.
-
-    `position` is that of the rejected change, from 1, or 0 if no single change is at fault.
-    `message` and `acts` are the signed bytes and the changes to apply; both are empty for a
-    repeated batch. `reason` explains a rejection that has several causes.
-    """
+    """The result of validating a batch."""
 
     outcome: Outcome
     position: int = 0
+    """The position of the rejected change, from 1; 0 if no single change is at fault."""
     message: bytes = b""
+    """The bytes that the registrar signed, if the batch is accepted and new."""
     acts: tuple[Act, ...] = ()
+    """The changes to apply, if the batch is accepted and new."""
     reason: str = ""
+    """An explanation, for a rejection that has several possible causes."""
 
 
 class SignedRoll:
@@ -478,15 +442,16 @@ class SignedRoll:
         self.roll = roll
         self.voters = SignedVoters(roll, is_electorate=is_electorate)
 
-    def message(self, cluster: bytes, seq: int, acts: Sequence[bytes]) -> bytes:
+    def message(self, cluster: bytes, seq: int, changes: Sequence[bytes]) -> bytes:
         """Return what a registrar signs for the next batch."""
-        return batch_message(cluster, seq, self.log.before, acts)
+        return batch_message(cluster, seq, self.log.before, changes)
 
     def apply(self, batch: pb.PutRollBatch, verdict: Verdict) -> None:
         """Apply a new batch that `check` has accepted."""
         names = iter(batch.names)
         for change in verdict.acts:
-            self.voters.apply(change, next(names) if isinstance(change, Add) else "")
+            name = next(names) if isinstance(change, Add) else ""
+            self.voters.apply(change, name)
         self.log.begin(batch.cluster, batch.seq, digest(verdict.message))
         self.log.append(batch_row(batch.acts, batch.by, batch.seq, batch.signature))
 
@@ -500,37 +465,41 @@ class SignedRoll:
             return Verdict(Outcome.CLUSTER_DIFFERS)
         if batch.seq != self.log.seq + 1:
             return Verdict(Outcome.SEQ_TAKEN)
+
         message = self.message(batch.cluster, batch.seq, batch.acts)
         if not self.signers.signed(batch.by, REGISTRAR, message, batch.signature):
             return Verdict(Outcome.SIGNATURE_INVALID)
-        if not self.log.has_room(
-            sum(len(change) + 1 for change in batch.acts) + _ROW_OVERHEAD_BYTES
-        ):
+        row_bytes = sum(len(change) + 1 for change in batch.acts) + _ROW_OVERHEAD_BYTES
+        if not self.log.has_room(row_bytes):
             return Verdict(Outcome.ROLL_FULL)
         return self._check_changes(batch, message, rules)
 
     def _check_changes(self, batch: pb.PutRollBatch, message: bytes, rules: ChangeRules) -> Verdict:
-        check = BatchValidator(self.voters, rules)
-        names = iter(batch.names)
-        acts = list[Act]()
+        """Parse and validate each change of a batch whose signature is valid."""
+        validator = BatchValidator(self.voters, rules)
+        names = iter(batch.names)  # one for each addition
+        changes = list[Act]()
         for position, written in enumerate(batch.acts, 1):
             try:
                 change = parse_change(written)
             except ValueError:
                 return Verdict(Outcome.ACT_INVALID, position)
-            outcome = check.check(change, next(names, "") if isinstance(change, Add) else "")
+            name = next(names, "") if isinstance(change, Add) else ""
+            outcome = validator.check(change, name)
             if outcome is not Outcome.ACCEPTED:
                 return Verdict(outcome, position)
-            acts.append(change)
-        if next(names, None) is not None:
+            changes.append(change)
+
+        if next(names, None) is not None:  # there are more names than additions
             return Verdict(Outcome.MALFORMED)
-        return Verdict(Outcome.ACCEPTED, 0, message, tuple(acts))
+        return Verdict(Outcome.ACCEPTED, message=message, acts=tuple(changes))
 
     def load_row(self, row: bytes) -> None:
         """Load a row from a snapshot, after its voters. Raises ValueError if it is malformed."""
         try:
             fields: dict[str, Any] = json.loads(row)
-            for change in fields.get("acts", (fields,)):
+            changes = fields.get("acts", (fields,))  # a voter's own row is itself one change
+            for change in changes:
                 self.voters.numbers.retire(change["number"])
                 if "login_key" in change:
                     keys = from_base64(change["login_key"]), from_base64(change["ballot_key"])
@@ -543,7 +512,7 @@ class SignedRoll:
 class ClusterRoll(SignedRoll):
     """The cluster's signed roll. Only here can voters replace their keys."""
 
-    def __init__(self, roll: Roll, rules: "FreezeRules") -> None:
+    def __init__(self, roll: Roll, rules: FreezeRules) -> None:
         super().__init__(roll, Signers())
         self.rules = rules
 
@@ -552,7 +521,7 @@ class ClusterRoll(SignedRoll):
         outcome = self.check_keys(request)
         voter = self.voters.voter(request.number)
         if outcome is Outcome.ACCEPTED and voter is not None and not _has_keys(voter, request):
-            self.voters.give_keys(voter, (request.login_key, request.ballot_key), own=True)
+            self.voters.give_keys(voter, (request.login_key, request.ballot_key), own_keys=True)
             self.log.append(_row_of(request))
         return outcome
 
@@ -567,137 +536,42 @@ class ClusterRoll(SignedRoll):
             return Outcome.VERSION_WRONG
         if request.version > limits.MAX_KEY_PAIRS:
             return Outcome.TOO_MANY_KEYS
-        keys = (request.login_key, request.ballot_key)
         if self.rules.is_frozen:
             return Outcome.ROLL_FROZEN
+
+        keys = (request.login_key, request.ballot_key)
         outcome = BatchValidator(self.voters, self.rules).check_keys(keys)
         if outcome is not Outcome.ACCEPTED:
             return outcome
-        message = NewKeys(request.number, request.version, *keys).message(self.log.cluster)
-        signers = (voter.ballot_key, *keys)
-        signed = len(request.signatures) == len(signers) and all(
-            is_signed(key, message, signature)
-            for key, signature in zip(signers, request.signatures, strict=True)
-        )
-        if not signed:
+        if not self._has_valid_signatures(voter, request):
             return Outcome.SIGNATURE_INVALID
         has_room = self.log.has_room(len(_row_of(request)), by_voter=True)
         return Outcome.ACCEPTED if has_room else Outcome.ROLL_FULL
 
+    def _has_valid_signatures(self, voter: Voter, request: pb.ReplaceKeys) -> bool:
+        """Return whether the voter's current ballot key and both new keys signed a request."""
+        message = _new_keys(request).message(self.log.cluster)
+        signing_keys = (voter.ballot_key, request.login_key, request.ballot_key)
+        if len(request.signatures) != len(signing_keys):
+            return False
+        return all(
+            is_signed(key, message, signature)
+            for key, signature in zip(signing_keys, request.signatures, strict=True)
+        )
+
 
 def _has_keys(voter: Voter, request: pb.ReplaceKeys) -> bool:
     """Return whether the request was already applied."""
-    known = (voter.pairs, voter.public_key, voter.ballot_key)
-    return known == (request.version, request.login_key, request.ballot_key)
+    return (
+        voter.pairs == request.version
+        and voter.public_key == request.login_key
+        and voter.ballot_key == request.ballot_key
+    )
+
+
+def _new_keys(request: pb.ReplaceKeys) -> NewKeys:
+    return NewKeys(request.number, request.version, request.login_key, request.ballot_key)
 
 
 def _row_of(request: pb.ReplaceKeys) -> bytes:
-    new = NewKeys(request.number, request.version, request.login_key, request.ballot_key)
-    return keys_row(new, request.signatures)
-
-
-MAX_FREEZES = 20
-
-MAX_LATE_ADDITIONS = 250_000
-"""The numbers of the late voters must fit into one snapshot record."""
-
-
-@dataclass(frozen=True, slots=True)
-class Freeze:
-    """The roll's head at the freeze, and the voters `added` and letters `reissued` since."""
-
-    roll: Head
-    added: dict[int, None] = field(default_factory=dict[int, None])
-    reissued: int = 0
-
-
-class Freezes:
-    """The active freezes by election id, oldest first."""
-
-    def __init__(self) -> None:
-        self._known: dict[bytes, Freeze] = {}
-
-    def __bool__(self) -> bool:
-        return bool(self._known)
-
-    def __contains__(self, election_id: bytes) -> bool:
-        return election_id in self._known
-
-    def __iter__(self) -> Iterator[tuple[bytes, Freeze]]:
-        return iter(self._known.items())
-
-    @property
-    def is_full(self) -> bool:
-        """Whether the limit of freezes is reached."""
-        return len(self._known) >= MAX_FREEZES
-
-    def get(self, election_id: bytes) -> Freeze | None:
-        """Return the freeze for an election."""
-        return self._known.get(election_id)
-
-    def begin(self, election_id: bytes, freeze: Freeze) -> None:
-        """Freeze the roll."""
-        self._known[election_id] = freeze
-
-    def end(self, election_id: bytes) -> None:
-        """End the freeze for an election."""
-        self._known.pop(election_id, None)
-
-    def note_added(self, number: int) -> None:
-        """Record a late voter."""
-        for _, freeze in self:
-            freeze.added[number] = None
-
-    def note_reissued(self) -> None:
-        """Record a reissued letter."""
-        for election_id, freeze in self:
-            self._known[election_id] = replace(freeze, reissued=freeze.reissued + 1)
-
-    def frozen(self) -> tuple[tuple[bytes, Freeze], ...]:
-        """Return an immutable copy."""
-        return tuple((of, replace(freeze, added=freeze.added.copy())) for of, freeze in self)
-
-
-BallotLookup = Callable[[bytes, str], tuple[SealedBox | None, bytes]]
-
-
-class FreezeRules:
-    """Enforces the freezes (rules 5 and 6).
-
-    `cast` returns the box of the election with an id, and a voter's ballot in it.
-    """
-
-    def __init__(self, freezes: Freezes, cast: BallotLookup) -> None:
-        self._freezes = freezes
-        self._cast = cast
-
-    def check(self, change: Act, voter: Voter | None, reissued: int) -> Outcome:
-        """Check a change. `reissued` counts the earlier reissues in its batch."""
-        if not self._freezes:
-            return Outcome.ACCEPTED
-        if isinstance(change, Add):
-            is_full = any(len(freeze.added) >= MAX_LATE_ADDITIONS for _, freeze in self._freezes)
-            return Outcome.ROLL_FROZEN if is_full else Outcome.ACCEPTED
-        if not isinstance(change, Reissue) or voter is None:
-            return Outcome.ROLL_FROZEN
-        for election_id, freeze in self._freezes:
-            sealed, cast = self._cast(election_id, voter.name)
-            if sealed is None:
-                continue
-            if freeze.reissued + reissued >= sealed.terms.reissues:
-                return Outcome.ROLL_FROZEN
-            if cast and is_signed_by_voter(sealed.e, voter.ballot_key, cast):
-                return Outcome.HAS_CAST
-        return Outcome.ACCEPTED
-
-    @property
-    def is_frozen(self) -> bool:
-        """Whether any freeze is active, so that voters may not replace their own keys."""
-        return bool(self._freezes)
-
-    def record(self, change: Act) -> None:
-        """Record an applied change."""
-        if isinstance(change, Add):
-            self._freezes.note_added(change.number)
-        elif isinstance(change, Reissue):
-            self._freezes.note_reissued()
+    return keys_row(_new_keys(request), request.signatures)

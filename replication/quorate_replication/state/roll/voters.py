@@ -10,6 +10,7 @@ A meeting's voting cards are entries too, but no group counts them and no page l
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
 from hashlib import sha256
 from operator import attrgetter
 from struct import Struct
@@ -31,8 +32,9 @@ class RememberedAnswer(NamedTuple):
     request_id: bytes
     outcome: Outcome
     unregistered: bool
+    """Whether it was a request to unregister."""
     content: bytes = b""
-    """The `registration_hash` of a registration; empty before batch version 2."""
+    """The `registration_hash` of a registration; empty before format 2."""
 
 
 class Voter(NamedTuple):
@@ -46,6 +48,7 @@ class Voter(NamedTuple):
     group: str
     public_key: bytes
     key_version: int
+    """Rises with every new login key. A token is valid only for the version that it names."""
     registered: bool
     answers: tuple[RememberedAnswer, ...] = ()
     weight: int = 1
@@ -69,7 +72,7 @@ class Voter(NamedTuple):
     erased: bool = False
     """Whether `name` is the opaque id of a person who was erased. Nobody can register under it."""
     salt: bytes = b""
-    """In an electorate: the salt of the name's hash, from which the office derives the code too."""
+    """In an electorate, the salt of the name's hash. The voter's code derives from it too."""
 
     def answer_to(
         self, request_id: bytes, *, unregistered: bool, content: bytes = b""
@@ -77,13 +80,16 @@ class Voter(NamedTuple):
         """Return a request's remembered outcome, or REQUEST_ID_REUSED if its content differs."""
         for answer in self.answers:
             if answer.request_id == request_id and answer.unregistered == unregistered:
-                differs = answer.content and content and answer.content != content
-                return Outcome.REQUEST_ID_REUSED if differs else answer.outcome
+                can_compare = bool(answer.content) and bool(content)
+                if can_compare and answer.content != content:
+                    return Outcome.REQUEST_ID_REUSED
+                return answer.outcome
         return None
 
     def remembering(self, answer: RememberedAnswer) -> "Voter":
         """Return a copy that remembers the answer for a repeated request."""
-        return self._replace(answers=(*self.answers, answer)[-limits.MAX_REMEMBERED_REQUESTS :])
+        answers = (*self.answers, answer)
+        return self._replace(answers=answers[-limits.MAX_REMEMBERED_REQUESTS :])
 
 
 def registration_hash(group: str, public_key: bytes) -> bytes:
@@ -100,10 +106,12 @@ def pack(voter: Voter) -> bytes:
         key_version=voter.key_version,
         registered=voter.registered,
         answers=[
-            pb.Answer(request_id=known, outcome=outcome, unregistered=unregistered, content=content)
-            for known, outcome, unregistered, content in voter.answers
+            pb.Answer(
+                request_id=request_id, outcome=outcome, unregistered=unregistered, content=content
+            )
+            for request_id, outcome, unregistered, content in voter.answers
         ],
-        weight=voter.weight if voter.weight > 1 else 0,
+        weight=voter.weight if voter.weight > 1 else 0,  # the usual weight of 1 takes no bytes
         number=voter.number,
         ballot_key=voter.ballot_key,
         pairs=voter.pairs,
@@ -154,7 +162,7 @@ class SealedVoter(NamedTuple):
 
 
 def unpack_sealed_voter(packed: bytes, name: str) -> SealedVoter | None:
-    """Decode that part, if the voter is registered."""
+    """Decode a voter's `SealedVoter`, if they are registered."""
     record = pb.SnapshotRecord.FromString(packed).voter
     if not record.registered:
         return None
@@ -163,18 +171,19 @@ def unpack_sealed_voter(packed: bytes, name: str) -> SealedVoter | None:
 
 def from_record(record: pb.VoterState) -> Voter:
     """Return the voter of a snapshot. Raises ValueError for an unknown outcome."""
+    answers = tuple(
+        RememberedAnswer(
+            saved.request_id, Outcome(saved.outcome), saved.unregistered, saved.content
+        )
+        for saved in record.answers
+    )
     return Voter(
         record.name,
         record.group,
         record.public_key,
         record.key_version,
         record.registered,
-        tuple(
-            RememberedAnswer(
-                known.request_id, Outcome(known.outcome), known.unregistered, known.content
-            )
-            for known in record.answers
-        ),
+        answers,
         record.weight or 1,
         record.number,
         record.ballot_key,
@@ -192,12 +201,18 @@ DUMMY_VOTER = pack(Voter("nobody in particular", "nowhere", bytes(32), 0, regist
 """Stands in for an unknown name, so that its lookup takes as long as a real one."""
 
 
+@dataclass(slots=True)
+class _GroupTotals:
+    voters: int = 0
+    weight: int = 0
+    voters_by_weight: dict[int, int] = field(default_factory=dict[int, int])
+
+
 class GroupCounts:
     """The number and weight of the registered voters in each group, for turnout."""
 
     def __init__(self) -> None:
-        self._by_name: dict[str, list[int]] = {}  # heads and weight
-        self._weights: dict[str, dict[int, int]] = {}  # by group: how many have each
+        self._by_name: dict[str, _GroupTotals] = {}
 
     def add(self, group: str, weight: int, count: int = 1) -> None:
         """Count `count` voters of one weight who join a group."""
@@ -205,39 +220,44 @@ class GroupCounts:
             return
         totals = self._by_name.get(group)
         if totals is None:
-            totals = self._by_name.setdefault(group, [0, 0])
-            self._weights[group] = {}
-        totals[0] += count
-        totals[1] += weight * count
-        held = self._weights[group]
-        held[weight] = held.get(weight, 0) + count
+            totals = _GroupTotals()
+            self._by_name[group] = totals
+        totals.voters += count
+        totals.weight += weight * count
+        totals.voters_by_weight[weight] = totals.voters_by_weight.get(weight, 0) + count
 
     def remove(self, group: str, weight: int) -> None:
         """Stop counting a voter who leaves a group."""
         if is_card_group(group):
             return
         totals = self._by_name[group]
-        held = self._weights[group]
-        held[weight] -= 1
-        if not held[weight]:
-            del held[weight]
-        totals[0] -= 1
-        totals[1] -= weight
-        if not totals[0]:
-            del self._by_name[group], self._weights[group]
+        totals.voters -= 1
+        totals.weight -= weight
+        totals.voters_by_weight[weight] -= 1
+        if not totals.voters_by_weight[weight]:
+            del totals.voters_by_weight[weight]
+        if not totals.voters:
+            del self._by_name[group]
 
     def of(self, groups: Iterable[str]) -> Headcount:
         """Return the total of some distinct groups."""
-        found = [self._by_name[group] for group in groups if group in self._by_name]
-        return Headcount(sum(voters for voters, _ in found), sum(weight for _, weight in found))
+        voters = 0
+        weight = 0
+        for totals in self._totals_of(groups):
+            voters += totals.voters
+            weight += totals.weight
+        return Headcount(voters, weight)
 
     def weights(self, groups: Iterable[str]) -> dict[int, int]:
         """Return, for some groups, the number of voters with each weight."""
-        found: dict[int, int] = {}
-        for group in groups:
-            for weight, voters in self._weights.get(group, {}).items():
-                found[weight] = found.get(weight, 0) + voters
-        return found
+        voters_by_weight: dict[int, int] = {}
+        for totals in self._totals_of(groups):
+            for weight, voters in totals.voters_by_weight.items():
+                voters_by_weight[weight] = voters_by_weight.get(weight, 0) + voters
+        return voters_by_weight
+
+    def _totals_of(self, groups: Iterable[str]) -> list[_GroupTotals]:
+        return [self._by_name[group] for group in groups if group in self._by_name]
 
     def __contains__(self, group: str) -> bool:
         return group in self._by_name
@@ -248,47 +268,58 @@ class GroupCounts:
         return tuple(self._by_name)
 
 
-_BITS = 1 << 25
-_LAST_BYTE = _BITS // 8 - 1
-_HASHES = Struct("<I4xI4xI4xI4x")  # an Ed25519 key is as good as random
+_FILTER_BYTES = 4 << 20
+_BYTE_INDEX_MASK = _FILTER_BYTES - 1
+_HASHES = Struct("<I4xI4xI4xI4x")
+"""Takes four numbers from a key of 32 bytes. An Ed25519 key is as good as random, so they serve as
+its hashes. The lowest three bits of each select a bit, and the next ones a byte of the filter.
+"""
 
 
 class KeyBloomFilter:
     """A Bloom filter of every public key that the roll has seen, in 4 MiB.
 
-    A map from keys to names would be half as large as the roll, for a question that each
-    registration asks once and that is nearly always answered no. False positives are negligible
-    with 100,000 names and 1 in 500 with two million; the caller then scans the roll.
+    Each registration asks once whether its key is known, and the answer is nearly always no. A map
+    from keys to names would be half as large as the roll. False positives are negligible with
+    100,000 names and 1 in 500 with two million; the caller then scans the roll.
     """
 
     def __init__(self) -> None:
-        self._bits = bytearray()
+        self._bits = bytearray()  # allocated at the first `add`
 
     def add(self, *public_keys: bytes) -> None:
         """Add keys. Those that do not have 32 bytes are ignored."""
-        bits = self._bits = self._bits or bytearray(_BITS // 8)
-        whole = b"".join([key for key in public_keys if len(key) == _HASHES.size])
-        for hashes in _HASHES.iter_unpack(whole):
-            for bit in hashes:
-                bits[bit >> 3 & _LAST_BYTE] |= 1 << (bit & 7)
+        if not self._bits:
+            self._bits = bytearray(_FILTER_BYTES)
+        bits = self._bits
+        valid_keys = [key for key in public_keys if len(key) == _HASHES.size]
+        for hashes in _HASHES.iter_unpack(b"".join(valid_keys)):
+            for key_hash in hashes:
+                bits[(key_hash >> 3) & _BYTE_INDEX_MASK] |= 1 << (key_hash & 7)
 
     def may_have(self, public_key: bytes) -> bool:
         """Return whether the key may have been added."""
         if not self._bits or len(public_key) != _HASHES.size:
             return False
         hashes: tuple[int, ...] = _HASHES.unpack(public_key)
-        return all(self._bits[bit >> 3 & _LAST_BYTE] >> (bit & 7) & 1 for bit in hashes)
+        for key_hash in hashes:
+            byte = self._bits[(key_hash >> 3) & _BYTE_INDEX_MASK]
+            if not byte & (1 << (key_hash & 7)):
+                return False
+        return True
 
 
 _entitlement = attrgetter("registered", "group", "weight")
+"""Returns the fields of a voter that decide where they may vote, and with which weight."""
 
 
 def is_listed(voter: Voter | VoterState) -> bool:
-    """Return whether pages of the roll have an entry."""
+    """Return whether lists of the roll show this entry."""
     return voter.registered and not is_card_group(voter.group)
 
 
 def _checksum_term(voter: Voter | VoterState | None) -> int:
+    """Return what an entry adds to the roll's checksum."""
     if voter is None or not is_listed(voter):
         return 0
     return checksum_term(
@@ -303,7 +334,11 @@ def _checksum_term(voter: Voter | VoterState | None) -> int:
 
 
 class Roll:
-    """All voters by name, each packed. Only with `filters_keys` does `may_have_key` ever say no."""
+    """All voters by name, each packed.
+
+    Args:
+        filters_keys: whether to keep a Bloom filter. Without one, `may_have_key` is always true.
+    """
 
     def __init__(self, *, filters_keys: bool = True) -> None:
         self._voters = SortedMap[bytes]()
@@ -314,19 +349,21 @@ class Roll:
         self.signed_groups = GroupCounts()
         """Counts only the signed roll, whose voters can cast sealed ballots."""
         self.checksum = 0
-        """Of the listed voters; see `quorate_proto.signing.roll_checksum`."""
+        """The checksum of the listed voters; see `quorate_proto.signing.roll_checksum`."""
         self.on_change: Callable[[Voter, Voter], None] | None = None
         """Called with the old and the new entry when a name's entitlement changes."""
         self.erased: list[str] = []
         """The opaque ids of erased people, in no order."""
         self.erased_version = 0
-        """The highest key version among them. A new name starts above it: it may be theirs."""
+        """The highest key version among them. A new name starts above it, since it may be the
+        login id of an erased person, whose old tokens must stay invalid.
+        """
 
     def __len__(self) -> int:
         return len(self._voters)
 
     def __iter__(self) -> Iterator[Voter]:
-        """Every name ever, in order."""
+        """Yield every voter in the order of their names, including unregistered ones."""
         return (unpack(packed) for _, packed in self._voters.in_order())
 
     def put(self, voter: Voter) -> None:
@@ -336,14 +373,17 @@ class Roll:
             self.groups.remove(former.group, former.weight)
             if former.number:
                 self.signed_groups.remove(former.group, former.weight)
+
         if former is not None and former.code_lookup:
             self._by_code[former.code_lookup[:1]].pop(former.code_lookup, None)
         if voter.code_lookup:
             self._by_code[voter.code_lookup[:1]][voter.code_lookup] = voter.name
+
         self._voters[voter.name] = pack(voter)
         self.checksum += _checksum_term(voter) - _checksum_term(former)
         if self._keys is not None:
             self._keys.add(voter.public_key)
+
         if voter.registered:
             self.groups.add(voter.group, voter.weight)
             if voter.number:
@@ -352,15 +392,16 @@ class Roll:
             self.on_change(former, voter)
 
     def erase(self, voter: Voter, alias: str) -> None:
-        """Replace a voter's entry by one under an opaque id, which has what old boards need."""
-        self.put(voter._replace(registered=False, code_lookup=b""))
+        """Replace a voter's entry by one under an opaque id, with only what old boards need."""
+        self.put(voter._replace(registered=False, code_lookup=b""))  # this updates the indexes
         del self._voters[voter.name]
-        kept = Voter(alias, "", b"", voter.key_version, registered=False, erased=True)
+
+        anonymous = Voter(alias, "", b"", voter.key_version, registered=False, erased=True)
         if voter.number:  # the signed roll's log has these anyway
-            kept = kept._replace(
+            anonymous = anonymous._replace(
                 number=voter.number, weight=voter.weight, ballot_key=voter.ballot_key
             )
-        self.put(kept)
+        self.put(anonymous)
         self._note_erased(alias, voter.key_version)
 
     def _note_erased(self, alias: str, key_version: int) -> None:
@@ -374,19 +415,24 @@ class Roll:
         self._voters.extend(names, packed)
         self.checksum += sum(map(_checksum_term, voters))
         if self._keys is not None:
-            self._keys.add(*map(attrgetter("public_key"), voters))
-        for name, lookup in zip(names, map(attrgetter("code_lookup"), voters), strict=True):
-            if lookup:
+            self._keys.add(*[voter.public_key for voter in voters])
+
+        for name, voter in zip(names, voters, strict=True):
+            if lookup := voter.code_lookup:
                 self._by_code[lookup[:1]][lookup] = name
-        for voter in filter(attrgetter("erased"), voters):
-            self._note_erased(voter.name, voter.key_version)
-        signed = map(bool, map(attrgetter("number"), voters))
-        counts = Counter(zip(map(_entitlement, voters), signed, strict=True))
-        for ((registered, group, weight), is_signed), count in counts.items():
-            if registered:
-                self.groups.add(group, weight or 1, count)
-                if is_signed:
-                    self.signed_groups.add(group, weight or 1, count)
+            if voter.erased:
+                self._note_erased(name, voter.key_version)
+
+        # Voters who are alike are counted in one step, because there may be a million.
+        alike = Counter(
+            (voter.group, voter.weight or 1, voter.number != 0)
+            for voter in voters
+            if voter.registered
+        )
+        for (group, weight, is_signed), count in alike.items():
+            self.groups.add(group, weight, count)
+            if is_signed:
+                self.signed_groups.add(group, weight, count)
 
     def freeze(self) -> SortedView[bytes]:
         """Return an immutable view of all packed entries."""
@@ -421,8 +467,11 @@ class Roll:
 
     def with_key(self, public_key: bytes) -> Iterator[Voter]:
         """Yield the voters with this key, also unregistered ones. It scans the whole roll."""
-        found = (unpack(packed) for packed in self._voters.unordered() if public_key in packed)
-        return (voter for voter in found if voter.public_key == public_key)
+        for packed in self._voters.unordered():
+            if public_key in packed:  # so that hardly any other entry is decoded
+                voter = unpack(packed)
+                if voter.public_key == public_key:
+                    yield voter
 
     def page(
         self, after: str, size: int, belongs: Callable[[Voter], bool] = is_listed
@@ -432,13 +481,18 @@ class Roll:
 
     def page_of(self, names: Iterable[str], size: int) -> Page[Voter]:
         """Like `page`, for the voters who have one of some sorted names."""
-        return self._page(filter(None, map(self._voters.get, names)), size, is_listed)
+        entries = (self._voters.get(name) for name in names)
+        return self._page((packed for packed in entries if packed is not None), size, is_listed)
 
     def _page(
-        self, voters: Iterable[bytes], size: int, belongs: Callable[[Voter], bool]
+        self, entries: Iterable[bytes], size: int, belongs: Callable[[Voter], bool]
     ) -> Page[Voter]:
-        entries = ((packed, unpack(packed)) for packed in voters)
-        return paginate(((it.name, it, len(packed)) for packed, it in entries), size, belongs)
+        def records() -> Iterator[tuple[str, Voter, int]]:
+            for packed in entries:
+                voter = unpack(packed)
+                yield voter.name, voter, len(packed)
+
+        return paginate(records(), size, belongs)
 
     def register(  # noqa: PLR0913 - two are rules of former versions
         self,
@@ -453,8 +507,8 @@ class Roll:
         """Add a voter, or give a registered one a new key and group.
 
         Either way the key version increases, which revokes all earlier tokens. With `compared`
-        (since batch version 2), a repeated request must have the same content. With `track_returns`
-        (since version 4), a name that returns counts as another person.
+        (since format 2), a repeated request must have the same content. With `track_returns` (since
+        format 4), a name that returns counts as another person.
         """
         voter = self.get_any(name)
         content = registration_hash(group, public_key) if compared else b""
@@ -464,25 +518,34 @@ class Roll:
                 return answer
             if voter.registered and voter.number:
                 return Outcome.ON_SIGNED_ROLL
+
         if not limits.is_name(name) or (voter is not None and voter.erased):
             return Outcome.NAME_INVALID
         if not limits.is_name(group):
             return Outcome.GROUP_INVALID
         if len(public_key) != limits.PUBLIC_KEY_BYTES:
             return Outcome.PUBLIC_KEY_INVALID
-        comes_back = track_returns and voter is not None and not voter.registered
+
+        is_returning = track_returns and voter is not None and not voter.registered
         if voter is None:
             if len(self) >= limits.MAX_ROLL_NAMES:
                 return Outcome.ROLL_FULL
             voter = Voter(name, group, public_key, self.erased_version, registered=False)
+
         outcome = Outcome.REPLACED if voter.registered else Outcome.ACCEPTED
-        answers = voter.answers
-        version = voter.key_version + 1
-        since = version if comes_back else voter.since
+        key_version = voter.key_version + 1
+        since = key_version if is_returning else voter.since
         changed = Voter(
-            name, group, public_key, version, registered=True, answers=answers, since=since
+            name,
+            group,
+            public_key,
+            key_version,
+            registered=True,
+            answers=voter.answers,
+            since=since,
         )
-        self.put(changed.remembering(RememberedAnswer(request_id, outcome, False, content)))
+        remembered = RememberedAnswer(request_id, outcome, unregistered=False, content=content)
+        self.put(changed.remembering(remembered))
         return outcome
 
     def unregister(self, request_id: bytes, name: str) -> Outcome:
@@ -490,16 +553,16 @@ class Roll:
         voter = self.get_any(name)
         if voter is None:
             return Outcome.VOTER_NOT_FOUND
-        if (answer := voter.answer_to(request_id, unregistered=True)) is not None:
+        answer = voter.answer_to(request_id, unregistered=True)
+        if answer is not None:
             return answer
         if not voter.registered:
             return Outcome.VOTER_NOT_FOUND
         if voter.number:
             return Outcome.ON_SIGNED_ROLL
-        changed = voter._replace(registered=False)
-        self.put(
-            changed.remembering(RememberedAnswer(request_id, Outcome.ACCEPTED, unregistered=True))
-        )
+
+        remembered = RememberedAnswer(request_id, Outcome.ACCEPTED, unregistered=True)
+        self.put(voter._replace(registered=False).remembering(remembered))
         return Outcome.ACCEPTED
 
     def bearer(self, name: str, key_version: int) -> Voter | None:

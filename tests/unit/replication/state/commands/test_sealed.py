@@ -9,7 +9,7 @@ from quorate_record.audit.audit import audit, witness
 from quorate_record.formats import archive, signed_messages
 from quorate_replication.state import snapshot
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.roll import signed
+from quorate_replication.state.roll import freezes
 from support.forging import receipt_for
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
@@ -376,7 +376,7 @@ def test_it_is_not_confirmed_while_complaints_may_come() -> None:
 def test_late_voters_are_limited_and_absent_from_earlier_snapshots(
     election: SealedElection, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(signed, "MAX_LATE_ADDITIONS", 1)
+    monkeypatch.setattr(freezes, "MAX_LATE_ADDITIONS", 1)
     frozen, before = election.state.freeze(), snapshot.digest(election.state)
     outcomes = list[Outcome]()
     for number, name in enumerate(("yan", "zoe"), 100):
