@@ -2,8 +2,10 @@
 
 import json
 import os
+import re
 import signal
 from collections.abc import Iterator
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import cast
 
@@ -11,6 +13,7 @@ import pytest
 
 from quorate_client import Client
 from quorate_client.profile import Profile
+from quorate_operations.processes.process_table import running_nodes, running_web_servers
 from quorate_proto.v1.cluster_pb2 import Role
 from support import programs
 from support.cluster import TIMEOUT_S, eventually
@@ -136,3 +139,47 @@ def test_without_a_leader_nothing_is_killed(tmp_path: Path) -> None:
         running.process.send_signal(signal.SIGINT)  # twice: it need not wait for the paused ones
         running.until("stopping")
         running.process.send_signal(signal.SIGINT)
+
+
+def test_start_brings_killed_nodes_back_under_the_same_up(tmp_path: Path) -> None:
+    with up(make(tmp_path / "c")) as running:
+        running.until("ready")
+        killed = chaos(running, "kill", "n1", "n2", "n1")
+        assert killed["nodes"] == ["n1", "n2"]
+        assert datetime.fromisoformat(killed["time"]) <= datetime.now(UTC)
+        assert chaos(running, "heal")["down"] == ["n1", "n2"]
+
+        started = chaos(running, "start", "n2", "n3")
+        assert (started["started"], started["down"]) == (["n2"], ["n1"])
+        assert chaos(running, "heal", "--start")["started"] == ["n1"]
+        assert chaos(running, "start")["started"] == []
+        eventually(lambda: ready(running) == {"n1", "n2", "n3"}, "all nodes are ready")
+
+        pids = running.pids()
+        assert running.end(signal.SIGINT) == 0
+        assert not any(map(alive, pids.values()))
+
+
+def test_start_after_the_last_node_died_runs_a_new_up_with_the_web_servers(tmp_path: Path) -> None:
+    with up(make(tmp_path / "c"), "--web") as running:
+        running.until("ready")
+        try:
+            chaos(running, "kill", "n1", "n2", "n3")
+            assert chaos(running, "start", "n2")["down"] == ["n1", "n3"]
+            assert chaos(running, "start")["started"] == ["n1", "n3"]
+            eventually(lambda: ready(running) == {"n1", "n2", "n3"}, "all nodes are ready")
+            assert len(running_web_servers(running.folder)) == 3
+            log = (running.folder / "logs/up.log").read_text()
+            assert re.match(r"\d{4}-\d\d-\d\dT\S+Z n2 started", log), log
+        finally:
+            programs.run("quorate", "down", running.folder)
+        assert running_nodes(running.folder) == {}
+
+
+def test_start_says_why_a_node_cannot_start(tmp_path: Path) -> None:
+    with up(make(tmp_path / "c")) as running:
+        running.until("ready")
+        chaos(running, "kill", "n1")
+        (running.folder / "nodes/n1/node.key").unlink()
+        message = chaos(running, "start", status=4)["error"]["message"]
+        assert re.search(r"n1 did not start: .*node\.key", message)

@@ -71,5 +71,6 @@ def test_mistakes_along_the_way_get_advice(session):
     assert "gave up on n3" in session.run("quorate vote practice --as dana --node n3")
     session.run("quorate chaos kill n1")
     healed = session.run("quorate chaos heal")
-    assert "resumed n3\nn1 is still down; to start it: quorate node run --cluster" in healed
+    assert "resumed n3\nn1 is still down; to start it: quorate chaos start n1" in healed
+    assert re.search(r"\d\d:\d\d:\d\d started n1", session.run("quorate chaos start n1"))
     assert session.run("quorate node list").count("127.0.0.1") >= 3

@@ -8,9 +8,10 @@ import os
 import shlex
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated, Concatenate, ParamSpec
 
@@ -29,11 +30,18 @@ from quorate_cli.options.common import (
     with_defaults,
 )
 from quorate_cli.output import console
+from quorate_cli.output.times import event_timestamp, with_event_time
 from quorate_client import LocalError, NotDone, Profile
 from quorate_client.profile import FILE_NAME
 from quorate_operations.chaos.docker import ComposeTarget, Project
 from quorate_operations.chaos.local import LocalTarget
-from quorate_operations.chaos.model import ChaosTarget, Fault, NodeState, Repair, find_leader
+from quorate_operations.chaos.model import (
+    ChaosTarget,
+    Fault,
+    NodeState,
+    Repair,
+    find_leader,
+)
 
 P = ParamSpec("P")
 _ELECTION_TIMEOUT_S = 10.0
@@ -71,23 +79,20 @@ class Target:
         if not given.compose and (given.project is not None or given.file is not None):
             raise typer.BadParameter("--project and --file need --compose")
         heal_command = shlex.join(["quorate", "chaos", *given.flags, "heal"])
+        self.start_command = shlex.join(["quorate", "chaos", *given.flags, "start"])
         self.json = given.json
         self.timeout_s = outer.timeout_s
         self.cluster: ChaosTarget
         self.profile: Callable[[], Profile]
-        self.start_command: list[str]
-        """The command that starts a node, without the node's name at its end."""
         if given.compose:
             project = Project(given.project, given.file)
             compose = ComposeTarget(project, heal_command)
-            self.start_command = ["docker", "compose", *project.flags, "start"]
             self.cluster, self.profile = compose, compose.profile
         else:
             folder = _folder(given.cluster)
             profile = Profile.load(folder)
             self.cluster = LocalTarget(folder, profile, heal_command)
             self.profile = lambda: profile
-            self.start_command = ["quorate", "node", "run", "--cluster", str(folder), "--name"]
 
     def node(self, name: str) -> str:
         """Return `name` if the cluster has such a node."""
@@ -95,6 +100,10 @@ class Target:
             known = ", ".join(self.cluster.names)
             raise typer.BadParameter(f"there is no node {name!r}; there are {known}")
         return name
+
+    def nodes(self, names: Sequence[str]) -> list[str]:
+        """Return `names` without repetitions, if the cluster has all these nodes."""
+        return [self.node(name) for name in dict.fromkeys(names)]
 
 
 def _folder(given: Path | None) -> Path:
@@ -182,7 +191,7 @@ def chaos() -> None:
     """Test fault tolerance: kill, pause or cut off nodes.
 
     Works on a cluster that `quorate up` runs on this machine or, with --compose, on one that Docker
-    Compose runs. `quorate chaos heal` undoes the faults.
+    Compose runs. `quorate chaos start` undoes a kill, and `quorate chaos heal` the other faults.
 
     Example: quorate chaos kill-leader
 
@@ -220,7 +229,8 @@ def kill_leader(
         replace(killed, what=what, follows=f"the others elect a new leader; {killed.follows}"),
     )
     if sys.stderr.isatty() and not target.json:
-        console.print_note(_await_successor(profile, leader))
+        news = _await_successor(profile, leader)
+        console.print_note(with_event_time(news, datetime.now(UTC)))
 
 
 def _await_successor(profile: Profile, killed: str) -> str:
@@ -237,12 +247,40 @@ def _await_successor(profile: Profile, killed: str) -> str:
 
 @app.command()
 @with_target
-def kill(target: Target, node: NodeArgument) -> None:
-    """Kill a node (SIGKILL).
+def kill(
+    target: Target,
+    node: Annotated[
+        list[str], typer.Argument(metavar="NODE...", help="The nodes' names, such as n1.")
+    ],
+) -> None:
+    """Kill one node or several (SIGKILL).
 
-    Example: quorate chaos kill n2
+    Example: quorate chaos kill n1 n2
     """
-    _print_fault(target, target.cluster.kill(target.node(node)))
+    _print_fault(target, target.cluster.kill(*target.nodes(node)))
+
+
+@app.command()
+@with_target
+def start(
+    target: Target,
+    node: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="[NODE]...", help="The nodes to start. Default: all killed ones."),
+    ] = None,
+) -> None:
+    """Start killed nodes again, with the data that they had.
+
+    Safe to repeat. To wait until the cluster has a leader, run `quorate status --wait`.
+
+    Example: quorate chaos start
+
+    Example: quorate chaos --compose start n2
+    """
+    restart = target.cluster.start(*target.nodes(node or []))
+    lines = [f"started {name}" for name in restart.started]
+    document = {"started": restart.started}
+    _print_repair(target, document, lines, "nothing needed a start", restart.note)
 
 
 @app.command()
@@ -284,27 +322,25 @@ def partition(
 
 @app.command()
 @with_target
-def heal(target: Target) -> None:
-    """Undo all faults: resume paused nodes and end partitions.
+def heal(
+    target: Target,
+    *,
+    also_start: Annotated[bool, typer.Option("--start", help="Also start killed nodes.")] = False,
+) -> None:
+    """Resume paused nodes, and end partitions.
 
-    With --compose, it also starts killed nodes. It names any node that is still down. Safe to
-    repeat.
+    Killed nodes stay down without --start, except under Compose. It names any node that is still
+    down. Safe to repeat.
 
-    Example: quorate chaos heal
+    Example: quorate chaos heal --start
     """
-    healed = target.cluster.heal()
-    down = [each.name for each in target.cluster.states() if each.state == "down"]
-    lines, is_stopped = _lines(healed), len(down) == len(target.cluster.names)
-    for name in () if is_stopped else down:
-        lines.append(
-            f"{name} is still down; to start it: {shlex.join([*target.start_command, name])}"
-        )
-    document = asdict(healed) | {"down": down}
-    console.print_result(document, *(lines or ["nothing was broken"]), as_json=target.json)
-    if is_stopped and not target.json:
-        console.print_note(f"note: no node runs; {', '.join(down)} are still down")
-    if healed.unknown is not None and not target.json:
-        console.print_note(f"note: {healed.unknown}")
+    repair = target.cluster.heal()
+    notes = [repair.unknown]
+    if also_start:
+        restart = target.cluster.start()
+        repair = replace(repair, started=repair.started + restart.started)
+        notes.append(restart.note)
+    _print_repair(target, asdict(repair), _lines(repair), "nothing was broken", *notes)
 
 
 @app.command()
@@ -322,8 +358,37 @@ def show(target: Target) -> None:
     console.print_table(["node", "state", "cut off from"], rows)
 
 
-def _print_fault(target: Target, broken: Fault) -> None:
-    console.print_result(asdict(broken), broken.what, broken.follows, as_json=target.json)
+def _print_fault(target: Target, fault: Fault) -> None:
+    now = datetime.now(UTC)
+    document = asdict(fault) | {"time": event_timestamp(now)}
+    console.print_result(document, _timed(fault.what, now), fault.follows, as_json=target.json)
+
+
+def _timed(line: str, now: datetime) -> str:
+    """Add the time in a terminal. Scripts get the plain line, and the time with --json."""
+    return with_event_time(line, now) if sys.stdout.isatty() else line
+
+
+def _print_repair(
+    target: Target, fields: Mapping[str, object], done: list[str], nothing: str, *notes: str | None
+) -> None:
+    """Print what was `done`, or the line `nothing`, and name the nodes that are still down."""
+    now = datetime.now(UTC)
+    lines = [_timed(line, now) for line in done]
+    down = [node.name for node in target.cluster.states() if node.state == "down"]
+    if len(down) == len(target.cluster.names):
+        start_all = f"{target.start_command} {' '.join(down)}"
+        notes = (f"no node runs; {', '.join(down)} are still down; to start: {start_all}", *notes)
+    else:
+        lines += [
+            f"{name} is still down; to start it: {target.start_command} {name}" for name in down
+        ]
+
+    document = {**fields, "down": down, "time": event_timestamp(now)}
+    console.print_result(document, *(lines or [nothing]), as_json=target.json)
+    for note in notes:
+        if note is not None and not target.json:
+            console.print_note(f"note: {note}")
 
 
 def _lines(healed: Repair) -> list[str]:

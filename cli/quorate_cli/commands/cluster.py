@@ -1,9 +1,11 @@
 """`quorate init`, `up` and `down`: create a cluster, and run it on this machine."""
 
 import json
+import os
 import sys
 from collections.abc import Callable, Sequence
 from dataclasses import asdict
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
 
@@ -26,6 +28,7 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.output import console
 from quorate_cli.output.console import TolerantConsole, command_line, format_table, with_names
+from quorate_cli.output.times import event_timestamp, with_event_time
 from quorate_client import Profile, event_loop
 from quorate_counting.display import visible
 from quorate_operations.backups.receipt_keys import data_folders, install_keys, lacking_keys
@@ -184,10 +187,15 @@ def summary_json(directory: Path, plan: Plan, cluster: NewCluster) -> dict[str, 
 
 
 class EventPrinter:
-    """Prints one event per call on standard output; `as_json`: as one line of JSON."""
+    """Prints one event per call on standard output; `as_json`: as one line of JSON.
 
-    def __init__(self, *, as_json: bool) -> None:
+    Text has times in a terminal, and if the output is the file `log`. Scripts get the plain lines.
+    """
+
+    def __init__(self, *, as_json: bool, log: Path | None = None) -> None:
         self._as_json = as_json
+        self._is_terminal = sys.stdout.isatty()
+        self._is_log = log is not None and _is_standard_output(log)
         self._console = TolerantConsole(sys.stdout)
 
     def __call__(self, event: Event) -> None:
@@ -195,14 +203,28 @@ class EventPrinter:
         if self._as_json:
             self._console.write_raw(to_json(event))
             return
-        self._console.print_line(event.line, event.style)
+        self._console.print_line(self._timed(event.line), event.style)
         if isinstance(event, Ready):
             self._console.show(_table(event))
 
+    def _timed(self, line: str) -> str:
+        now = datetime.now(UTC)
+        if self._is_log:
+            return f"{event_timestamp(now)} {line}"
+        return with_event_time(line, now) if self._is_terminal else line
+
+
+def _is_standard_output(file: Path) -> bool:
+    try:
+        return os.path.samestat(os.fstat(sys.stdout.fileno()), file.stat())
+    except OSError:
+        return False
+
 
 def to_json(event: Event | Opened) -> str:
-    """Return `event` as one line of JSON, with its kind in the field `event`."""
-    return json.dumps({"event": type(event).__name__.lower(), **asdict(event)})
+    """Return `event` as one line of JSON, with its kind in `event`, and the present `time`."""
+    kind = type(event).__name__.lower()
+    return json.dumps({"event": kind, **asdict(event), "time": event_timestamp(datetime.now(UTC))})
 
 
 def _table(event: Ready) -> Table:
@@ -281,6 +303,14 @@ def up(  # noqa: PLR0913  one argument per option
             "must never be used again. Repeatable, but replace one node at a time.",
         ),
     ] = None,
+    without: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--without",
+            metavar="NAME",
+            help="Leave this node down, until `quorate chaos start` starts it. Repeatable.",
+        ),
+    ] = None,
     web: Annotated[
         bool,
         typer.Option(
@@ -297,6 +327,8 @@ def up(  # noqa: PLR0913  one argument per option
 
     Example: quorate up cluster --restart --web
     """
+    if without:
+        check_node_names(directory, without, "--without")
     if replace:
         check_node_names(directory, replace, "--replace")
         folders = lacking_keys(data_folders(directory, replace))
@@ -304,8 +336,20 @@ def up(  # noqa: PLR0913  one argument per option
         console.print_note(*restored_key_lines(install_keys(keys, folders)))
     elif backups or key:
         raise typer.BadParameter("--backups and --key need --replace")
-    report = _detached(directory, as_json=as_json) if background else EventPrinter(as_json=as_json)
-    event_loop.run(run_up(directory, report, restart=restart, replace=replace or (), web=web))
+    if background:
+        report = _detached(directory, as_json=as_json)
+    else:
+        report = EventPrinter(as_json=as_json, log=directory / UP_LOG)
+    event_loop.run(
+        run_up(
+            directory,
+            report,
+            restart=restart,
+            replace=replace or (),
+            without=without or (),
+            web=web,
+        )
+    )
 
 
 def _detached(directory: Path, *, as_json: bool) -> Callable[[Event], None]:
@@ -323,7 +367,7 @@ def _detached(directory: Path, *, as_json: bool) -> Callable[[Event], None]:
         printer(event)
         if isinstance(event, Ready):
             release()
-            printer = EventPrinter(as_json=as_json)  # without the terminal's colours
+            printer = EventPrinter(as_json=as_json, log=directory / UP_LOG)  # not the terminal's
 
     return report
 

@@ -24,6 +24,16 @@ def format_time(at: datetime) -> str:
     return f"{utc} ({day}{clock} {here.tzname()})"
 
 
+def event_timestamp(at: datetime) -> str:
+    """Format the UTC time of an event for JSON and logs, to the millisecond."""
+    return at.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+def with_event_time(line: str, at: datetime) -> str:
+    """Put the local time of day before a line, for somebody who watches a terminal."""
+    return f"{at.astimezone():%H:%M:%S} {line}"
+
+
 def time_columns(times: Sequence[datetime]) -> list[tuple[str, ...]]:
     """Write times for a table, to the minute: in UTC and, if that is another, the reader's zone."""
     here = [to_local(at) for at in times]

@@ -14,6 +14,7 @@ import shlex
 import shutil
 import subprocess
 import tarfile
+import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import combinations
@@ -27,6 +28,7 @@ from quorate_operations.chaos.model import (
     NodeState,
     Pair,
     Repair,
+    Restart,
     State,
     partners,
 )
@@ -224,6 +226,7 @@ def _device_of(rule: str) -> str:
 
 
 _CA = "/var/lib/quorate/node/ca.pem"  # in a node's container
+_SETTINGS = "/var/lib/quorate/node/node.toml"
 _KILLED = 137  # the exit code of a container that SIGKILL ended
 _STATES: dict[str, State] = {"running": "running", "paused": "paused"}
 
@@ -243,21 +246,32 @@ class ComposeTarget:
         published = tuple(Node(name, where) for name, where in reached.items() if where)
         if not published:
             raise LocalError("no node's port for voters is published on this machine")
-        packed = docker_bytes("cp", f"{next(iter(nodes.values())).id}:{_CA}", "-")
-        with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
-            member = archive.extractfile(archive.next() or "")
-            ca = b"" if member is None else member.read()
-        return Profile(published, ca=ca)
+        container = next(iter(nodes.values()))
+        if tomllib.loads(_read_file(container, _SETTINGS).decode()).get("lab"):
+            return Profile(published, lab=True)
+        return Profile(published, ca=_read_file(container, _CA))
 
     def check_running(self) -> None:
         if all(node.status not in _STATES for node in self._nodes().values()):
             raise LocalError(f"no node runs; start them with `{self._command('up', '--detach')}`")
 
-    def kill(self, name: str) -> Fault:
-        docker("kill", self._live_container(name).id)
-        start = self._command("start", name)
-        follows = f"no restart policy brings it back: `{start}` does, or: {self._heal_command}"
-        return Fault("kill", (name,), f"killed {name}", follows)
+    def kill(self, *names: str) -> Fault:
+        containers = [self._live_container(name).id for name in names]
+        docker("kill", *containers)
+        start = self._command("start", *names)
+        follows = f"no restart policy undoes that: `{start}` does, or: {self._heal_command}"
+        return Fault("kill", names, f"killed {', '.join(names)}", follows)
+
+    def start(self, *names: str) -> Restart:
+        """Start containers. One that was stopped in order is started only if it is named."""
+        nodes = self._nodes()
+        if names:
+            down = [name for name in names if nodes[name].status not in _STATES]
+        else:
+            down = [name for name, node in nodes.items() if _was_killed(node)]
+        for name in down:
+            docker("start", nodes[name].id)
+        return Restart(tuple(down))
 
     def pause(self, name: str) -> Fault:
         container = self._live_container(name)
@@ -296,9 +310,7 @@ class ComposeTarget:
         isolated = [name for name, node in nodes.items() if network.name not in node.addresses]
         for name in isolated:
             docker("network", "connect", "--alias", name, network.name, nodes[name].id)
-        killed = [name for name, node in nodes.items() if _was_killed(node)]
-        for name in killed:
-            docker("start", nodes[name].id)
+        started = self.start().started
         bridge, unknown = Bridge(network.bridge), None
         joined = [(name, ALL_OTHERS) for name in isolated]
         try:
@@ -306,7 +318,7 @@ class ComposeTarget:
             bridge.join()
         except LocalError as error:
             unknown = f"partitions between two nodes were not checked: {error}"
-        return Repair(tuple(paused), tuple(killed), tuple(joined), unknown)
+        return Repair(tuple(paused), started, tuple(joined), unknown)
 
     def states(self) -> Sequence[NodeState]:
         network, nodes = self._network(), self._nodes()
@@ -340,6 +352,14 @@ class ComposeTarget:
 
     def _command(self, *words: str) -> str:
         return shlex.join(["docker", "compose", *self._project.flags, *words])
+
+
+def _read_file(container: Container, path: str) -> bytes:
+    """Return a file of a container, which need not run. Raises LocalError."""
+    packed = docker_bytes("cp", f"{container.id}:{path}", "-")
+    with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
+        file = archive.extractfile(archive.next() or "")
+        return b"" if file is None else file.read()
 
 
 def _was_killed(node: Container) -> bool:

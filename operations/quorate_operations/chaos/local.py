@@ -18,9 +18,17 @@ from pathlib import Path
 from quorate_client import LocalError, NotDone, Profile
 from quorate_common.address import split_address
 from quorate_operations.chaos.iptables import Chain, has_iptables
-from quorate_operations.chaos.model import Fault, NodeState, Pair, Repair, partners
+from quorate_operations.chaos.model import (
+    Fault,
+    NodeState,
+    Pair,
+    Repair,
+    Restart,
+    partners,
+)
 from quorate_operations.cluster_folder import read_node_settings
-from quorate_operations.processes.process_table import is_stopped, running_nodes
+from quorate_operations.processes.process_table import is_stopped, quorate_command, running_nodes
+from quorate_operations.supervisor.start_requests import start_nodes
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,7 +108,14 @@ class LocalTarget:
     """A `ChaosTarget` of local processes. `heal_command` is quoted in messages."""
 
     def __init__(self, folder: Path, profile: Profile, heal_command: str) -> None:
+        if not (folder / "nodes").is_dir():  # as in the container `cli`, or on an officer's laptop
+            raise LocalError(
+                f"{folder} has the nodes' addresses, but the nodes run elsewhere; under Docker"
+                " Compose, run `quorate chaos --compose` outside the containers, or `docker compose"
+                " kill n1` and `docker compose start n1`"
+            )
         self._folder = folder
+        self._profile = profile
         self._heal_command = heal_command
         self._chain = Chain(CHAIN, "INPUT")
         self.names = [node.name for node in profile.nodes]
@@ -110,15 +125,26 @@ class LocalTarget:
             folder = shlex.quote(str(self._folder))
             raise LocalError(f"no node of {folder} runs; start them with `quorate up {folder}`")
 
-    def kill(self, name: str) -> Fault:
-        pid = self._pid(name)
-        send_signal(name, pid, signal.SIGKILL)
-        return Fault(
-            "kill",
-            (name,),
-            f"killed {name} (pid {pid})",
-            "`quorate up --restart` starts it again; a plain `up` leaves it down",
-        )
+    def kill(self, *names: str) -> Fault:
+        pids = {name: self._pid(name) for name in names}
+        for name, pid in pids.items():
+            send_signal(name, pid, signal.SIGKILL)
+        killed = ", ".join(f"{name} (pid {pid})" for name, pid in pids.items())
+        start = shlex.join(["quorate", "chaos", "start", "--cluster", str(self._folder)])
+        follows = f"to undo that: {start}"
+        return Fault("kill", tuple(pids), f"killed {killed}", follows)
+
+    def start(self, *names: str) -> Restart:
+        """Start nodes through `quorate up`. Nothing tells a killed process from a stopped one."""
+        pids = running_nodes(self._folder)
+        down = [name for name in names or self.names if name not in pids]
+        if not down:
+            return Restart()
+        is_new_supervisor = start_nodes(self._folder, self._profile, down)
+        if not is_new_supervisor:
+            return Restart(tuple(down))
+        stop = quorate_command("down", self._folder)
+        return Restart(tuple(down), f"a new `quorate up` runs in the background; to stop: {stop}")
 
     def pause(self, name: str) -> Fault:
         pid = self._pid(name)

@@ -40,6 +40,14 @@ class Repair:
 
 
 @dataclass(frozen=True, slots=True)
+class Restart:
+    """The nodes that were started. `note` is what else the operator should know."""
+
+    started: tuple[str, ...] = ()
+    note: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class NodeState:
     """A node's state in the operating system. `cut_off_from` is None if it is unknown."""
 
@@ -63,8 +71,12 @@ class ChaosTarget(Protocol):
         """Raise LocalError if none of the nodes runs on this machine."""
         ...
 
-    def kill(self, name: str) -> Fault:
-        """Kill a node without letting it save or send anything."""
+    def kill(self, *names: str) -> Fault:
+        """Kill nodes without letting them save or send anything. If one is down, none is killed."""
+        ...
+
+    def start(self, *names: str) -> Restart:
+        """Start those of these nodes that are down, or without names all killed ones."""
         ...
 
     def pause(self, name: str) -> Fault:
@@ -80,7 +92,7 @@ class ChaosTarget(Protocol):
         ...
 
     def heal(self) -> Repair:
-        """Undo all faults."""
+        """Resume paused nodes, and end partitions."""
         ...
 
     def states(self) -> Sequence[NodeState]:

@@ -45,6 +45,7 @@ from quorate_operations.supervisor.run import (
     start_new_nodes,
     supervise_web_servers,
 )
+from quorate_operations.supervisor.start_requests import record_web, serve_start_requests
 
 
 async def run_up(  # noqa: PLR0913  one argument per option
@@ -53,15 +54,16 @@ async def run_up(  # noqa: PLR0913  one argument per option
     *,
     restart: bool,
     replace: Collection[str] = (),
+    without: Collection[str] = (),
     web: bool = False,
     services: Sequence[Service] = (),
     command: Command | None = None,
 ) -> None:
     """Run the cluster in `directory` until SIGINT, SIGTERM or SIGHUP, then stop its nodes.
 
-    `restart` restarts processes that die. `replace` names the nodes whose disks were lost. `web`
-    also runs one web server for each node, and `services` are run too. `command` overrides a node's
-    command line, for tests.
+    `restart` restarts processes that die. `replace` names the nodes whose disks were lost, and
+    `without` those that stay down for now. `web` also runs one web server for each node, and
+    `services` are run too. `command` overrides a node's command line, for tests.
 
     Raises LocalError if a node or the folder is misconfigured, or nodes belong on other machines.
     Raises NotDone if every node is down, or too many cannot start yet. No node is left running.
@@ -74,7 +76,13 @@ async def run_up(  # noqa: PLR0913  one argument per option
     reasons: list[str] = []
     with exclusive_run(directory):
         supervisor = Supervisor(
-            directory, profile, report, restart=restart, replace=replace, command=command
+            directory,
+            profile,
+            report,
+            restart=restart,
+            replace=replace,
+            without=without,
+            command=command,
         )
 
         def on_signal(name: str) -> None:
@@ -85,16 +93,22 @@ async def run_up(  # noqa: PLR0913  one argument per option
 
         with handle_signals(on_signal):
             async with supervisor:
+                record_web(directory, web=web)
                 watching = watch_leader(profile, report, supervisor.running)
                 joining = start_new_nodes(directory, supervisor, report)
                 pages = supervise_web_servers(servers, report, restart=restart)
-                await wait_first(stop.wait(), watching, joining, pages, _all_down(supervisor))
+                starting = serve_start_requests(directory, supervisor, report)
+                await wait_first(
+                    stop.wait(), watching, joining, starting, pages, _all_down(supervisor)
+                )
                 report(Stopping(reasons[0]))
 
 
 async def _all_down(supervisor: Supervisor) -> None:
     await supervisor.failed()
-    raise NotDone("every node is down; the logs say why")
+    raise NotDone(
+        "every node is down; the logs say why, and `quorate chaos start` starts killed ones"
+    )
 
 
 _UP_GRACE_S = (GRACE_S + 5.0, 5.0)  # after a second signal, `up` kills its nodes

@@ -147,8 +147,8 @@ class Supervisor:
     """Runs the nodes of the cluster in `directory` inside an `async with` block.
 
     Events go to `report`. `restart` restarts nodes that die. For `needed` see rule 3, and for
-    `replace` rule 7. Tests override a node's `command`, the `backoff`, and the `grace_s` between
-    SIGTERM and SIGKILL.
+    `replace` rule 7. The nodes named in `without` stay down until `join`. Tests override a node's
+    `command`, the `backoff`, and the `grace_s` between SIGTERM and SIGKILL.
     """
 
     def __init__(  # noqa: PLR0913  the last three are for tests
@@ -159,6 +159,7 @@ class Supervisor:
         *,
         restart: bool,
         replace: Collection[str] = (),
+        without: Collection[str] = (),
         needed: int | None = None,
         command: Command | None = None,
         backoff: Callable[[], Backoff] = Backoff,
@@ -174,6 +175,7 @@ class Supervisor:
         if not restart:
             self._final.add(EXIT_TEMPORARY)
         self._to_replace = set(replace)
+        self._without = without
         self._unfit: set[str] = set()
         self._command = command or self._node_command
         self._backoff = backoff
@@ -188,15 +190,14 @@ class Supervisor:
     async def __aenter__(self) -> Self:
         for event in self._released.values():
             event.set()
+        wanted = [node for node in self._nodes if node.name not in self._without]
         try:
-            for node in self._nodes:
+            for node in wanted:
                 await self._start(node)
         except BaseException:
             await self._stop()
             raise
-        self._tasks = {
-            node.name: asyncio.create_task(self._supervise(node)) for node in self._nodes
-        }
+        self._tasks = {node.name: asyncio.create_task(self._supervise(node)) for node in wanted}
         self._maintenance = asyncio.create_task(self._run_files.maintain())
         return self
 
@@ -211,13 +212,20 @@ class Supervisor:
                 if task.done():
                     task.result()
 
+    @property
+    def nodes(self) -> Sequence[Node]:
+        """The cluster's nodes, whether they run or not."""
+        return self._nodes
+
     def supervises(self, name: str) -> bool:
         """Return whether the node runs or will be restarted."""
         return name in self._tasks and not self._tasks[name].done()
 
     async def join(self, node: Node) -> None:
         """Start a new node, or one that was permanently down. Raises LocalError."""
-        self._nodes = (*(each for each in self._nodes if each.name != node.name), node)
+        by_name = {known.name: known for known in self._nodes}
+        by_name[node.name] = node
+        self._nodes = tuple(by_name.values())
         self._unfit.discard(node.name)
         self._run_files.nodes = self._nodes
         self._released.setdefault(node.name, asyncio.Event()).set()

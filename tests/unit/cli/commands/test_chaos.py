@@ -1,6 +1,7 @@
 """`quorate chaos`: which cluster is meant, and what is refused before anything is broken."""
 
 import json
+import shutil
 from pathlib import Path
 
 import pytest
@@ -22,6 +23,8 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     ("words", "complaint"),
     [
         (["kill", "n9"], "there is no node 'n9'; there are n1, n2, n3"),
+        (["kill", "n1", "n9"], "there is no node 'n9'"),
+        (["start", "n9"], "there is no node 'n9'"),
         (["pause", "N1"], "there is no node 'N1'"),
         (["partition", "n1", "n4"], "there is no node 'n4'"),
         (["partition", "n2", "n2"], "a node cannot be cut off from itself"),
@@ -97,6 +100,12 @@ def test_healing_says_that_nothing_was_broken(
 
 @pytest.mark.long
 def test_every_command_has_an_example(capsys: pytest.CaptureFixture[str]) -> None:
-    for name in ("kill-leader", "kill", "pause", "partition", "heal", "show"):
+    for name in ("kill-leader", "kill", "start", "pause", "partition", "heal", "show"):
         assert main(["chaos", name, "--help"]) == 0
         assert f"Example: quorate chaos {name}" in capsys.readouterr().out
+
+
+def test_a_folder_without_nodes_points_to_the_compose_host(folder, capsys):
+    shutil.rmtree(folder / "nodes")
+    assert main(["chaos", "--cluster", str(folder), "kill-leader"]) == 6
+    assert "run `quorate chaos --compose` outside the containers" in capsys.readouterr().err

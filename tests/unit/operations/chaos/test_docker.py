@@ -90,6 +90,16 @@ def compose(project: Project | None = None) -> ComposeTarget:
     return ComposeTarget(project or Project("p"), "mend it")
 
 
+@pytest.mark.long
+def test_start_takes_the_killed_containers_or_the_named_ones(engine: Engine) -> None:
+    engine.container("n1")
+    engine.container("n2", "exited", 137)
+    engine.container("n3", "exited", 0)
+    assert compose().start().started == ("n2",)
+    assert compose().start("n1", "n3").started == ("n3",)
+    assert engine.asked("start") == [["start", "id-n2"], ["start", "id-n3"]]
+
+
 def test_only_node_services_are_listed_as_nodes(engine: Engine) -> None:
     for service in ("n2", "init", "n1", "cli", "n10", "nginx"):
         engine.container(service)

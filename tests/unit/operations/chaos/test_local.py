@@ -93,6 +93,20 @@ def test_a_node_is_killed_whatever_it_does(cluster: Cluster) -> None:
     assert states(cluster.machine) == {"n1": "running", "n2": "down", "n3": "running"}
 
 
+def test_no_node_is_killed_if_one_of_several_is_down(cluster: Cluster) -> None:
+    end(cluster.processes["n2"])
+    with pytest.raises(NotDone, match="n2 is down already"):
+        cluster.machine.kill("n1", "n2")
+    assert cluster.processes["n1"].poll() is None
+
+
+def test_start_beside_unsupervised_nodes_names_the_command_for_one_node(cluster: Cluster) -> None:
+    end(cluster.processes["n2"])
+    with pytest.raises(LocalError, match=r"quorate node run --cluster \S+ --name n2"):
+        cluster.machine.start()
+    assert not list(cluster.folder.glob("nodes/*/start-requested"))
+
+
 @pytest.mark.long
 def test_a_stopped_node_is_not_killed_or_paused(cluster: Cluster) -> None:
     end(cluster.processes["n2"])

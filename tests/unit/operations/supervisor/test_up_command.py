@@ -9,9 +9,12 @@ import signal
 import subprocess
 import sys
 from collections.abc import Sequence
+from datetime import UTC, datetime
 from pathlib import Path
+from unittest.mock import ANY
 
 import pytest
+import time_machine
 
 from quorate_cli.commands.cluster import EventPrinter, to_json
 from quorate_cli.main import main
@@ -174,6 +177,7 @@ def test_a_node_takes_the_place_of_the_command(
     assert calls == [(sys.executable, command)] * 2
 
 
+@time_machine.travel(datetime(2030, 1, 31, 20, 0, 0, 250_000, UTC), tick=False)
 def test_events_are_json_lines_for_programs() -> None:
     assert json.loads(to_json(Died("n1", "SIGKILL", "a\nb", None))) == {
         "event": "died",
@@ -181,6 +185,7 @@ def test_events_are_json_lines_for_programs() -> None:
         "how": "SIGKILL",
         "last_line": "a\nb",
         "restart_in_s": None,
+        "time": "2030-01-31T20:00:00.250Z",
     }
     assert "\n" not in to_json(Died("n1", "SIGKILL", "a\nb", None))
     assert json.loads(to_json(Ready("n1", 3, ())))["nodes"] == []
@@ -195,9 +200,19 @@ def test_the_reason_why_a_node_stays_down_is_in_text_and_json(
         "name": "n1",
         "why": "its port is taken.",
         "to_do": "",
+        "time": ANY,
     }
     EventPrinter(as_json=False)(event)
     assert capsys.readouterr().out.strip() == "n1 stays down: its port is taken."
+
+
+@time_machine.travel(datetime(2030, 1, 31, 20, 0, 0, 250_000, UTC), tick=False)
+def test_events_in_the_log_begin_with_their_time(monkeypatch, tmp_path):
+    log = tmp_path / "up.log"
+    with log.open("w") as stream:
+        monkeypatch.setattr(sys, "stdout", stream)
+        EventPrinter(as_json=False, log=log)(Stopped())
+    assert log.read_text() == "2030-01-31T20:00:00.250Z stopped\n"
 
 
 def test_the_hint_comes_last(capsys: pytest.CaptureFixture[str]) -> None:
