@@ -12,7 +12,7 @@ import typer
 
 from quorate_cli.commands import verify, vote_sealed
 from quorate_cli.options import prompts
-from quorate_cli.options.ballot import BallotSource
+from quorate_cli.options.ballot import BallotSource, choice_by_number
 from quorate_cli.options.common import (
     FingerprintOption,
     RequestIdOption,
@@ -188,7 +188,8 @@ def _as_on_the_ballot(client: Client, election: str, typed_choice: str) -> str:
 
     Raises Rejected if the ballot needs more than one choice.
     """
-    question, *more = client.get_election_details(election).definition.questions
+    details = client.get_election_details(election)
+    question, *more = details.definition.questions
     if more or question.kind != "choosing" or question.min > 1:
         words = (
             "this ballot asks for more than one choice: leave out the choice to be asked, or use "
@@ -196,7 +197,9 @@ def _as_on_the_ballot(client: Client, election: str, typed_choice: str) -> str:
         )
         raise Rejected("CHOICE_NOT_FOUND", words)
     number = find_choice(question, typed_choice)
-    return typed_choice if number is None else question.choices[number]
+    if number is not None:
+        return question.choices[number]
+    return choice_by_number(question, typed_choice, details.withdrawn.get(question.id, ()))
 
 
 def check_ballot(settings: Settings, ballot: SavedBallot, follow_up: FollowUpCommands) -> None:
@@ -232,8 +235,8 @@ def vote(  # noqa: PLR0913 - one argument per option
         str | None,
         name_argument(
             "CHOICE",
-            "Your choice. It is safer to leave it out and be asked: other users of this "
-            "machine and your shell's history can see arguments.",
+            "Your choice, by its name or its number on the ballot. It is safer to leave it out "
+            "and be asked: other users of this machine and your shell's history can see arguments.",
         ),
     ] = None,
     voter: prompts.OptionalAsOption = None,
@@ -266,6 +269,9 @@ def vote(  # noqa: PLR0913 - one argument per option
             "repeat the command with the same file to get the original answer.",
         ),
     ] = None,
+    yes: Annotated[
+        bool, typer.Option("--yes", help="Cast your answers without asking you to confirm.")
+    ] = False,
     check: Annotated[
         bool,
         typer.Option(
@@ -310,7 +316,8 @@ def vote(  # noqa: PLR0913 - one argument per option
         raise typer.BadParameter("give --ballot or --request-id, not both: the file has the id")
     if len({choice, choice_from, answers_from} - {None}) > 1:
         raise typer.BadParameter("give the choice, --choice-from or --answers: one of them")
-    source, given_id = BallotSource(choice, choice_from, answers_from), request_id(request_id_hex)
+    source = BallotSource(choice, choice_from, answers_from, review=not yes)
+    given_id = request_id(request_id_hex)
     follow_up = FollowUpCommands(
         settings.flags(), ballot, key, choice_from, answers_from, code_from, code=code
     )

@@ -84,9 +84,12 @@ _BARE = Paper()
 
 
 def fill_in(
-    questions: Sequence[Question], *, title: str, paper: Paper = _BARE
+    questions: Sequence[Question], *, title: str, paper: Paper = _BARE, review: bool = True
 ) -> tuple[Answer, ...]:
-    """Ask all questions and offer changes. Raises typer.Abort if the voter declines."""
+    """Ask all questions and, with `review`, offer changes.
+
+    A ballot that changed meanwhile is always reviewed. Raises typer.Abort if the voter declines.
+    """
     console.print_note(*prose_lines(paper.description))
     vote: list[Answer] = []
     for number, question in enumerate(questions, 1):
@@ -94,10 +97,11 @@ def fill_in(
             console.print_note("", f"Question {number} of {len(questions)}")
         vote.append(_ask(question, title, paper))
     while True:
-        if change := _review(questions, vote):
+        if review and (change := _review(questions, vote)):
             vote[change - 1] = _ask(questions[change - 1], title, paper)
         elif newer := _show_changes(questions, paper):
             paper = newer
+            review = True
         else:
             return paper.completed(questions, vote)
 
@@ -295,6 +299,28 @@ def _labels(choices: Sequence[str]) -> list[str]:
         mark += "#"
 
 
+def choice_by_number(question: Question, typed: str, withdrawn: Collection[int]) -> str:
+    """Return the choice that the prompt lists under a number. Any other text is returned as it is.
+
+    Raises Rejected where a voter who does not see the prompt could mean another choice.
+    """
+    numbers = [str(number) for number in range(1, len(question.choices) + 1)]
+    if typed not in numbers or find_choice(question, typed) is not None:
+        return typed
+    if question.shuffle:
+        reason = "each voter sees the choices in another order"
+    elif withdrawn:
+        reason = "a withdrawal has changed the choices' numbers"
+    elif contains_digits(question.choices):
+        reason = "the choices have numbers in their names"
+    else:
+        return question.choices[numbers.index(typed)]
+    raise Rejected(
+        "CHOICE_NOT_FOUND",
+        f"a number is ambiguous here, because {reason}: give the name, or leave it out to be asked",
+    )
+
+
 def _blank(texts: Sequence[str]) -> str:
     """Return the mark for no answer: "-", or more dashes if that is one of the texts."""
     return _unused("-", texts)
@@ -322,6 +348,8 @@ class BallotSource:
     choice: str | None = None
     choice_from: Path | None = None
     answers_from: Path | None = None
+    review: bool = True
+    """Whether answers from the terminal are shown and confirmed before they are cast."""
 
     @property
     def is_given(self) -> bool:
@@ -375,12 +403,14 @@ class BallotSource:
         if choice is not None:
             if len(questions) > 1:
                 raise LocalError(f"there are {len(questions)} questions; --answers FILE takes all")
+            question = questions[0]
+            name = choice_by_number(question, choice, paper.gone(question))
             try:
-                return _read_given(questions, {questions[0].id: choice}, paper)
+                return _read_given(questions, {question.id: name}, paper)
             except ValueError:
                 raise rejected("CHOICE_NOT_FOUND") from None
         if self.answers_from is None:
-            return fill_in(questions, title=title, paper=paper)
+            return fill_in(questions, title=title, paper=paper, review=self.review)
         try:
             given = parse_json(
                 prompts.read_text(self.answers_from), object_pairs_hook=_reject_duplicates

@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 
 from quorate_cli.options import prompts
+from quorate_cli.options.ballot import choice_by_number
+from quorate_cli.output.outcomes import Rejected
 from quorate_counting import Question
 from quorate_counting.definition import Definition
 from quorate_counting.naming import read_vote
@@ -215,3 +217,31 @@ def test_an_election_is_watched_until_it_is_closed(club: Terminal) -> None:
     assert err.startswith("the result: quorate election result club --wait")
     out, _ = club.ask("election", "watch", "club", "--json")
     assert [json.loads(line)["state"] for line in out.splitlines()] == ["open"] * 3 + ["closed"]
+
+
+def test_yes_casts_the_typed_answers_without_a_review(club, monkeypatch):
+    type_in(monkeypatch, *TYPED)
+    _, err = club.ask(*VOTE, "--yes")
+    assert "Your ballot:" not in err
+    assert votes_cast(club) == [CAST]
+
+
+@pytest.mark.parametrize(
+    ("choices", "typed", "meant"),
+    [(NAMES, "2", "Ben, jr"), (NAMES, "4", "4"), (NAMES, "Ann", "Ann"), (("2", "1"), "1", "1")],
+)
+def test_a_number_names_a_choice_unless_a_choice_has_that_name(choices, typed, meant):
+    assert choice_by_number(Question("q", "Who?", choices, "plurality"), typed, ()) == meant
+
+
+@pytest.mark.parametrize(
+    ("question", "withdrawn", "reason"),
+    [
+        (Question("q", "Who?", NAMES, "plurality", shuffle=True), (), "another order"),
+        (Question("q", "Who?", NAMES, "plurality"), (0,), "a withdrawal"),
+        (Question("q", "Where?", ("Room 2", "Room 1"), "plurality"), (), "numbers in their names"),
+    ],
+)
+def test_a_number_that_could_mean_another_choice_is_refused(question, withdrawn, reason):
+    with pytest.raises(Rejected, match=reason):
+        choice_by_number(question, "2", withdrawn)
