@@ -378,6 +378,7 @@ def _panel(demo: LiveDemo) -> live_view.Panel:
             f"ballots a second: {rate:>2} {''.join(bars[height] for height in heights)}",
         ),
         notes={node.name: demo.fault(node.name) for node in demo.profile.nodes},
+        starting=[name for name in demo.restarted if not demo.fault(name)],
     )
 
 

@@ -5,7 +5,7 @@ import json
 import os
 import select
 import sys
-from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Generator, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -20,6 +20,7 @@ from quorate_cli.output import console
 from quorate_cli.output.console import TolerantConsole, escape_for_output, format_table
 from quorate_cli.output.elections import format_turnout, turnout_json
 from quorate_cli.output.times import format_iso
+from quorate_client import NodeCondition
 from quorate_operations.watch import (
     Event,
     Snapshot,
@@ -47,12 +48,16 @@ _STYLES = {  # by an event's kind, or the cluster's state
 
 @dataclass(frozen=True, slots=True)
 class Panel:
-    """A command's own parts of the screen. `notes` stand beside the nodes that they name."""
+    """A command's own parts of the screen. `notes` stand beside the nodes that they name.
+
+    `starting` names nodes that the command has started: one of them that is silent is not down.
+    """
 
     title: str
     keys: Sequence[str] = ()
     facts: Sequence[str] = ()
     notes: Mapping[str, str] = field(default_factory=dict[str, str])
+    starting: Collection[str] = ()
 
 
 def render(watcher: Watcher, panel: Panel, now: datetime, width: int, height: int) -> list[Text]:
@@ -63,7 +68,7 @@ def render(watcher: Watcher, panel: Panel, now: datetime, width: int, height: in
         top.append(("asking the nodes", ""))
     else:
         top += [(snapshot.summary, f"bold {_STYLES[snapshot.state]}"), ("", "")]
-        top += [*_node_lines(snapshot, panel.notes), ("", "")]
+        top += [*_node_lines(snapshot, panel), ("", "")]
         top += [(line, "") for line in (*_turnout_lines(watcher, snapshot), *panel.facts, "")]
     keys = [(line, "bold") for line in ("", *panel.keys) if panel.keys]
     room = max(0, height - len(top) - len(keys))
@@ -80,17 +85,20 @@ def _clock(at: datetime) -> str:
     return f"{at.astimezone():%H:%M:%S}"
 
 
-def _node_lines(snapshot: Snapshot, notes: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+def _node_lines(snapshot: Snapshot, panel: Panel) -> Iterator[tuple[str, str]]:
     rows = [["NODE", "ROLE".ljust(len("candidate")), "READY", "TERM", "APPLIED", "LAG", ""]]
     styles = ["dim"]
     for node in snapshot.nodes:
         facts = _node_json(snapshot, node)
         numbers = [facts[name] for name in ("term", "applied_index", "lag")]
-        row = [node.name, describe_role(node, snapshot.condition(node))]
+        condition = snapshot.condition(node)
+        if condition is NodeCondition.DOWN and node.name in panel.starting:
+            condition = NodeCondition.STARTING
+        row = [node.name, describe_role(node, condition)]
         row += ["yes" if node.ready else "no", *("-" if n is None else str(n) for n in numbers)]
-        rows.append([*row, notes.get(node.name) or node.not_ready_reason])
+        rows.append([*row, panel.notes.get(node.name) or node.not_ready_reason])
         style = "cyan" if node == snapshot.leader else "" if node.ready else "yellow"
-        styles.append(style if node.reachable else "red")
+        styles.append(style if node.reachable or node.name in panel.starting else "red")
     columns = ("node", "role", "ready", *_NUMBERS, "note")
     yield from zip(format_table(columns, rows, numbers=_NUMBERS, header=False), styles, strict=True)
     if snapshot.answering and not any(map(has_officer_details, snapshot.nodes)):

@@ -53,6 +53,7 @@ class LiveDemo(PlainDemo):
         waiting: the number of voters who have no answer yet.
         history: the ballots that were acknowledged in each of the last seconds.
         is_pausing: whether the next key chooses the node to pause.
+        restarted: the nodes that the user has started again, and not paused since.
     """
 
     def __init__(self, directory: Path, options: DemoOptions, stage: Display, view: View) -> None:
@@ -61,6 +62,7 @@ class LiveDemo(PlainDemo):
         self.waiting = 0
         self.history: deque[int] = deque(maxlen=HISTORY_S)
         self.is_pausing = False
+        self.restarted: set[str] = set()
         self._view = view
         self._target = LocalTarget(directory, self.profile, "")
         self._supervisor = Supervisor(
@@ -192,6 +194,7 @@ class LiveDemo(PlainDemo):
 
     def _pause(self, name: str) -> None:
         self._target.pause(name)
+        self.restarted.discard(name)
         self.watcher.note("action", f"you paused {name} (SIGSTOP)", name)
 
     async def _kill(self, name: str) -> None:
@@ -208,6 +211,7 @@ class LiveDemo(PlainDemo):
         else:
             node = next(node for node in self.profile.nodes if node.name == name)
             await self._supervisor.join(node)
+            self.restarted.add(name)
         if fault:
             self.watcher.note("action", f"you brought {name} back", name)
 

@@ -103,3 +103,8 @@ def test_a_function_key_names_no_node(monkeypatch):
 def test_options_that_do_not_fit_are_refused(line, capsys):
     assert main(line.split()) == 2
     assert "cannot be used with" in capsys.readouterr().err
+
+
+def test_a_silent_node_that_was_just_started_shows_as_starting():
+    lines = render(watching(), Panel("title", starting=["n1"]), NOW, 80, 24)
+    assert lines[4].plain.split()[:2] == ["n1", "starting"]
