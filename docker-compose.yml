@@ -2,6 +2,9 @@
 # With QUORATE_DOMAIN in `.env`, Caddy serves the site and the desk over HTTPS. Without it, only
 # this machine reaches them. See docs/operations/one-server.md and docker-compose.md beside it.
 #
+# Just the cluster: `docker compose up --detach --wait n1 n2 n3`. With QUORATE_LAB=1, new volumes
+# become a lab for the course's clients: no TLS, and anyone is an officer.
+#
 # More nodes: `quorate compose --nodes 5 > docker-compose.override.yml`, which repeats the node
 # settings below. This file works with Compose 2 and newer, and with 1.29.
 
@@ -97,6 +100,9 @@ x-acme-root: &acme-root
   target: /etc/acme-root.pem
   read_only: true
 
+x-lab: &lab
+  QUORATE_LAB: ${QUORATE_LAB:-}
+
 x-off-site: &off-site
   QUORATE_BACKUP_OFF_SITE: ${QUORATE_BACKUP_OFF_SITE:-}
   SSL_CERT_FILE: /etc/acme-root.pem
@@ -114,7 +120,7 @@ services:
     entrypoint: ["quorate", "compose", "init", "--nodes", "3"]
     command: []
     environment:
-      <<: [*settings, *off-site]
+      <<: [*settings, *off-site, *lab]
     network_mode: none
     mem_limit: 2g  # for restoring a large backup
     volumes: &all-volumes
@@ -160,7 +166,7 @@ services:
     entrypoint: quorate compose init --nodes 3 --restore off-site --key -
     command: []
     environment:
-      <<: [*settings, *off-site]
+      <<: [*settings, *off-site, *lab]
     networks: [access]
     extra_hosts: ["host.docker.internal:host-gateway"]
     mem_limit: 2g

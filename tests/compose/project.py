@@ -30,6 +30,7 @@ WEB = ("w1", "w2", "w3")
 # The engine starts several processes for each check. `link` waits for the desk's.
 HEALTH_INTERVAL, DESK_HEALTH_INTERVAL = "30s", "15s"
 SETTINGS = (
+    "LAB",
     "DOMAIN",
     "DESK_DOMAIN",
     "PORTAL_DOMAIN",

@@ -28,7 +28,7 @@ from quorate_cli.output import console
 from quorate_client.files.io import write_file
 from quorate_operations.cluster_folder import BACKUP_KEY
 from quorate_operations.compose import Addresses, Volumes, override
-from quorate_operations.compose.addresses import check_off_site_setting
+from quorate_operations.compose.addresses import check_off_site_setting, is_lab_setting
 from quorate_operations.provision import plan_containers
 
 _MAX_KEY_BYTES = 4096
@@ -134,12 +134,13 @@ def compose_init(  # noqa: PLR0913  one argument per option
     """Set up the volumes of a Docker Compose cluster.
 
     The Compose file's init service runs this at every start. It adds what is missing, renews
-    the certificates that are due, and applies the variable QUORATE_DOMAIN.
+    the certificates that are due, and applies the variables QUORATE_DOMAIN and QUORATE_LAB.
 
     Example: docker compose run --rm init --replace n2
     """
+    is_lab = is_lab_setting(os.environ)
     with as_usage_error():
-        plan = plan_containers(nodes)
+        plan = plan_containers(nodes, lab=is_lab)
     if more_time is not None and restore is None:
         raise typer.BadParameter("--more-time needs --restore")
     addresses = Addresses.from_environment(os.environ)

@@ -22,7 +22,9 @@ ADDRESSES = "addresses.env"
 DOMAIN, DESK_DOMAIN = "QUORATE_DOMAIN", "QUORATE_DESK_DOMAIN"
 PORTAL_DOMAIN, PORTAL_PORT = "QUORATE_PORTAL_DOMAIN", "QUORATE_PORTAL_PORT"
 ACME_DIRECTORY, ACME_ROOT = "QUORATE_ACME_DIRECTORY", "QUORATE_ACME_ROOT"
+LAB = "QUORATE_LAB"
 MOUNTED_ACME_ROOT = Path("/etc/acme-root.pem")
+_IS_ON = {"1": True, "true": True, "yes": True, "": False, "0": False, "false": False, "no": False}
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +67,20 @@ class Addresses:
         """Return the addresses as assignments that a shell and Caddy can read."""
         portal = self.portal and f"PORTAL_URL={self.portal}\nHAS_PORTAL=yes\n"
         return f"SITE_URL={self.site}\nDESK_URL={self.desk}\n{portal}".encode()
+
+
+def is_lab_setting(variables: Mapping[str, str]) -> bool:
+    """Return whether `variables` ask for a lab cluster. Raises LocalError for a bad setting."""
+    text = variables.get(LAB, "")
+    is_lab = _IS_ON.get(text.strip().lower())
+    if is_lab is None:
+        raise _bad_setting(LAB, text, "is neither 1, for a lab, nor 0")
+    if is_lab and variables.get(DOMAIN):
+        raise LocalError(
+            f"{LAB} and {DOMAIN} are both set, but a lab has no TLS and lets anyone register"
+            " voters, so it must stay on this machine; remove one of them; nothing was changed"
+        )
+    return is_lab
 
 
 def check_off_site_setting() -> None:

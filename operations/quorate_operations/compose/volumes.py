@@ -13,6 +13,8 @@ agreed, or after it was marked as a replacement.
 Rule 5: a public address switches `course_login` off in every node, and nothing switches it on.
 Rule 6: a restored state leaves the vault once its node has it, since no erasure reaches the vault.
 Rule 7: certificates that are due are renewed in the vault and in every copy.
+Rule 8: the profiles and the nodes' settings record whether the volumes are a lab's. That never
+changes, because anyone could have written to a lab, and a lab would expose real ballots.
 """
 
 import shutil
@@ -53,7 +55,7 @@ from quorate_operations.cluster_folder import (
     replace_files,
     to_toml,
 )
-from quorate_operations.compose.addresses import ADDRESSES, Addresses
+from quorate_operations.compose.addresses import ADDRESSES, LAB, Addresses
 from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import replace_command
 from quorate_operations.provision import PROFILE, Plan, provision
@@ -93,6 +95,7 @@ class Volumes:
         if unknown := sorted(set(replaced) - set(names)):
             raise LocalError(f"there is no node {unknown[0]!r}; there are {', '.join(names)}")
         with self._locked(names):
+            self._check_lab(plan)
             try:
                 messages = self._renew()
             except LocalError as error:  # the present certificates may be valid for months
@@ -131,6 +134,11 @@ class Volumes:
 
         Raises LocalError, also if the volumes hold a cluster already.
         """
+        if plan.lab:
+            raise LocalError(
+                f"{LAB} is set, and in a lab anyone could read and change the restored elections;"
+                " remove that setting; nothing was changed"
+            )
         names = [node.name for node in plan.nodes]
         with self._locked(names):
             has_folder = any((each / CLUSTER).exists() for each in (self.vault, self.officers))
@@ -163,6 +171,23 @@ class Volumes:
         except OSError as error:
             raise LocalError(f"{error.filename}: {error.strerror}") from error
 
+    def _check_lab(self, plan: Plan) -> None:
+        """Raise LocalError if the plan is a lab's and the volumes are not, or the reverse."""
+        files = [self.vault / CLUSTER / PROFILE, *self.nodes.glob(f"*/{NODE}/{SETTINGS}")]
+        recorded = {read_toml(file).get("lab", False) for file in files if file.is_file()}
+        if recorded <= {plan.lab}:
+            return
+        if plan.lab:
+            raise LocalError(
+                f"{LAB} is set, but these volumes hold a real cluster, which never becomes a lab;"
+                " remove that setting, or give the lab a COMPOSE_PROJECT_NAME of its own; nothing"
+                " was changed"
+            )
+        raise LocalError(
+            f"these volumes hold a lab, which never becomes a real cluster; set {LAB}=1 to go on"
+            " with it, or delete it with `docker compose down --volumes`; nothing was changed"
+        )
+
     def _renew(self) -> list[str]:
         cluster = self.vault / CLUSTER
         if not cluster.is_dir():
@@ -180,6 +205,8 @@ class Volumes:
                 return [_without_vault(filled, names, replaced)]
             provision(cluster, plan)
             messages.append(f"made a cluster of {len(names)} nodes: {', '.join(names)}")
+            if plan.lab:
+                messages.append("this is a lab: it has no TLS, and anyone is an officer")
         _check_same(Profile.load(cluster), names, filled)
         if not had_backup_key:
             ensure_backup_key(cluster)
@@ -214,7 +241,8 @@ class Volumes:
         if not target.exists():
             with atomic_folder(target) as staging:
                 _update(_copies(cluster, staging, [PROFILE, "ca.pem", FORMER_CAS]))
-                shutil.copytree(cluster / "officers", staging / "officers")
+                if not Profile.load(cluster).lab:  # a lab has no officers' keys
+                    shutil.copytree(cluster / "officers", staging / "officers")
         elif Profile.load(target).cluster_id != Profile.load(cluster).cluster_id:
             raise LocalError(
                 "the officers' volume belongs to another cluster: copy the desk's files out of it,"
@@ -228,7 +256,8 @@ class Volumes:
         is_new = not (self.registrar / PROFILE).exists()
         profile = read_toml(source / PROFILE)
         own = {"certificate": "officers/registrar.pem", "key": "officers/registrar.key"}
-        profile["officers"] = {"registrar": own}
+        if not profile.get("lab"):
+            profile["officers"] = {"registrar": own}
         (self.registrar / "officers").mkdir(PRIVATE_FOLDER, exist_ok=True)
         former = FORMER_CAS, f"officers/{FORMER_REGISTRAR_KEY}"
         names = ["ca.pem", BACKUP_RECIPIENT, *former, *own.values()]

@@ -240,7 +240,7 @@ class Ports:
     metrics: int | None = None
 
 
-def plan_containers(nodes: int) -> Plan:
+def plan_containers(nodes: int, *, lab: bool = False) -> Plan:
     """Plan the nodes n1, n2, ... in containers of the same names, with the same ports.
 
     The certificates are also valid for 127.0.0.1, where the host publishes the client ports. Raises
@@ -254,7 +254,7 @@ def plan_containers(nodes: int) -> Plan:
                 name=name,
                 host=name,
                 client_port=CLIENT_PORT,
-                officer_port=OFFICER_PORT,
+                officer_port=None if lab else OFFICER_PORT,
                 peer_port=PEER_PORT,
                 own_machine=True,
                 extra_hosts=(LOOPBACK,),
@@ -263,7 +263,7 @@ def plan_containers(nodes: int) -> Plan:
             )
             for name in names
         ),
-        lab=False,
+        lab=lab,
     )
 
 

@@ -6,6 +6,7 @@
 import json
 import os
 import re
+import shutil
 import signal
 import stat
 import subprocess
@@ -32,7 +33,7 @@ from quorate_operations.compose import (
     node_service,
     override,
 )
-from quorate_operations.compose.addresses import check_off_site_setting
+from quorate_operations.compose.addresses import check_off_site_setting, is_lab_setting
 from quorate_operations.pki.ca_rotation import rotate_ca
 from quorate_operations.provision import plan_containers, provision, write_cluster
 from quorate_operations.provision.layout import generate_cluster
@@ -587,3 +588,52 @@ def test_the_command_makes_a_cluster_in_volumes(
     assert "made a cluster of 1 nodes: n1" in capsys.readouterr().out
     assert main(["compose", "init", "--nodes", "1", "--replace", "n1", *flags]) == 6
     assert "is new and replaces no disk" in capsys.readouterr().err
+
+
+LAB_PLAN = plan_containers(3, lab=True)
+
+
+def test_a_lab_has_plaintext_nodes_and_no_officers_keys(volumes):
+    assert "this is a lab: it has no TLS, and anyone is an officer" in volumes.fill(LAB_PLAN, [])
+    assert load_config(volumes.nodes / "n1/node/node.toml", {}).lab
+    assert Profile.load(volumes.officers / "cluster").lab
+    assert not files(volumes.officers) & OFFICER_FILES
+
+
+@pytest.mark.parametrize("is_vault_lost", [False, True])
+@pytest.mark.parametrize(
+    ("made", "asked", "complaint"),
+    [(PLAN, LAB_PLAN, "never becomes a lab"), (LAB_PLAN, PLAN, "never becomes a real cluster")],
+)
+def test_volumes_never_change_between_lab_and_real(volumes, made, asked, complaint, is_vault_lost):
+    volumes.fill(made, [])
+    if is_vault_lost:
+        shutil.rmtree(volumes.vault / "cluster")
+    before = state(volumes)
+    with pytest.raises(LocalError, match=complaint):
+        volumes.fill(asked, [])
+    assert state(volumes) == before
+
+
+def test_a_backup_is_not_restored_into_a_lab(volumes, tmp_path):
+    with pytest.raises(LocalError, match="anyone could read and change the restored elections"):
+        volumes.restore(LAB_PLAN, tmp_path / "backup", None)
+
+
+@pytest.mark.parametrize(
+    ("variables", "complaint"),
+    [
+        ({"QUORATE_LAB": "1", "QUORATE_DOMAIN": "vote.example.org"}, "are both set"),
+        ({"QUORATE_LAB": "ja"}, "is neither 1, for a lab, nor 0"),
+    ],
+)
+def test_a_lab_with_a_domain_or_a_mistyped_setting_is_refused(variables, complaint):
+    with pytest.raises(LocalError, match=complaint):
+        is_lab_setting(variables)
+
+
+@pytest.mark.parametrize(
+    ("text", "is_lab"), [("1", True), ("True", True), ("0", False), ("", False)]
+)
+def test_the_lab_setting_is_read_as_people_write_it(text, is_lab):
+    assert is_lab_setting({"QUORATE_LAB": text}) is is_lab
