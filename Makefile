@@ -167,7 +167,12 @@ docs: reference  ## build the manual as a site with search, in site/; view it wi
 	@.venv/bin/python -m pip install -q --group docs
 	@.venv/bin/zensical build --clean --strict
 
-venv: .venv/ready  ## set up .venv with the quorate commands
+.venv/tests-ready: .venv/ready
+	@UV_SYSTEM_CERTS=1 .venv/bin/uv pip install -q --python .venv/bin/python --group test || \
+		.venv/bin/python -m pip install -q --group test
+	@touch $@
+
+venv: .venv/tests-ready  ## set up .venv with the quorate commands and pytest
 
 dev: .venv/ready  ## everything for working on Quorate, in .venv
 	@.venv/bin/python -m pip install -q --group dev

@@ -18,7 +18,7 @@ from xdist.workermanage import WorkerController
 
 from quorate_office.mail.providers import PROVIDERS
 from quorate_office.organisation.mail_account import parse_server
-from support import cheap_hashing, costs, seeds, skips
+from support import cheap_hashing, costs, seeds, selection, skips
 from support.cluster import LocalCluster
 from support.signals import ignore_alone, ignored
 from support.single_raft_node import lone
@@ -76,6 +76,7 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Producer) -> Togethe
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
     pluginmanager.register(costs)
     pluginmanager.register(seeds)
+    pluginmanager.register(selection)
     pluginmanager.register(skips)
 
 
